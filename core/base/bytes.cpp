@@ -6,15 +6,15 @@
 
 namespace conductor {
 
-Bytes Bytes::copy_of(ByteSpan octets) {
-    return adopt({octets.begin(), octets.end()});
+Bytes Bytes::copy_of(ByteSpan bytes) {
+    return adopt({bytes.begin(), bytes.end()});
 }
 Bytes Bytes::copy_of(std::string_view text) {
-    return copy_of(as_octets(text));
+    return copy_of(byte_view(text));
 }
 
-Bytes Bytes::adopt(std::vector<std::uint8_t> octets) {
-    auto owner = std::make_shared<const std::vector<std::uint8_t>>(std::move(octets));
+Bytes Bytes::adopt(std::vector<std::uint8_t> bytes) {
+    auto owner = std::make_shared<const std::vector<std::uint8_t>>(std::move(bytes));
     const ByteSpan view{*owner};
     return {std::move(owner), view};
 }

@@ -9,8 +9,8 @@ namespace {
 
 constexpr std::uint32_t replacement = 0xFFFD;
 
-bool is_continuation(char octet) noexcept {
-    return (static_cast<unsigned char>(octet) & 0xC0U) == 0x80U;
+bool is_continuation(char byte) noexcept {
+    return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U;
 }
 
 // Controls, format characters, separators, surrogates and private use above ASCII, first to last.

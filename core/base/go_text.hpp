@@ -7,7 +7,7 @@
 
 namespace conductor {
 
-/// One code point of UTF-8. `valid` is false for an octet that begins none; then `size` is 1.
+/// One code point of UTF-8. `valid` is false for a byte that begins none; then `size` is 1.
 struct Rune {
     std::uint32_t value{0xFFFD};
     std::size_t size{1};

@@ -11,12 +11,12 @@ JsonBuffer::JsonBuffer(std::string_view text) {
     append(text);
 }
 
-void JsonBuffer::reserve(std::size_t octets) {
-    if (octets <= capacity_) return;
-    auto larger = std::make_unique_for_overwrite<char[]>(octets + slack);
+void JsonBuffer::reserve(std::size_t bytes) {
+    if (bytes <= capacity_) return;
+    auto larger = std::make_unique_for_overwrite<char[]>(bytes + slack);
     if (size_ > 0) std::memcpy(larger.get(), memory_.get(), size_);
     memory_ = std::move(larger);
-    capacity_ = octets;
+    capacity_ = bytes;
     end_text();
 }
 
@@ -25,9 +25,9 @@ std::span<char> JsonBuffer::free_space() noexcept {
     return {memory_.get() + size_, capacity_ - size_};
 }
 
-void JsonBuffer::grew(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= capacity_ - size_);
-    size_ += octets;
+void JsonBuffer::grew(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= capacity_ - size_);
+    size_ += bytes;
     if (memory_) end_text();
 }
 

@@ -1,5 +1,5 @@
-// The only way into RapidJSON. Text with one zero octet and 64 octets of readable slack behind it, because
-// the SSE4.2 scanner reads 16 octets past the end and the AVX2 hex kernel 32. Keeps its memory between
+// The only way into RapidJSON. Text with one zero byte and 64 bytes of readable slack behind it, because
+// the SSE4.2 scanner reads 16 bytes past the end and the AVX2 hex kernel 32. Keeps its memory between
 // uses: page faults cost more than the transcoding. One owner at a time.
 #pragma once
 
@@ -18,16 +18,16 @@ public:
     /// Holds a copy of `text`.
     explicit JsonBuffer(std::string_view text);
 
-    /// Room for `octets` of text; what was held before is kept.
-    void reserve(std::size_t octets);
-    /// Where the next octets of text go; write at most `capacity() - size()` there, then call grew().
+    /// Room for `bytes` of text; what was held before is kept.
+    void reserve(std::size_t bytes);
+    /// Where the next bytes of text go; write at most `capacity() - size()` there, then call grew().
     [[nodiscard]] std::span<char> free_space() noexcept;
-    /// `octets` more of free_space() are text now.
-    void grew(std::size_t octets);
+    /// `bytes` more of free_space() are text now.
+    void grew(std::size_t bytes);
     void append(std::string_view text);
     void clear() noexcept;
 
-    /// The text, ended by a zero octet and the slack. Mutable, because in-situ parsing wants it so.
+    /// The text, ended by a zero byte and the slack. Mutable, because in-situ parsing wants it so.
     [[nodiscard]] char* data() noexcept { return memory_ ? memory_.get() : empty_; }
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
     [[nodiscard]] std::size_t capacity() const noexcept { return capacity_; }

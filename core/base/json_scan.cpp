@@ -23,8 +23,8 @@ int hex_digit(char c) noexcept {
     return -1;
 }
 
-// Skips octets that mean nothing inside a string, eight at a time: a payload is almost nothing but such
-// octets. Stops at a quote, a backslash, a control character, or the end.
+// Skips bytes that mean nothing inside a string, eight at a time: a payload is almost nothing but such
+// bytes. Stops at a quote, a backslash, a control character, or the end.
 const char* skip_plain(const char* at, const char* end) noexcept {
     constexpr std::uint64_t ones = 0x0101010101010101;
     constexpr std::uint64_t high = 0x8080808080808080;
@@ -294,7 +294,7 @@ public:
     char32_t next() noexcept {
         if (*at_ == '\\') return escape();
         const auto lead = static_cast<unsigned char>(*at_);
-        return lead < 0x80 ? static_cast<char32_t>(*at_++) : multi_octet(lead);
+        return lead < 0x80 ? static_cast<char32_t>(*at_++) : multi_byte(lead);
     }
 
 private:
@@ -339,8 +339,8 @@ private:
         return v;
     }
 
-    // Strict UTF-8; each octet that begins nothing valid is one replacement character, as in Go.
-    char32_t multi_octet(unsigned char lead) noexcept {
+    // Strict UTF-8; each byte that begins nothing valid is one replacement character, as in Go.
+    char32_t multi_byte(unsigned char lead) noexcept {
         const int more = lead >= 0xC2 && lead < 0xE0   ? 1
                          : lead >= 0xE0 && lead < 0xF0 ? 2
                          : lead >= 0xF0 && lead < 0xF5 ? 3
@@ -349,9 +349,9 @@ private:
         if (more == 0 || end_ - at_ < more) return replacement;
         char32_t v = lead & (0x3FU >> static_cast<unsigned>(more));
         for (int i = 0; i < more; ++i) {
-            const auto octet = static_cast<unsigned char>(at_[i]);
-            if ((octet & 0xC0U) != 0x80U) return replacement;
-            v = v << 6U | (octet & 0x3FU);
+            const auto byte = static_cast<unsigned char>(at_[i]);
+            if ((byte & 0xC0U) != 0x80U) return replacement;
+            v = v << 6U | (byte & 0x3FU);
         }
         constexpr std::array<char32_t, 4> least{0, 0x80, 0x800, 0x10000};
         if (v < least[static_cast<std::size_t>(more)] || v > 0x10FFFF || is_surrogate(v)) return replacement;
@@ -364,7 +364,7 @@ private:
 };
 
 void append_utf8(std::string& out, char32_t c) {
-    const auto put = [&out](char32_t octet) { out.push_back(static_cast<char>(octet)); };
+    const auto put = [&out](char32_t byte) { out.push_back(static_cast<char>(byte)); };
     if (c < 0x80) return put(c);
     if (c < 0x800) {
         put(0xC0U | c >> 6U);

@@ -1,5 +1,5 @@
 // JSON as Go's encoding/json reads it, without building values: the scanner checks the syntax of one value and
-// yields its octets, cursors walk what was checked. For whoever must give Go's answer to any text, byte for
+// yields its bytes, cursors walk what was checked. For whoever must give Go's answer to any text, byte for
 // byte: escapes stay as they came, invalid UTF-8 passes, control characters and depth 10,001 do not.
 // Nothing is copied, nothing allocated except by unescape(). Pure; any thread.
 #pragma once
@@ -35,7 +35,7 @@ enum class ScanErrc : std::uint8_t {
 
 struct ScanError {
     ScanErrc code{ScanErrc::syntax};
-    std::size_t offset{0};  ///< of the octet that cannot stand where it is, or the length of the text
+    std::size_t offset{0};  ///< of the byte that cannot stand where it is, or the length of the text
     friend bool operator==(const ScanError&, const ScanError&) = default;
 };
 
@@ -72,7 +72,7 @@ private:
     const char* end_;
 };
 
-/// The text a string token stands for, as UTF-8. Lone surrogates and invalid octets become U+FFFD, as in Go.
+/// The text a string token stands for, as UTF-8. Lone surrogates and invalid bytes become U+FFFD, as in Go.
 [[nodiscard]] std::string unescape(std::string_view raw_string);
 
 /// Whether Go would store the member `raw_key` in the field `name` (ASCII): equal once unescaped, or equal

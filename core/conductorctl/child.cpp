@@ -59,7 +59,7 @@ ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::millise
     ChildEnd end;
     bool killed = false;
     const auto until = Clock::now() + limit;
-    std::array<char, 4096> octets{};
+    std::array<char, 4096> bytes{};
     for (;;) {
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(until - Clock::now());
         pollfd ready{pipe[0], POLLIN, 0};
@@ -68,10 +68,10 @@ ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::millise
             ::kill(child, SIGKILL);
             break;
         }
-        const auto got = ::read(pipe[0], octets.data(), octets.size());
+        const auto got = ::read(pipe[0], bytes.data(), bytes.size());
         if (got <= 0) break;
         const auto room = written_limit - end.written.size();
-        end.written.append(octets.data(), std::min(static_cast<std::size_t>(got), room));
+        end.written.append(bytes.data(), std::min(static_cast<std::size_t>(got), room));
     }
     ::close(pipe[0]);
     // It closed its end and may hang all the same.

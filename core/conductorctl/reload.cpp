@@ -10,7 +10,7 @@
 namespace conductor::conductorctl {
 namespace {
 
-constexpr std::chrono::seconds patience{25};
+constexpr std::chrono::seconds time_limit{25};
 
 /// The names in one list of the answer.
 std::vector<std::string> names_in(const json::RawValue& answer, std::string_view list) {
@@ -30,7 +30,7 @@ std::vector<std::string> names_in(const json::RawValue& answer, std::string_view
 int reload(const Setting& setting) {
     // Plugins may take their time to start and to end.
     const auto answer = ask_daemon(setting.rpc, "conductor_reload",
-                                   std::max<std::chrono::milliseconds>(setting.timeout, patience));
+                                   std::max<std::chrono::milliseconds>(setting.timeout, time_limit));
     if (!answer) {
         const auto& why = answer.error();
         setting.err << "conductorctl: " << setting.rpc << ": " << why.text << '\n';

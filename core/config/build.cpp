@@ -83,7 +83,7 @@ HealthSettings health(const Resolved& v) {
 }
 
 ControlSettings control(const Resolved& v) {
-    const auto patience = times(v.duration("healthcheck.unsafe-interval"), 3);
+    const auto time_limit = times(v.duration("healthcheck.unsafe-interval"), 3);
     ControlSettings out;
     out.paused = v.flag("paused");
     out.paused_persist = v.flag("paused.persist");
@@ -93,8 +93,8 @@ ControlSettings control(const Resolved& v) {
     out.retry_min = v.duration("control.retry-min");
     out.retry_max = v.duration("control.retry-max");
     out.startup_grace = or_auto(v, "control.startup-grace", plus(times(election_timeout_of(v), 2), 1s));
-    out.catchup_timeout = or_auto(v, "control.catchup-timeout", patience);
-    out.recovery_grace = or_auto(v, "control.recovery-grace", std::max<Duration>(30s, patience));
+    out.catchup_timeout = or_auto(v, "control.catchup-timeout", time_limit);
+    out.recovery_grace = or_auto(v, "control.recovery-grace", std::max<Duration>(30s, time_limit));
     out.stop_soft_timeout = v.duration("control.stop-soft-timeout");
     out.unsafe_repair_depth = v.count("unsafe-repair-depth");
     const auto& mode = v.text("sequencer.start-mode");

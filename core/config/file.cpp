@@ -23,7 +23,7 @@ std::string wanted(const Option& option) {
         case Type::seconds:
             return "seconds as an integer, or a duration in quotes, like \"1m30s\"";
         case Type::size:
-            return "octets as an integer, or a size in quotes, like \"64MiB\"";
+            return "bytes as an integer, or a size in quotes, like \"64MiB\"";
         case Type::list:
             return "an array of strings";
         case Type::text:

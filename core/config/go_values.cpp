@@ -134,11 +134,11 @@ Result<Value, ValueError> as_value(const Result<T, ValueError>& read) {
 constexpr std::array<std::pair<std::string_view, unsigned>, 5> size_units{
     {{"TiB", 40}, {"GiB", 30}, {"MiB", 20}, {"KiB", 10}, {"B", 0}}};
 
-std::string write_size(std::uint64_t octets) {
+std::string write_size(std::uint64_t bytes) {
     for (const auto& [unit, shift] : size_units)
-        if (octets != 0 && shift != 0 && octets % (std::uint64_t{1} << shift) == 0)
-            return std::to_string(octets >> shift) + std::string{unit};
-    return std::to_string(octets);
+        if (bytes != 0 && shift != 0 && bytes % (std::uint64_t{1} << shift) == 0)
+            return std::to_string(bytes >> shift) + std::string{unit};
+    return std::to_string(bytes);
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ enum class Type : std::uint8_t {
     duration,          ///< Go's notation
     duration_or_auto,  ///< the same, or the word `auto`
     seconds,           ///< a bare number of seconds as in Go, or Go's notation; whole seconds are not required
-    size,              ///< octets, a bare number or one with B, KiB, MiB, GiB, TiB
+    size,              ///< bytes, a bare number or one with B, KiB, MiB, GiB, TiB
     choice,            ///< one of the option's `choices`
     list,              ///< words with commas between
 };

@@ -186,7 +186,7 @@ constexpr Option our_table[]{
      .type = Type::boolean,
      .fallback = "true",
      .go_fallback = "false",
-     .help = "Shorten the patience of followers whose leader refuses connections."},
+     .help = "Shorten the time_limit of followers whose leader refuses connections."},
     {.name = "raft.join",
      .type = Type::choice,
      .fallback = "auto",

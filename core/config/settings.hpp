@@ -48,7 +48,7 @@ struct RaftSettings {
     Join join{Join::automatic};
     bool fast_failover{true};
     bool empty_snapshots{false};
-    std::uint64_t max_message_size{0};    ///< octets; more than any body of a commit
+    std::uint64_t max_message_size{0};    ///< bytes; more than any body of a commit
     std::vector<std::string> allow_cidr;  ///< valid networks; empty: everybody
 };
 
@@ -117,8 +117,8 @@ struct RpcSettings {
     std::uint16_t port{0};  ///< 0: the system chooses
     bool enable_admin{false};
     bool enable_proxy{true};
-    std::size_t json_body_limit{0};    ///< octets
-    std::size_t binary_body_limit{0};  ///< octets
+    std::size_t json_body_limit{0};    ///< bytes
+    std::size_t binary_body_limit{0};  ///< bytes
     std::vector<std::string> cors_origins;
     std::vector<std::string> proxy_methods;
 };

@@ -81,7 +81,7 @@ std::uint32_t lost_line(std::string_view text) {
     for (std::size_t at = 0; at < text.size(); ++at)
         if (text[at] == '\n') ends.push_back(at + 1);
     const auto harmless = std::ranges::partition_point(
-        ends, [&](std::size_t octets) { return !loses_parser(text.substr(0, octets)); });
+        ends, [&](std::size_t bytes) { return !loses_parser(text.substr(0, bytes)); });
     return static_cast<std::uint32_t>(harmless - ends.begin()) + 1;
 }
 

@@ -246,9 +246,9 @@ Duration election_timeout_of(const Resolved& values) {
 bool is_network(std::string_view text) {
     const auto slash = text.find('/');
     const std::string address{text.substr(0, slash)};
-    std::array<unsigned char, 16> octets{};
-    const bool v4 = inet_pton(AF_INET, address.c_str(), octets.data()) == 1;
-    if (!v4 && inet_pton(AF_INET6, address.c_str(), octets.data()) != 1) return false;
+    std::array<unsigned char, 16> bytes{};
+    const bool v4 = inet_pton(AF_INET, address.c_str(), bytes.data()) == 1;
+    if (!v4 && inet_pton(AF_INET6, address.c_str(), bytes.data()) != 1) return false;
     if (slash == std::string_view::npos) return true;
     unsigned bits = 0;
     const auto digits = text.substr(slash + 1);

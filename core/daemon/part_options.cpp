@@ -27,7 +27,7 @@ raft_node::Options raft_node_options(const config::Settings& settings, const std
     raft.snapshot_interval = settings.raft.snapshot_interval;
     raft.snapshot_threshold = settings.raft.snapshot_threshold;
     raft.trailing_logs = settings.raft.trailing_logs;
-    raft.retain_octets = settings.storage.retain_bytes;
+    raft.retain_bytes = settings.storage.retain_bytes;
     raft.empty_snapshots = settings.raft.empty_snapshots;
     raft.give_up_unreadable = settings.storage.give_up_unreadable;
     raft.add_voter_at_once = settings.compat_go;
@@ -43,7 +43,7 @@ raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft) {
     auto allowed = transport::AllowList::parse(raft.allow_cidr);
     CONDUCTOR_CHECK(allowed.has_value());  // the settings were judged
     options.inbound.allowed = std::move(*allowed);
-    options.inbound.max_message_octets = raft.max_message_size;
+    options.inbound.max_message_bytes = raft.max_message_size;
     options.fast_failover = raft.fast_failover;
     return options;
 }
@@ -51,7 +51,7 @@ raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft) {
 storage::StoreOptions store_options(const config::Settings& settings) {
     storage::StoreOptions options;
     options.directory = settings.raft.storage_dir + "/" + settings.raft.server_id;
-    options.retain_octets = settings.storage.retain_bytes;
+    options.retain_bytes = settings.storage.retain_bytes;
     return options;
 }
 

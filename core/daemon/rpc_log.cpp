@@ -60,12 +60,12 @@ void RpcLog::commit_answered(const rpc::CommitFacts& facts) {
         logging::debug("unsafe payload committed", {{"number", facts.number},
                                                     {"hash", facts.hash},
                                                     {"via", binary ? "binary" : "json"},
-                                                    {"size", facts.octets},
+                                                    {"size", facts.bytes},
                                                     {"duration", facts.took}});
         return;
     }
     logging::warn(binary ? "failed to commit unsafe payload (binary)" : "failed to commit unsafe payload",
-                  {{"err", facts.error}, {"size", facts.octets}, {"event", "commit_failed"}});
+                  {{"err", facts.error}, {"size", facts.bytes}, {"event", "commit_failed"}});
 }
 
 void RpcLog::body_refused(std::uint64_t declared, std::uint64_t limit) {

@@ -52,7 +52,7 @@ std::optional<Address> address_of(std::string_view text) {
     std::memcpy(out.name.sun_path, text.data(), text.size());
     const bool abstract = text.front() == '@';
     if (abstract) out.name.sun_path[0] = '\0';
-    // A name without a file ends where its length says, a path with its zero octet.
+    // A name without a file ends where its length says, a path with its zero byte.
     out.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + text.size() + (abstract ? 0 : 1));
     return out;
 }

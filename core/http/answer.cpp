@@ -51,25 +51,25 @@ AnswerReader::Progress AnswerReader::malformed(std::string_view what, std::strin
     return Progress::malformed;
 }
 
-AnswerReader::Progress AnswerReader::take(std::string_view octets) {
-    begun_ = begun_ || !octets.empty();
-    while (!octets.empty()) {
+AnswerReader::Progress AnswerReader::take(std::string_view bytes) {
+    begun_ = begun_ || !bytes.empty();
+    while (!bytes.empty()) {
         if (state_ == State::done) {
             reusable_ = false;  // who talks unasked cannot be trusted with the next question
             break;
         }
         if (state_ == State::sized || state_ == State::chunk || state_ == State::open) {
-            const auto progress = body(octets);
+            const auto progress = body(bytes);
             if (progress != Progress::more && progress != Progress::done) return progress;
             continue;
         }
-        const auto end = octets.find('\n');
-        const auto part = octets.substr(0, end);
+        const auto end = bytes.find('\n');
+        const auto part = bytes.substr(0, end);
         if (line_.size() + part.size() > line_limit) return malformed("line too long in HTTP answer", line_);
         line_ += part;
-        octets.remove_prefix(part.size());
+        bytes.remove_prefix(part.size());
         if (end == std::string_view::npos) break;
-        octets.remove_prefix(1);
+        bytes.remove_prefix(1);
 
         head_size_ += state_ == State::chunk_size || state_ == State::chunk_end ? 0 : line_.size() + 1;
         if (head_size_ > head_limit) return malformed("header too long in HTTP answer", line_);
@@ -140,7 +140,7 @@ AnswerReader::Progress AnswerReader::field_line(std::string_view line) {
         if (!same(value, "chunked")) return malformed("unsupported transfer encoding:", value);
         chunked_ = true;
     } else if (same(name, "content-encoding")) {
-        // We never ask for one; octets that we cannot read must not pass as JSON.
+        // We never ask for one; bytes that we cannot read must not pass as JSON.
         if (!value.empty() && !same(value, "identity"))
             return malformed("unsupported content encoding:", value);
     } else if (same(name, "connection")) {
@@ -189,12 +189,12 @@ AnswerReader::Progress AnswerReader::chunk_size_line(std::string_view line) {
     return Progress::more;
 }
 
-AnswerReader::Progress AnswerReader::body(std::string_view& octets) {
+AnswerReader::Progress AnswerReader::body(std::string_view& bytes) {
     const bool open = state_ == State::open;
-    const auto part = open ? octets : octets.substr(0, std::min<std::uint64_t>(left_, octets.size()));
+    const auto part = open ? bytes : bytes.substr(0, std::min<std::uint64_t>(left_, bytes.size()));
     if (part.size() > body_limit_ - answer_.body.size()) return Progress::too_large;
     answer_.body += part;
-    octets.remove_prefix(part.size());
+    bytes.remove_prefix(part.size());
     if (open) return Progress::more;
     left_ -= part.size();
     if (left_ == 0) state_ = state_ == State::sized ? State::done : State::chunk_end;

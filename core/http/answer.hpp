@@ -1,4 +1,4 @@
-// Reads one HTTP/1.x answer octet by octet as it comes: interim answers are skipped, bodies end by length, by
+// Reads one HTTP/1.x answer byte by byte as it comes: interim answers are skipped, bodies end by length, by
 // chunks or with the connection. Every buffer is bounded. Pure; one thread.
 #pragma once
 
@@ -24,11 +24,11 @@ public:
     explicit AnswerReader(std::size_t body_limit) : body_limit_{body_limit} {}
 
     /// After anything but `more` the reader has ended.
-    Progress take(std::string_view octets);
+    Progress take(std::string_view bytes);
     /// The peer sends no more; `more` here means that the answer is cut off.
     Progress peer_closed();
 
-    /// Whether any octet came.
+    /// Whether any byte came.
     [[nodiscard]] bool begun() const noexcept { return begun_; }
     /// Once done: whether the connection can carry another exchange.
     [[nodiscard]] bool reusable() const noexcept { return reusable_; }
@@ -44,7 +44,7 @@ private:
     Progress field_line(std::string_view line);
     Progress head_ended();
     Progress chunk_size_line(std::string_view line);
-    Progress body(std::string_view& octets);
+    Progress body(std::string_view& bytes);
     Progress malformed(std::string_view what, std::string_view line);
 
     std::size_t body_limit_;

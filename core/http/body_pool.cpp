@@ -18,7 +18,7 @@ struct Body::Shared {
     void give_back(std::unique_ptr<JsonBuffer> buffer, bool charged) {
         const std::lock_guard lock{mutex};
         if (charged) in_use -= buffer->capacity();
-        if (buffer->capacity() == 0 || buffer->capacity() > limits.kept_octets) return;
+        if (buffer->capacity() == 0 || buffer->capacity() > limits.kept_bytes) return;
         if (at_rest.size() < limits.kept_buffers) at_rest.push_back(std::move(buffer));
     }
 };
@@ -32,15 +32,15 @@ Body::~Body() {
     if (buffer_) shared_->give_back(std::move(buffer_), true);
 }
 
-bool Body::reserve(std::size_t octets) {
+bool Body::reserve(std::size_t bytes) {
     const auto had = buffer_->capacity();
-    if (octets <= had) return true;
+    if (bytes <= had) return true;
     {
         const std::lock_guard lock{shared_->mutex};
-        if (shared_->in_use + (octets - had) > shared_->limits.total_octets) return false;
-        shared_->in_use += octets - had;
+        if (shared_->in_use + (bytes - had) > shared_->limits.total_bytes) return false;
+        shared_->in_use += bytes - had;
     }
-    buffer_->reserve(octets);
+    buffer_->reserve(bytes);
     return true;
 }
 
@@ -58,7 +58,7 @@ Bytes Body::into_bytes() {
         shared->give_back(std::unique_ptr<JsonBuffer>{used}, false);
     };
     std::shared_ptr<JsonBuffer> owner{std::exchange(buffer_, std::make_unique<JsonBuffer>()).release(), back};
-    const auto view = as_octets(owner->text());
+    const auto view = byte_view(owner->text());
     return {std::move(owner), view};
 }
 
@@ -74,7 +74,7 @@ Body BodyPool::take() {
     return {shared_, std::move(buffer)};
 }
 
-std::size_t BodyPool::octets_in_use() const {
+std::size_t BodyPool::bytes_in_use() const {
     const std::lock_guard lock{shared_->mutex};
     return shared_->in_use;
 }

@@ -11,9 +11,9 @@
 namespace conductor::http {
 
 struct BodyPoolLimits {
-    std::size_t total_octets{std::size_t{1} << 30U};  ///< of all bodies being read or answered
-    std::size_t kept_buffers{8};                      ///< at rest
-    std::size_t kept_octets{std::size_t{32} << 20U};  ///< a larger buffer is freed rather than kept
+    std::size_t total_bytes{std::size_t{1} << 30U};  ///< of all bodies being read or answered
+    std::size_t kept_buffers{8};                     ///< at rest
+    std::size_t kept_bytes{std::size_t{32} << 20U};  ///< a larger buffer is freed rather than kept
 };
 
 class BodyPool;
@@ -26,9 +26,9 @@ public:
     ~Body();
 
     [[nodiscard]] JsonBuffer& buffer() noexcept { return *buffer_; }
-    /// Room for `octets` in all; false, and nothing changes, where the pool's budget does not allow it.
-    [[nodiscard]] bool reserve(std::size_t octets);
-    /// The octets as something that may live as long as anyone wants it: the buffer itself, or a copy where
+    /// Room for `bytes` in all; false, and nothing changes, where the pool's budget does not allow it.
+    [[nodiscard]] bool reserve(std::size_t bytes);
+    /// The bytes as something that may live as long as anyone wants it: the buffer itself, or a copy where
     /// the buffer is much larger than what it holds. The body is empty afterwards.
     [[nodiscard]] Bytes into_bytes();
 
@@ -45,8 +45,8 @@ class BodyPool {
 public:
     explicit BodyPool(BodyPoolLimits limits);
     [[nodiscard]] Body take();
-    /// Octets that bodies in use hold now.
-    [[nodiscard]] std::size_t octets_in_use() const;
+    /// Bytes that bodies in use hold now.
+    [[nodiscard]] std::size_t bytes_in_use() const;
 
 private:
     std::shared_ptr<Body::Shared> shared_;  // bodies and Bytes made of them may outlive the pool

@@ -1,5 +1,5 @@
 // Takes the framing off a chunked body, piece by piece as it arrives. Nothing is copied or allocated. Bounds:
-// a size line, the trailers, and framing in proportion to data, so that a body of one-octet chunks with long
+// a size line, the trailers, and framing in proportion to data, so that a body of one-byte chunks with long
 // extensions ends early. Pure.
 #pragma once
 
@@ -16,7 +16,7 @@ public:
     enum class Status : std::uint8_t { more, done, malformed };
 
     /// The next piece of body at the front of `input`, which loses what was used. Empty when `input` is used
-    /// up or the body ended: see status(). Octets behind the body stay in `input`.
+    /// up or the body ended: see status(). Bytes behind the body stay in `input`.
     [[nodiscard]] std::string_view take(std::string_view& input);
     [[nodiscard]] Status status() const noexcept { return status_; }
 
@@ -30,8 +30,8 @@ private:
     State state_{State::size};
     bool any_digit_{false};
     std::uint64_t left_{0};      ///< of the current chunk
-    std::uint64_t data_{0};      ///< octets of body so far
-    std::uint64_t overhead_{0};  ///< octets of framing so far
+    std::uint64_t data_{0};      ///< bytes of body so far
+    std::uint64_t overhead_{0};  ///< bytes of framing so far
     std::size_t line_{0};        ///< length of the current line
 };
 

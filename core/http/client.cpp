@@ -31,7 +31,7 @@ struct Client::Outcome {
     Outcome(Errc code, std::string text) : failure{code, std::move(text)} {}
     std::optional<Answer> answer;
     Failure failure;
-    bool never_began{false};    ///< no octet of an answer came
+    bool never_began{false};    ///< no byte of an answer came
     bool never_arrived{false};  ///< the peer cannot hold the whole request
 };
 
@@ -99,9 +99,9 @@ public:
 
     [[nodiscard]] tcp::socket& socket() noexcept { return socket_; }
     [[nodiscard]] asio::awaitable<error_code> greet(const TlsTrust& trust, const std::string& host);
-    [[nodiscard]] asio::awaitable<Moved> write(std::string_view octets) {
-        if (tls_) return write_tls(octets);
-        return asio::async_write(socket_, asio::buffer(octets), asio::as_tuple(asio::use_awaitable));
+    [[nodiscard]] asio::awaitable<Moved> write(std::string_view bytes) {
+        if (tls_) return write_tls(bytes);
+        return asio::async_write(socket_, asio::buffer(bytes), asio::as_tuple(asio::use_awaitable));
     }
     [[nodiscard]] asio::awaitable<Moved> read_some(std::span<char> space) {
         if (tls_) return read_tls(space);
@@ -111,16 +111,16 @@ public:
     [[nodiscard]] std::string complaint(std::string_view operation, const error_code& error) const {
         return tls_ && !tls_->why().empty() ? tls_->why() : broken(operation, socket_, error);
     }
-    /// It is usable while nothing can be read from it, neither an end nor octets that nobody asked for.
+    /// It is usable while nothing can be read from it, neither an end nor bytes that nobody asked for.
     [[nodiscard]] bool quiet() noexcept {
         if (tls_) return tls_->quiet();
-        char octet = 0;
-        const auto got = ::recv(socket_.native_handle(), &octet, 1, MSG_PEEK | MSG_DONTWAIT);
+        char byte = 0;
+        const auto got = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
         return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
     }
 
 private:
-    asio::awaitable<Moved> write_tls(std::string_view octets);
+    asio::awaitable<Moved> write_tls(std::string_view bytes);
     asio::awaitable<Moved> read_tls(std::span<char> space);
     asio::awaitable<error_code> lacks(TlsSession::Step step);
 
@@ -149,15 +149,15 @@ asio::awaitable<error_code> Client::Connection::greet(const TlsTrust& trust, con
     co_return error;
 }
 
-asio::awaitable<Moved> Client::Connection::write_tls(std::string_view octets) {
-    auto rest = octets;
+asio::awaitable<Moved> Client::Connection::write_tls(std::string_view bytes) {
+    auto rest = bytes;
     error_code error;
     while (!error) {
         const auto step = tls_->send(rest);
         if (step == TlsSession::Step::done) break;
         error = co_await lacks(step);
     }
-    co_return Moved{error, octets.size() - rest.size()};
+    co_return Moved{error, bytes.size() - rest.size()};
 }
 
 asio::awaitable<Moved> Client::Connection::read_tls(std::span<char> space) {
@@ -292,7 +292,7 @@ asio::awaitable<Client::Outcome> Client::attempt(std::unique_ptr<Connection> con
                 co_return outcome;
             case AnswerReader::Progress::too_large:
                 outcome.failure = Failure{
-                    Errc::too_large, "answer of more than " + std::to_string(call.answer_limit) + " octets"};
+                    Errc::too_large, "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
                 co_return outcome;
             case AnswerReader::Progress::done:
                 break;

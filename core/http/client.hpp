@@ -41,7 +41,7 @@ struct Failure {
     std::string text;  ///< as a Go program would say it
 };
 
-/// What happens when a kept connection turns out to be dead before an octet of the answer came. Where part of
+/// What happens when a kept connection turns out to be dead before a byte of the answer came. Where part of
 /// the request never left this machine, the peer cannot have acted: then the call always goes on, once, over a
 /// fresh connection.
 enum class Repeat : std::uint8_t {
@@ -58,7 +58,7 @@ struct Call {
     std::string body;
     std::vector<std::pair<std::string, std::string>> fields{{"Content-Type", "application/json"}};
     Duration limit{std::chrono::seconds{5}};  ///< name, connection, repeat and answer together
-    /// Octets of body. A head has the bounds of AnswerReader.
+    /// Bytes of body. A head has the bounds of AnswerReader.
     std::size_t answer_limit{std::size_t{4} << 20U};
     Repeat repeat{Repeat::never};
     std::shared_ptr<const TlsTrust> trust;  ///< who may vouch for the peer; null: asked in the clear

@@ -192,7 +192,7 @@ asio::awaitable<bool> HttpConnection::write_text(std::string text) {
     co_return !error;
 }
 
-// A close with octets unread makes the kernel send a reset, which may overtake the answer: so our half is
+// A close with bytes unread makes the kernel send a reset, which may overtake the answer: so our half is
 // closed first, and the client has a moment to take the answer and close his.
 asio::awaitable<void> HttpConnection::say_good_bye() {
     error_code ignored;

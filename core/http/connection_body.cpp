@@ -1,4 +1,4 @@
-// How bodies come in: octets go from the socket to where they will be parsed, 1 MiB at a time. Memory follows
+// How bodies come in: bytes go from the socket to where they will be parsed, 1 MiB at a time. Memory follows
 // what has arrived, whatever a client announced.
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>

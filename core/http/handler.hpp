@@ -12,15 +12,15 @@
 
 namespace conductor::http {
 
-/// Decided from the head alone, before an octet of the body is read.
+/// Decided from the head alone, before a byte of the body is read.
 struct Admission {
     std::optional<HttpResponse> at_once;  ///< the answer; the body is thrown away
-    std::size_t body_limit{0};            ///< otherwise: octets of body that answer() may see
+    std::size_t body_limit{0};            ///< otherwise: bytes of body that answer() may see
 };
 
 enum class BodyEnd : std::uint8_t {
     complete,
-    over_limit,  ///< more than the limit came; the body holds `limit` octets
+    over_limit,  ///< more than the limit came; the body holds `limit` bytes
     cut_off,     ///< the client stopped sending in mid-body
     timed_out,   ///< the read timeout ended first
     malformed,   ///< broken chunk framing

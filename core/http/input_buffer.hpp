@@ -1,4 +1,4 @@
-// Octets that came from a socket and nobody has used yet. Grows with what arrives, never by what was announced.
+// Bytes that came from a socket and nobody has used yet. Grows with what arrives, never by what was announced.
 #pragma once
 
 #include <algorithm>
@@ -15,7 +15,7 @@ public:
     [[nodiscard]] std::size_t size() const noexcept { return filled_ - used_; }
     [[nodiscard]] bool empty() const noexcept { return size() == 0; }
 
-    /// Room to read into, `step` octets at least; what was used is dropped first.
+    /// Room to read into, `step` bytes at least; what was used is dropped first.
     [[nodiscard]] std::span<char> prepare(std::size_t step) {
         if (used_ > 0) {
             std::copy(memory_.begin() + at(used_), memory_.begin() + at(filled_), memory_.begin());
@@ -25,8 +25,8 @@ public:
         if (memory_.size() < filled_ + step) memory_.resize(std::max(filled_ + step, 2 * filled_));
         return {memory_.data() + filled_, memory_.size() - filled_};
     }
-    void arrived(std::size_t octets) noexcept { filled_ += octets; }
-    void use(std::size_t octets) noexcept { used_ += std::min(octets, size()); }
+    void arrived(std::size_t bytes) noexcept { filled_ += bytes; }
+    void use(std::size_t bytes) noexcept { used_ += std::min(bytes, size()); }
     /// Gives back what one large head needed.
     void shrink_if_empty(std::size_t keep) {
         if (!empty() || memory_.size() <= keep) return;

@@ -172,11 +172,11 @@ HeadRefusal head_too_large() {
 }
 
 // Go ends lines at LF alone; the block is found as Go would, and a bare LF is refused by the parser then.
-std::size_t head_length(std::string_view octets, std::size_t from) noexcept {
-    for (auto at = octets.find('\n', from > 2 ? from - 2 : 0); at != std::string_view::npos;
-         at = octets.find('\n', at + 1)) {
-        if (octets.substr(at + 1).starts_with('\n')) return at + 2;
-        if (octets.substr(at + 1).starts_with("\r\n")) return at + 3;
+std::size_t head_length(std::string_view bytes, std::size_t from) noexcept {
+    for (auto at = bytes.find('\n', from > 2 ? from - 2 : 0); at != std::string_view::npos;
+         at = bytes.find('\n', at + 1)) {
+        if (bytes.substr(at + 1).starts_with('\n')) return at + 2;
+        if (bytes.substr(at + 1).starts_with("\r\n")) return at + 3;
     }
     return 0;
 }

@@ -1,5 +1,5 @@
-// The head of one HTTP request, read from the octets of a whole header block. Refusals are answers of Go's
-// server, octet for octet. Pure apart from Beast's parser; any thread.
+// The head of one HTTP request, read from the bytes of a whole header block. Refusals are answers of Go's
+// server, byte for byte. Pure apart from Beast's parser; any thread.
 #pragma once
 
 #include <string>
@@ -15,9 +15,9 @@ struct HeadRefusal {
     std::string answer;
 };
 
-/// The length of the header block at the start of `octets`, blank line included; 0 while it is not complete.
+/// The length of the header block at the start of `bytes`, blank line included; 0 while it is not complete.
 /// `from` is where an earlier look ended; only what is new is read again.
-[[nodiscard]] std::size_t head_length(std::string_view octets, std::size_t from) noexcept;
+[[nodiscard]] std::size_t head_length(std::string_view bytes, std::size_t from) noexcept;
 
 /// `block` is exactly one header block.
 [[nodiscard]] Result<RequestHead, HeadRefusal> parse_head(std::string_view block);

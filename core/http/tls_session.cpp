@@ -119,13 +119,13 @@ TlsSession::Step TlsSession::greet() {
     return step;
 }
 
-TlsSession::Step TlsSession::send(std::string_view& octets) {
-    while (!octets.empty()) {
+TlsSession::Step TlsSession::send(std::string_view& bytes) {
+    while (!bytes.empty()) {
         std::size_t written = 0;
         ::ERR_clear_error();
-        const int done = ::SSL_write_ex(ssl_, octets.data(), octets.size(), &written);
+        const int done = ::SSL_write_ex(ssl_, bytes.data(), bytes.size(), &written);
         if (done != 1) return after(done);
-        octets.remove_prefix(written);
+        bytes.remove_prefix(written);
     }
     return Step::done;
 }
@@ -139,9 +139,9 @@ TlsSession::Step TlsSession::receive(std::span<char> space, std::size_t& got) {
 }
 
 bool TlsSession::quiet() const {
-    char octet = 0;
+    char byte = 0;
     if (::SSL_has_pending(ssl_) != 0) return false;
-    const auto got = ::recv(::SSL_get_fd(ssl_), &octet, 1, MSG_PEEK | MSG_DONTWAIT);
+    const auto got = ::recv(::SSL_get_fd(ssl_), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
     return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
 }
 

@@ -1,5 +1,5 @@
 // TLS over a socket that somebody else waits for: whose certificates count, and one session with somebody who
-// shows one of them. Nothing here blocks: a step that lacks octets, or room for them, says so and is repeated.
+// shows one of them. Nothing here blocks: a step that lacks bytes, or room for them, says so and is repeated.
 // A session is one thread's at a time.
 #pragma once
 
@@ -51,12 +51,12 @@ public:
     /// certificate must name.
     void begin(int socket, const std::string& host);
     [[nodiscard]] Step greet();
-    /// Takes off the front of `octets` what has left this machine; done once that is all.
-    [[nodiscard]] Step send(std::string_view& octets);
-    /// `got` octets have come; done with none: the peer sends no more.
+    /// Takes off the front of `bytes` what has left this machine; done once that is all.
+    [[nodiscard]] Step send(std::string_view& bytes);
+    /// `got` bytes have come; done with none: the peer sends no more.
     [[nodiscard]] Step receive(std::span<char> space, std::size_t& got);
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
-    /// Nothing can be read, neither an end nor octets that nobody asked for.
+    /// Nothing can be read, neither an end nor bytes that nobody asked for.
     [[nodiscard]] bool quiet() const;
 
 private:

@@ -14,16 +14,16 @@ namespace {
 constexpr std::string_view tls_scheme = "https://";
 constexpr std::string_view digits64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-std::string base64(std::string_view octets) {
+std::string base64(std::string_view bytes) {
     std::string out;
-    while (!octets.empty()) {
-        const auto group = octets.substr(0, 3);
+    while (!bytes.empty()) {
+        const auto group = bytes.substr(0, 3);
         std::uint32_t bits = 0;
         for (std::size_t i = 0; i < 3; ++i)
             bits = bits << 8U | (i < group.size() ? static_cast<unsigned char>(group[i]) : 0U);
         for (std::size_t i = 0; i < 4; ++i)
             out += i <= group.size() ? digits64[bits >> (18U - 6U * i) & 0x3FU] : '=';
-        octets.remove_prefix(group.size());
+        bytes.remove_prefix(group.size());
     }
     return out;
 }
@@ -38,11 +38,11 @@ std::optional<std::string> percent_decoded(std::string_view text) {
             text.remove_prefix(1);
             continue;
         }
-        unsigned char octet = 0;
+        unsigned char byte = 0;
         if (text.size() < 3) return std::nullopt;
-        const auto [stop, error] = std::from_chars(text.data() + 1, text.data() + 3, octet, 16);
+        const auto [stop, error] = std::from_chars(text.data() + 1, text.data() + 3, byte, 16);
         if (error != std::errc{} || stop != text.data() + 3) return std::nullopt;
-        out += static_cast<char>(octet);
+        out += static_cast<char>(byte);
         text.remove_prefix(3);
     }
     return out;

@@ -56,14 +56,14 @@ std::string percent_encode_unsafe(std::string_view path) {
     static constexpr std::string_view digits{"0123456789ABCDEF"};
     std::string out;
     for (const char c : path) {
-        const auto octet = static_cast<unsigned char>(c);
-        if (octet > 0x20 && octet < 0x7f && c != '"' && c != '<' && c != '>' && c != '\\') {
+        const auto byte = static_cast<unsigned char>(c);
+        if (byte > 0x20 && byte < 0x7f && c != '"' && c != '<' && c != '>' && c != '\\') {
             out += c;
             continue;
         }
         out += '%';
-        out += digits[octet >> 4U];
-        out += digits[octet & 15U];
+        out += digits[byte >> 4U];
+        out += digits[byte & 15U];
     }
     return out;
 }

@@ -13,7 +13,7 @@ namespace conductor::http {
 /// The path that Go redirects to: empty, `.` and `..` segments resolved, a trailing slash kept.
 [[nodiscard]] std::string clean_path(std::string_view path);
 
-/// Safe in a Location field: octets that no URL may hold are percent-encoded.
+/// Safe in a Location field: bytes that no URL may hold are percent-encoded.
 [[nodiscard]] std::string percent_encode_unsafe(std::string_view path);
 
 }  // namespace conductor::http

@@ -14,7 +14,7 @@ inline const Buckets b_request{.005, .01, .025, .05, .1, .25, .5, 1, 2.5, 5, 10}
 inline const Buckets b_commit{.001, .0025, .005, .01, .025, .05, .1, .25, .5};
 inline const Buckets b_step{.0001, .00025, .0005, .001, .0025, .005, .01, .025};
 inline const Buckets b_disk{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05};
-inline const Buckets b_octets{1e3, 1e4, 5e4, 1e5, 5e5, 1e6, 1.5e6, 2e6, 2.5e6};
+inline const Buckets b_bytes{1e3, 1e4, 5e4, 1e5, 5e5, 1e6, 1.5e6, 2e6, 2.5e6};
 inline const Buckets b_failover{.1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300};
 
 /// A plugin's families come into being with their first value.
@@ -63,8 +63,8 @@ struct Metrics::Families {
         r, "op_conductor_commit_raft_apply_duration_seconds",
         "Time (in seconds) for raft Apply (replication, storage, and FSM apply) in CommitUnsafePayload",
         b_commit};
-    Histograms payload_octets{r, "op_conductor_commit_payload_size_bytes", "SSZ-encoded payload size in bytes",
-                              b_octets};
+    Histograms payload_bytes{r, "op_conductor_commit_payload_size_bytes", "SSZ-encoded payload size in bytes",
+                             b_bytes};
     Histograms application{r, "op_conductor_fsm_apply_duration_seconds",
                            "Time (in seconds) spent in FSM Apply (SSZ decode plus unsafe-head update)", b_step};
     Histograms log_stores{r, "op_conductor_raft_log_store_duration_seconds",

@@ -80,7 +80,7 @@ Metrics::Metrics(const std::string& version) : families_{std::make_unique<Famili
     }
     for (unsigned bits = 0; bits < 8; ++bits)
         f.state_changes.add(triple({(bits & 1U) != 0, (bits & 2U) != 0, (bits & 4U) != 0}), 0);
-    for (auto* histogram : {&f.loop, &f.transcoding, &f.replication, &f.payload_octets, &f.application,
+    for (auto* histogram : {&f.loop, &f.transcoding, &f.replication, &f.payload_bytes, &f.application,
                             &f.log_stores, &f.failovers})
         histogram->show({});
     for (auto* counter : {&f.start_failures, &f.stop_failures, &f.idle, &f.bodies_refused,
@@ -175,8 +175,8 @@ void Metrics::rpc_answered(const RpcCall& call) {
     f.rpc_requests.add(labels);
     f.rpc_durations.observe(labels, seconds(call.took));
     f.rpc_responses.add(rpc_error(call.method, call.error_code));
-    f.rpc_params.add(labels, static_cast<double>(call.params_octets));
-    if (!call.error_code) f.rpc_results.add(labels, static_cast<double>(call.result_octets));
+    f.rpc_params.add(labels, static_cast<double>(call.params_bytes));
+    if (!call.error_code) f.rpc_results.add(labels, static_cast<double>(call.result_bytes));
 }
 
 void Metrics::rpc_body_refused() {
@@ -187,13 +187,13 @@ void Metrics::rpc_connection_refused() {
     families_->connections_refused.add({});
 }
 
-void Metrics::commit_answered(CommitRoute route, Outcome outcome, Duration took, std::size_t ssz_octets) {
+void Metrics::commit_answered(CommitRoute route, Outcome outcome, Duration took, std::size_t ssz_bytes) {
     auto& f = *families_;
     f.commits.add({{"result", result_of(outcome)}});
     f.commit_durations.observe({{"transport", name_of(route)}}, seconds(took));
     if (route == CommitRoute::binary) f.binary_commits.observe(success(outcome), seconds(took));
     // As Base's: the other figures of a commit speak of those that succeeded (7.2.1).
-    if (outcome == Outcome::success) f.payload_octets.observe({}, static_cast<double>(ssz_octets));
+    if (outcome == Outcome::success) f.payload_bytes.observe({}, static_cast<double>(ssz_bytes));
 }
 
 void Metrics::payload_transcoded(Duration took) {

@@ -27,8 +27,8 @@ enum class CommitRoute : std::uint8_t { json, binary };
 struct RpcCall {
     std::string_view method;  ///< a method that is served, `unknown`, or empty for what was no call
     Duration took{};
-    std::size_t params_octets{0};
-    std::size_t result_octets{0};
+    std::size_t params_bytes{0};
+    std::size_t result_bytes{0};
     std::optional<int> error_code;
     bool notification{false};
 };
@@ -85,7 +85,7 @@ public:
     void rpc_body_refused();
     void rpc_connection_refused();
     /// A commit that reached the backend: until its answer, and the size of the payload as SSZ.
-    void commit_answered(CommitRoute route, Outcome outcome, Duration took, std::size_t ssz_octets);
+    void commit_answered(CommitRoute route, Outcome outcome, Duration took, std::size_t ssz_bytes);
     /// Parts of a commit: making SSZ of it (zero where it came so); from the proposal to its application, where
     /// that succeeded; the application alone, on every member.
     void payload_transcoded(Duration took);

@@ -130,11 +130,11 @@ std::vector<prometheus::MetricFamily> process_families() {
             MetricType::Counter, (*user + *system) * tick_s);
     add("process_max_fds", "Maximum number of open file descriptors.", MetricType::Gauge,
         limit_of(RLIMIT_NOFILE));
-    if (const auto octets = traffic()) {
+    if (const auto bytes = traffic()) {
         add("process_network_receive_bytes_total", "Number of bytes received by the process over the network.",
-            MetricType::Counter, octets->in);
+            MetricType::Counter, bytes->in);
         add("process_network_transmit_bytes_total", "Number of bytes sent by the process over the network.",
-            MetricType::Counter, octets->out);
+            MetricType::Counter, bytes->out);
     }
     add("process_open_fds", "Number of open file descriptors.", MetricType::Gauge, open_descriptors());
     add("process_resident_memory_bytes", "Resident memory size in bytes.", MetricType::Gauge,

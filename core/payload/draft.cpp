@@ -18,13 +18,13 @@ std::size_t Draft::fixed_size() const noexcept {
     return layout::root_size + layout::fixed_part[version()];
 }
 
-void Draft::set_offsets(std::size_t count, std::size_t octets) noexcept {
+void Draft::set_offsets(std::size_t count, std::size_t bytes) noexcept {
     const auto part = layout::fixed_part[version()];
     const auto transactions = static_cast<std::uint32_t>(part + extra_size);
     layout::put_u32(fixed.data() + layout::extra_data_offset, part);
     layout::put_u32(fixed.data() + layout::transactions_offset, transactions);
     layout::put_u32(fixed.data() + layout::withdrawals_offset,
-                    static_cast<std::uint32_t>(transactions + 4 * count + octets));
+                    static_cast<std::uint32_t>(transactions + 4 * count + bytes));
 }
 
 }  // namespace conductor::payload

@@ -20,7 +20,7 @@ struct Key {
     std::string_view name;
     Form form{Form::data};
     std::size_t offset{0};  ///< in the envelope
-    std::size_t size{0};    ///< octets there
+    std::size_t size{0};    ///< bytes there
     std::string_view type;  ///< as Go's messages call it
 };
 
@@ -85,10 +85,10 @@ struct Draft {
     [[nodiscard]] bool withdrawals_root_is_empty_trie() const noexcept;
     /// 1 … 4, by content (payload.md §2.6 rule 2).
     [[nodiscard]] unsigned version() const noexcept;
-    /// Octets of root and fixed part in that version.
+    /// Bytes of root and fixed part in that version.
     [[nodiscard]] std::size_t fixed_size() const noexcept;
-    /// Fills in the offsets, for `count` transactions of `octets` together.
-    void set_offsets(std::size_t count, std::size_t octets) noexcept;
+    /// Fills in the offsets, for `count` transactions of `bytes` together.
+    void set_offsets(std::size_t count, std::size_t bytes) noexcept;
 };
 
 }  // namespace conductor::payload

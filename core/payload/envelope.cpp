@@ -40,7 +40,7 @@ std::string transactions_fault(ByteSpan region) {
     return {};
 }
 
-// Checks P1 … W2 for one of V3 and V4, in Go's order; empty if the octets decode.
+// Checks P1 … W2 for one of V3 and V4, in Go's order; empty if the bytes decode.
 std::string fault_as(ByteSpan ssz, Version version) {
     const auto number = static_cast<std::size_t>(version);
     const std::size_t fixed = layout::fixed_part[number];
@@ -83,29 +83,29 @@ BlockHash hash_at(ByteSpan ssz, std::size_t offset) {
 
 }  // namespace
 
-// The tag decides the version: the sets of octets that decode as V3 and as V4 are disjoint (§3.2). Go tries V4
+// The tag decides the version: the sets of bytes that decode as V3 and as V4 are disjoint (§3.2). Go tries V4
 // and then reports V3's complaint, whatever was wrong; `precise` keeps what was wrong with the tagged version.
 Result<Envelope, SszError> envelope_from_ssz(Bytes ssz) {
-    const auto octets = ssz.span();
-    if (octets.size() < layout::root_size) {
-        const auto text = "scope too small to decode execution payload: " + to_string(octets.size());
+    const auto bytes = ssz.span();
+    if (bytes.size() < layout::root_size) {
+        const auto text = "scope too small to decode execution payload: " + to_string(bytes.size());
         return SszError{text, text};
     }
-    const bool tagged = octets.size() >= layout::extra_data_offset + 4;
-    const auto tag = tagged ? u32_at(octets.data() + layout::extra_data_offset) : 0;
+    const bool tagged = bytes.size() >= layout::extra_data_offset + 4;
+    const auto tag = tagged ? u32_at(bytes.data() + layout::extra_data_offset) : 0;
     const auto version = tag == layout::fixed_part[4] ? Version::v4 : Version::v3;
-    auto fault = fault_as(octets, version);
+    auto fault = fault_as(bytes, version);
     if (!fault.empty()) {
-        auto reported = version == Version::v3 ? fault : fault_as(octets, Version::v3);
+        auto reported = version == Version::v3 ? fault : fault_as(bytes, Version::v3);
         return SszError{std::move(reported), std::move(fault)};
     }
 
     Envelope envelope;
     envelope.version = version;
-    envelope.number = BlockNumber{u64_at(octets.data() + layout::block_number)};
-    envelope.hash = hash_at(octets, layout::block_hash);
-    envelope.parent = hash_at(octets, layout::parent_hash);
-    envelope.timestamp_s = u64_at(octets.data() + layout::timestamp);
+    envelope.number = BlockNumber{u64_at(bytes.data() + layout::block_number)};
+    envelope.hash = hash_at(bytes, layout::block_hash);
+    envelope.parent = hash_at(bytes, layout::parent_hash);
+    envelope.timestamp_s = u64_at(bytes.data() + layout::timestamp);
     envelope.ssz = std::move(ssz);
     return envelope;
 }

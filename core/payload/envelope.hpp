@@ -1,4 +1,4 @@
-// The execution payload envelope in the one form the conductor keeps: its SSZ octets, exactly as accepted
+// The execution payload envelope in the one form the conductor keeps: its SSZ bytes, exactly as accepted
 // (payload.md §2.8), with the few facts that rules ask for read out of them. Pure.
 #pragma once
 
@@ -13,7 +13,7 @@ namespace conductor::payload {
 
 enum class Version : std::uint8_t { v3 = 3, v4 = 4 };  ///< Ecotone … Holocene; Isthmus and later
 
-/// Octets that decode as V3 or V4. Made by envelope_from_ssz and the transcoder alone.
+/// Bytes that decode as V3 or V4. Made by envelope_from_ssz and the transcoder alone.
 struct Envelope {
     Bytes ssz;
     Version version{Version::v3};
@@ -28,11 +28,11 @@ struct SszError {
     std::string precise;  ///< what is really wrong (§4.1): for the log
 };
 
-/// Checks every offset (payload.md §4.1) and reads the facts; the octets are shared, not copied.
+/// Checks every offset (payload.md §4.1) and reads the facts; the bytes are shared, not copied.
 ///   errors  SszError; empty input has the text of E0 with 0, as Restore says it
 [[nodiscard]] Result<Envelope, SszError> envelope_from_ssz(Bytes ssz);
 
-/// Transactions of an envelope, in order; opaque octets, possibly empty ones (payload.md §2.4).
+/// Transactions of an envelope, in order; opaque bytes, possibly empty ones (payload.md §2.4).
 class Transactions {
 public:
     Transactions() noexcept = default;
@@ -53,16 +53,16 @@ struct Withdrawal {
     std::uint64_t amount_gwei{0};
 };
 
-/// Everything inside an envelope, as views into its octets: valid while they live.
+/// Everything inside an envelope, as views into its bytes: valid while they live.
 struct Fields {
     ByteSpan parent_beacon_block_root, parent_hash, fee_recipient, state_root, receipts_root, logs_bloom,
         prev_randao;
     std::uint64_t block_number{0}, gas_limit{0}, gas_used{0}, timestamp_s{0};
     ByteSpan extra_data;
-    ByteSpan base_fee_per_gas_le;  ///< 32 octets, least significant first
+    ByteSpan base_fee_per_gas_le;  ///< 32 bytes, least significant first
     ByteSpan block_hash;
     Transactions transactions;
-    ByteSpan withdrawals;  ///< 44 octets each; see withdrawal_at
+    ByteSpan withdrawals;  ///< 44 bytes each; see withdrawal_at
     std::uint64_t blob_gas_used{0}, excess_blob_gas{0};
     ByteSpan withdrawals_root;  ///< empty in V3
 };
@@ -74,7 +74,7 @@ struct Fields {
 struct Oddities {
     bool withdrawals_present{false};
     bool excess_blob_gas_set{false};
-    bool extra_data_size{false};         ///< not 0, 9 or 17 octets
+    bool extra_data_size{false};         ///< not 0, 9 or 17 bytes
     bool first_transaction_type{false};  ///< no transaction, or the first is no deposit (type 0x7e)
     bool block_number_huge{false};       ///< 2^63 and above
     bool not_newer{false};               ///< number not above the head's

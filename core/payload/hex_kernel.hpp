@@ -1,4 +1,4 @@
-// Hexadecimal digits to octets at memory speed. One function, three builds of it: the best that the processor
+// Hexadecimal digits to bytes at memory speed. One function, three builds of it: the best that the processor
 // has is chosen once; the portable one is the oracle of the tests. Pure; any thread.
 #pragma once
 
@@ -7,7 +7,7 @@
 
 namespace conductor::payload {
 
-/// Decodes `digits` characters (an even number, either case) to digits/2 octets at `out`. Reads and writes
+/// Decodes `digits` characters (an even number, either case) to digits/2 bytes at `out`. Reads and writes
 /// nothing outside the two ranges, which must not overlap. False: some character is no digit, and what lies
 /// at `out` means nothing.
 [[nodiscard]] bool decode_hex(const char* text, std::size_t digits, std::uint8_t* out) noexcept;

@@ -22,8 +22,8 @@ __attribute__((target("avx2"))) inline void decode_64(const char* text, std::uin
                                                       __m256i& right) noexcept {
     const auto low = decode_32(text, right);
     const auto high = decode_32(text + 32, right);
-    const auto octets = _mm256_permute4x64_epi64(_mm256_packus_epi16(low, high), 0xd8);
-    _mm256_storeu_si256(reinterpret_cast<__m256i*>(out), octets);
+    const auto bytes = _mm256_permute4x64_epi64(_mm256_packus_epi16(low, high), 0xd8);
+    _mm256_storeu_si256(reinterpret_cast<__m256i*>(out), bytes);
 }
 
 }  // namespace

@@ -71,19 +71,19 @@ void Keccak256::absorb(const std::uint8_t* block) noexcept {
     permute(lanes_);
 }
 
-Keccak256& Keccak256::update(ByteSpan octets) noexcept {
+Keccak256& Keccak256::update(ByteSpan bytes) noexcept {
     if (pending_size_ > 0) {
-        const auto take = std::min(rate - pending_size_, octets.size());
-        std::ranges::copy(octets.first(take), pending_.begin() + static_cast<std::ptrdiff_t>(pending_size_));
+        const auto take = std::min(rate - pending_size_, bytes.size());
+        std::ranges::copy(bytes.first(take), pending_.begin() + static_cast<std::ptrdiff_t>(pending_size_));
         pending_size_ += take;
-        octets = octets.subspan(take);
+        bytes = bytes.subspan(take);
         if (pending_size_ < rate) return *this;
         absorb(pending_.data());
         pending_size_ = 0;
     }
-    for (; octets.size() >= rate; octets = octets.subspan(rate)) absorb(octets.data());
-    std::ranges::copy(octets, pending_.begin());
-    pending_size_ = octets.size();
+    for (; bytes.size() >= rate; bytes = bytes.subspan(rate)) absorb(bytes.data());
+    std::ranges::copy(bytes, pending_.begin());
+    pending_size_ = bytes.size();
     return *this;
 }
 

@@ -14,7 +14,7 @@ using Digest = std::array<std::uint8_t, 32>;
 
 class Keccak256 {
 public:
-    Keccak256& update(ByteSpan octets) noexcept;
+    Keccak256& update(ByteSpan bytes) noexcept;
     /// The digest of all that was given; the object is spent.
     [[nodiscard]] Digest finish() noexcept;
 
@@ -27,8 +27,8 @@ private:
     std::size_t pending_size_{0};
 };
 
-[[nodiscard]] inline Digest keccak256(ByteSpan octets) noexcept {
-    return Keccak256{}.update(octets).finish();
+[[nodiscard]] inline Digest keccak256(ByteSpan bytes) noexcept {
+    return Keccak256{}.update(bytes).finish();
 }
 
 }  // namespace conductor::payload

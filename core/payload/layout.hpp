@@ -1,6 +1,6 @@
 // Where everything lies in the SSZ form of an envelope (payload.md §2.2), and how its little-endian numbers
-// are read and written. Offsets count from the envelope's first octet; those stored inside it count from
-// octet 32, the payload's first. Pure.
+// are read and written. Offsets count from the envelope's first byte; those stored inside it count from
+// byte 32, the payload's first. Pure.
 #pragma once
 
 #include <array>

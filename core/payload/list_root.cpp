@@ -10,7 +10,7 @@
 namespace conductor::payload {
 namespace {
 
-using rlp::Octets;
+using rlp::Bytes;
 
 /// The nibbles of RLP(index).
 struct Path {
@@ -52,24 +52,24 @@ private:
     [[nodiscard]] Path path_at(std::size_t position) const { return path_of(index_at(position)); }
 
     // Hex-prefix encoding of the nibbles [from, to) as an RLP string.
-    static Octets compact(const Path& path, std::size_t from, std::size_t to, bool leaf) {
+    static Bytes compact(const Path& path, std::size_t from, std::size_t to, bool leaf) {
         const bool odd = (to - from) % 2 != 0;
         const unsigned flag = leaf ? 2U : 0U;
-        Octets key;
+        Bytes key;
         key.push_back(static_cast<std::uint8_t>(odd ? (flag + 1U) << 4U | path.nibbles[from++] : flag << 4U));
         for (; from < to; from += 2) {
             key.push_back(static_cast<std::uint8_t>(path.nibbles[from] << 4U | path.nibbles[from + 1]));
         }
-        Octets out;
+        Bytes out;
         rlp::append_string(out, key);
         return out;
     }
 
     // A leaf without its value, which may be large and is hashed where it lies.
     struct LeafHead {
-        Octets octets;  // list prefix, path, prefix of the value
+        Bytes bytes;  // list prefix, path, prefix of the value
         ByteSpan value;
-        [[nodiscard]] std::size_t size() const { return octets.size() + value.size(); }
+        [[nodiscard]] std::size_t size() const { return bytes.size() + value.size(); }
     };
     [[nodiscard]] LeafHead leaf(std::size_t position, std::size_t depth) const {
         const auto path = path_at(position);
@@ -78,32 +78,32 @@ private:
         const auto key = compact(path, depth, path.size, true);
         const auto value_prefix = rlp::string_prefix(value);
         LeafHead head;
-        rlp::append(head.octets, rlp::prefix(0xc0, key.size() + value_prefix.size + value.size()).span());
-        rlp::append(head.octets, key);
-        rlp::append(head.octets, value_prefix.span());
+        rlp::append(head.bytes, rlp::prefix(0xc0, key.size() + value_prefix.size + value.size()).span());
+        rlp::append(head.bytes, key);
+        rlp::append(head.bytes, value_prefix.span());
         head.value = value;
         return head;
     }
     [[nodiscard]] Digest leaf_digest(std::size_t position, std::size_t depth) const {
         const auto head = leaf(position, depth);
-        return Keccak256{}.update(head.octets).update(head.value).finish();
+        return Keccak256{}.update(head.bytes).update(head.value).finish();
     }
 
     // The node over two or more positions, encoded.
-    [[nodiscard]] Octets node(std::size_t low, std::size_t high, std::size_t depth) const {
+    [[nodiscard]] Bytes node(std::size_t low, std::size_t high, std::size_t depth) const {
         const auto first = path_at(low);
         const auto last = path_at(high - 1);
         auto fork = depth;
         while (first.nibbles[fork] == last.nibbles[fork]) ++fork;  // no key is a prefix of another
         if (fork == depth) return branch(low, high, depth);
 
-        Octets body = compact(first, depth, fork, false);
+        Bytes body = compact(first, depth, fork, false);
         append_reference(body, branch(low, high, fork));
         return rlp::list(body);
     }
 
-    [[nodiscard]] Octets branch(std::size_t low, std::size_t high, std::size_t depth) const {
-        Octets body;
+    [[nodiscard]] Bytes branch(std::size_t low, std::size_t high, std::size_t depth) const {
+        Bytes body;
         for (std::uint8_t nibble = 0; nibble < 16; ++nibble) {
             const auto end = end_of(nibble, low, high, depth);
             append_child(body, low, end, depth + 1);
@@ -127,20 +127,20 @@ private:
         return low;
     }
 
-    void append_child(Octets& body, std::size_t low, std::size_t high, std::size_t depth) const {
+    void append_child(Bytes& body, std::size_t low, std::size_t high, std::size_t depth) const {
         if (low == high) {
             body.push_back(0x80);
         } else if (high - low > 1) {
             append_reference(body, node(low, high, depth));
         } else if (const auto head = leaf(low, depth); head.size() < 32) {
-            rlp::append(body, head.octets);
+            rlp::append(body, head.bytes);
             rlp::append(body, head.value);
         } else {
-            rlp::append_string(body, Keccak256{}.update(head.octets).update(head.value).finish());
+            rlp::append_string(body, Keccak256{}.update(head.bytes).update(head.value).finish());
         }
     }
-    // A node below 32 octets stands in its parent itself, any other by its digest.
-    static void append_reference(Octets& body, const Octets& encoded) {
+    // A node below 32 bytes stands in its parent itself, any other by its digest.
+    static void append_reference(Bytes& body, const Bytes& encoded) {
         if (encoded.size() < 32) {
             rlp::append(body, encoded);
         } else {

@@ -9,24 +9,24 @@
 
 namespace conductor::payload::rlp {
 
-using Octets = std::vector<std::uint8_t>;
+using Bytes = std::vector<std::uint8_t>;
 
-/// The octets in front of a body; `small` 0x80 for a string, 0xc0 for a list.
+/// The bytes in front of a body; `small` 0x80 for a string, 0xc0 for a list.
 struct Prefix {
-    std::array<std::uint8_t, 9> octets{};
+    std::array<std::uint8_t, 9> bytes{};
     std::size_t size{0};
-    [[nodiscard]] ByteSpan span() const noexcept { return {octets.data(), size}; }
+    [[nodiscard]] ByteSpan span() const noexcept { return {bytes.data(), size}; }
 };
 [[nodiscard]] Prefix prefix(std::uint8_t small, std::uint64_t body) noexcept;
-/// The same for a string, which is its own prefix if it is one octet below 0x80.
+/// The same for a string, which is its own prefix if it is one byte below 0x80.
 [[nodiscard]] Prefix string_prefix(ByteSpan text) noexcept;
 
-void append(Octets& out, ByteSpan octets);
-void append_string(Octets& out, ByteSpan text);
+void append(Bytes& out, ByteSpan bytes);
+void append_string(Bytes& out, ByteSpan text);
 /// Minimal big-endian; zero is the empty string.
-void append_integer(Octets& out, std::uint64_t value);
-void append_integer_le(Octets& out, ByteSpan little_endian);
+void append_integer(Bytes& out, std::uint64_t value);
+void append_integer_le(Bytes& out, ByteSpan little_endian);
 /// `body`, which holds encoded items, as a list.
-[[nodiscard]] Octets list(ByteSpan body);
+[[nodiscard]] Bytes list(ByteSpan body);
 
 }  // namespace conductor::payload::rlp

@@ -84,11 +84,11 @@ Result<void, ErrorText> read_quantity(const json::RawValue& value, const Place& 
     if (text.size() > 2 * out.size()) {
         return cannot_unmarshal("hex number > " + to_string(8 * out.size()) + " bits", place);
     }
-    for (auto& octet : out) {
+    for (auto& byte : out) {
         if (text.empty()) break;
         const auto take = std::min<std::size_t>(2, text.size());
         const char pair[2]{take == 2 ? text[text.size() - 2] : '0', text.back()};
-        if (!decode_hex(pair, 2, &octet)) return cannot_unmarshal("invalid hex string", place);
+        if (!decode_hex(pair, 2, &byte)) return cannot_unmarshal("invalid hex string", place);
         text.remove_suffix(take);
     }
     return {};

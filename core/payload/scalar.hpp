@@ -23,7 +23,7 @@ struct Place {
 /// `json: cannot unmarshal {what} into Go struct field … of type …`
 [[nodiscard]] ErrorText cannot_unmarshal(std::string_view what, const Place& place);
 
-/// DATA of exactly out.size() octets.
+/// DATA of exactly out.size() bytes.
 [[nodiscard]] Result<void, ErrorText> read_fixed(const json::RawValue& value, const Place& place,
                                                  std::span<std::uint8_t> out);
 /// DATA of any length, appended to `out`.

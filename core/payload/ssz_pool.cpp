@@ -11,11 +11,11 @@ namespace conductor::payload {
 struct SszPool::Shelf {
     explicit Shelf(Limits allowed) : limits{allowed} { idle.reserve(limits.idle_buffers); }
 
-    Buffer take(std::size_t octets) {
+    Buffer take(std::size_t bytes) {
         const std::scoped_lock lock{mutex};
         auto best = idle.end();
         for (auto it = idle.begin(); it != idle.end(); ++it) {
-            if (it->capacity >= octets && (best == idle.end() || it->capacity < best->capacity)) best = it;
+            if (it->capacity >= bytes && (best == idle.end() || it->capacity < best->capacity)) best = it;
         }
         if (best == idle.end()) return {};
         auto buffer = std::move(*best);
@@ -27,7 +27,7 @@ struct SszPool::Shelf {
     // What is not kept is freed here, outside the lock.
     void put(Buffer buffer) {
         const std::scoped_lock lock{mutex};
-        if (idle.size() >= limits.idle_buffers || buffer.capacity > limits.idle_octets - held) return;
+        if (idle.size() >= limits.idle_buffers || buffer.capacity > limits.idle_bytes - held) return;
         held += buffer.capacity;
         idle.push_back(std::move(buffer));
     }
@@ -41,13 +41,13 @@ struct SszPool::Shelf {
 SszPool::SszPool() : SszPool(Limits{}) {}
 SszPool::SszPool(Limits limits) : shelf_{std::make_shared<Shelf>(limits)} {}
 
-std::shared_ptr<SszPool::Buffer> SszPool::take(std::size_t octets) {
-    auto buffer = shelf_->take(octets);
-    if (!buffer.octets) {
+std::shared_ptr<SszPool::Buffer> SszPool::take(std::size_t bytes) {
+    auto buffer = shelf_->take(bytes);
+    if (!buffer.bytes) {
         // Whole mebibytes, so that blocks of similar size share buffers.
         constexpr std::size_t grain = 1U << 20U;
-        buffer.capacity = (octets + grain - 1) / grain * grain;
-        buffer.octets = std::make_unique_for_overwrite<std::uint8_t[]>(buffer.capacity);
+        buffer.capacity = (bytes + grain - 1) / grain * grain;
+        buffer.bytes = std::make_unique_for_overwrite<std::uint8_t[]>(buffer.capacity);
     }
     const auto give_back = [shelf = shelf_](Buffer* lent) {
         shelf->put(std::move(*lent));
@@ -61,7 +61,7 @@ std::size_t SszPool::idle_buffers() const {
     return shelf_->idle.size();
 }
 
-std::size_t SszPool::idle_octets() const {
+std::size_t SszPool::idle_bytes() const {
     const std::scoped_lock lock{shelf_->mutex};
     return shelf_->held;
 }

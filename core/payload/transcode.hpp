@@ -44,7 +44,7 @@ struct CommitCall {
 };
 
 /// Recognises exactly one call of `conductor_commitUnsafePayload` with one regular envelope, in any order of
-/// members. Nothing: take the exact way; the body is octet for octet what it was.
+/// members. Nothing: take the exact way; the body is byte for byte what it was.
 [[nodiscard]] std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool);
 
 /// The JSON that Go prints for the envelope (§1.7).

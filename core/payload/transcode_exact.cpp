@@ -117,13 +117,13 @@ private:
         constexpr std::size_t longest_token = 2 * layout::max_extra_data + 4;
         if (value.raw.size() > longest_token) {
             return ErrorText{"input too long, expected at most 32 hex-encoded, 0x-prefixed, bytes: " +
-                             hex(as_octets(value.raw))};
+                             hex(byte_view(value.raw))};
         }
-        std::vector<std::uint8_t> octets;
-        auto done = read_data(value, place, octets);
+        std::vector<std::uint8_t> bytes;
+        auto done = read_data(value, place, bytes);
         if (!done) return done;
-        std::ranges::copy(octets, draft.extra.begin());
-        draft.extra_size = octets.size();
+        std::ranges::copy(bytes, draft.extra.begin());
+        draft.extra_size = bytes.size();
         return {};
     }
 
@@ -201,15 +201,15 @@ Bytes encode(Payload& payload) {
     std::vector<std::uint8_t> ssz;
     ssz.reserve(fixed + draft.extra_size + 4 * payload.ends.size() + payload.bodies.size() +
                 withdrawals.size());
-    const auto append = [&ssz](ByteSpan octets) { ssz.insert(ssz.end(), octets.begin(), octets.end()); };
+    const auto append = [&ssz](ByteSpan bytes) { ssz.insert(ssz.end(), bytes.begin(), bytes.end()); };
     append(ByteSpan{draft.fixed}.first(fixed));
     append(ByteSpan{draft.extra}.first(draft.extra_size));
     auto offset = static_cast<std::uint32_t>(4 * payload.ends.size());
     const auto table = offset;
     for (const auto end : payload.ends) {
-        std::array<std::uint8_t, 4> octets{};
-        layout::put_u32(octets.data(), offset);
-        append(octets);
+        std::array<std::uint8_t, 4> bytes{};
+        layout::put_u32(bytes.data(), offset);
+        append(bytes);
         offset = table + end;
     }
     append(payload.bodies);

@@ -115,9 +115,9 @@ public:
     [[nodiscard]] bool complete() const noexcept;
     [[nodiscard]] const char* id_key_end() const noexcept { return id_key_end_; }
     [[nodiscard]] Draft& draft() noexcept { return draft_; }
-    [[nodiscard]] std::size_t octets() const noexcept { return octets_; }
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
     [[nodiscard]] std::size_t count() const noexcept { return count_; }
-    /// Completes the octets: header in front, offsets turned round. Where they begin; they end with the bodies.
+    /// Completes the bytes: header in front, offsets turned round. Where they begin; they end with the bodies.
     std::uint8_t* finish() noexcept;
 
 private:
@@ -196,12 +196,12 @@ private:
         if (!has_prefix(text, size) || size < 3 || size > 2 + 2 * out.size()) return false;
         if (text[2] == '0' && size > 3) return false;
         const char* last = text + size;
-        for (auto& octet : out) {
+        for (auto& byte : out) {
             if (last == text + 2) break;
             const char low = *--last;
             const char high = last == text + 2 ? '0' : *--last;
             const char pair[2]{high, low};
-            if (!decode_hex(pair, 2, &octet)) return false;
+            if (!decode_hex(pair, 2, &byte)) return false;
         }
         return true;
     }
@@ -223,10 +223,10 @@ private:
     }
     bool transaction(const char* text, std::size_t size) {
         if (!has_prefix(text, size) || size % 2 != 0 || count_ == layout::max_transactions) return false;
-        if (!decode_hex(text + 2, size - 2, bodies_ + octets_)) return false;
+        if (!decode_hex(text + 2, size - 2, bodies_ + bytes_)) return false;
         ++count_;
-        layout::put_u32(bodies_ - 4 * count_, static_cast<std::uint32_t>(octets_));
-        octets_ += size / 2 - 1;
+        layout::put_u32(bodies_ - 4 * count_, static_cast<std::uint32_t>(bytes_));
+        bytes_ += size / 2 - 1;
         return true;
     }
 
@@ -241,7 +241,7 @@ private:
     std::size_t next_key_{0};
     Draft draft_;
     std::uint8_t* bodies_;  ///< in front of them lie the starts of the transactions, the first one nearest
-    std::size_t octets_{0};
+    std::size_t bytes_{0};
     std::size_t count_{0};
 };
 
@@ -264,7 +264,7 @@ std::uint8_t* CallHandler::finish() noexcept {
         layout::put_u32(table + 4 * high, last + size);
         layout::put_u32(table + 4 * low, first + size);
     }
-    draft_.set_offsets(count_, octets_);
+    draft_.set_offsets(count_, bytes_);
     std::uint8_t* const extra = table - draft_.extra_size;
     std::memcpy(extra, draft_.extra.data(), draft_.extra_size);
     std::uint8_t* const begin = extra - draft_.fixed_size();
@@ -292,7 +292,7 @@ std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool) {
     if (text.find('\\') != std::string_view::npos) return std::nullopt;
 
     const auto buffer = pool.take(headroom + text.size() / 2);
-    CallHandler handler{buffer->octets.get() + headroom};
+    CallHandler handler{buffer->bytes.get() + headroom};
     rapidjson::Reader reader;
     rapidjson::InsituStringStream stream{body.data()};
     if (reader.Parse<flags>(stream, handler).IsError() || !handler.complete()) return std::nullopt;
@@ -300,10 +300,10 @@ std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool) {
     if (!id) return std::nullopt;
 
     const auto* const begin = handler.finish();
-    const auto* const end = buffer->octets.get() + headroom + handler.octets();
-    const ByteSpan octets{begin, end};
+    const auto* const end = buffer->bytes.get() + headroom + handler.bytes();
+    const ByteSpan bytes{begin, end};
     auto envelope =
-        envelope_from_ssz(octets.size() < small_payload ? Bytes::copy_of(octets) : Bytes{buffer, octets});
+        envelope_from_ssz(bytes.size() < small_payload ? Bytes::copy_of(bytes) : Bytes{buffer, bytes});
     CONDUCTOR_CHECK(envelope.has_value());
     return CommitCall{*id, *std::move(envelope)};
 }

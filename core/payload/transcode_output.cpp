@@ -29,19 +29,19 @@ public:
     void comma() {
         if (text_.back() != '{' && text_.back() != '[') text_ += ',';
     }
-    void data(ByteSpan octets) {
+    void data(ByteSpan bytes) {
         text_ += "\"0x";
-        for (const auto octet : octets) text_.append(pairs[octet].data(), 2);
+        for (const auto byte : bytes) text_.append(pairs[byte].data(), 2);
         text_ += '"';
     }
     // Shortest digits of a little-endian number.
-    void quantity(ByteSpan octets) {
-        while (!octets.empty() && octets.back() == 0) octets = octets.first(octets.size() - 1);
+    void quantity(ByteSpan bytes) {
+        while (!bytes.empty() && bytes.back() == 0) bytes = bytes.first(bytes.size() - 1);
         text_ += "\"0x";
         const auto first = text_.size();
-        for (auto it = octets.rbegin(); it != octets.rend(); ++it) text_.append(pairs[*it].data(), 2);
-        if (octets.empty()) text_ += '0';
-        if (!octets.empty() && text_[first] == '0') text_.erase(first, 1);
+        for (auto it = bytes.rbegin(); it != bytes.rend(); ++it) text_.append(pairs[*it].data(), 2);
+        if (bytes.empty()) text_ += '0';
+        if (!bytes.empty() && text_[first] == '0') text_.erase(first, 1);
         text_ += '"';
     }
     std::string take() { return std::move(text_); }

@@ -10,7 +10,7 @@ bool is_reset_entry(ByteSpan data) noexcept {
 }
 
 Bytes reset_entry(const Envelope& envelope) {
-    const auto prefix = as_octets(reset_prefix);
+    const auto prefix = byte_view(reset_prefix);
     const auto ssz = envelope.ssz.span();
     std::vector<std::uint8_t> data;
     data.reserve(prefix.size() + ssz.size());

@@ -1,5 +1,5 @@
 // The replicated state: at most one payload, the newest unsafe block (payload.md §4.5, §5; raft-wire 6). Every
-// member must reach the same verdict on the same octets, Go members included, so the rule is Go's: a payload
+// member must reach the same verdict on the same bytes, Go members included, so the rule is Go's: a payload
 // becomes the head iff there is none or its number is greater. Hashes play no part. Pure; core thread.
 #pragma once
 
@@ -44,12 +44,12 @@ class UnsafeHead {
 public:
     /// Applies one committed command. Total: whatever it holds, there is a verdict.
     [[nodiscard]] ApplyResult apply(Bytes data);
-    /// Replaces the head by that of a snapshot, unconditionally; no octets mean no head.
+    /// Replaces the head by that of a snapshot, unconditionally; no bytes mean no head.
     ///   errors  undecodable: the head is what it was
     [[nodiscard]] Result<void, SszError> restore(Bytes snapshot);
 
     [[nodiscard]] const std::optional<Envelope>& head() const noexcept { return head_; }
-    /// The octets of a snapshot of this state: those that were accepted, or none.
+    /// The bytes of a snapshot of this state: those that were accepted, or none.
     [[nodiscard]] Bytes snapshot() const { return head_ ? head_->ssz : Bytes{}; }
 
 private:

@@ -49,15 +49,15 @@ Result<void, ErrorText> WithdrawalList::read_members(const json::RawValue& objec
         return cannot_unmarshal(json::kind_name(object.kind),
                                 {"executionPayload.", "withdrawals", "types.Withdrawal"});
     }
-    if (slot.null) slot = {.null = false, .octets = {}};
-    auto octets = slot.octets;
+    if (slot.null) slot = {.null = false, .bytes = {}};
+    auto bytes = slot.bytes;
     json::MemberCursor members{object};
     while (const auto member = members.next()) {
         for (const auto& key : keys) {
             if (!json::key_matches(member->key, key.name)) continue;
-            const auto out = std::span{octets}.subspan(key.offset, key.size);
+            const auto out = std::span{bytes}.subspan(key.offset, key.size);
             if (member->value.kind == json::Kind::null) {
-                std::ranges::copy(std::span{slot.octets}.subspan(key.offset, key.size), out.begin());
+                std::ranges::copy(std::span{slot.bytes}.subspan(key.offset, key.size), out.begin());
                 continue;
             }
             const bool address = key.size == 20;
@@ -67,7 +67,7 @@ Result<void, ErrorText> WithdrawalList::read_members(const json::RawValue& objec
             if (!done) return done;
         }
     }
-    slot.octets = octets;
+    slot.bytes = bytes;
     return {};
 }
 
@@ -79,7 +79,7 @@ bool WithdrawalList::has_null() const noexcept {
 std::vector<std::uint8_t> WithdrawalList::encoded() const {
     std::vector<std::uint8_t> out;
     for (const auto& slot : std::span{slots_}.first(std::min(size_, kept))) {
-        out.insert(out.end(), slot.octets.begin(), slot.octets.end());
+        out.insert(out.end(), slot.bytes.begin(), slot.bytes.end());
     }
     if (size_ > kept) out.resize(out.size() + layout::withdrawal_size);
     return out;

@@ -32,7 +32,7 @@ private:
     static constexpr std::size_t kept = layout::max_withdrawals;
     struct Slot {
         bool null{true};
-        std::array<std::uint8_t, layout::withdrawal_size> octets{};
+        std::array<std::uint8_t, layout::withdrawal_size> bytes{};
     };
 
     static Result<void, ErrorText> read_members(const json::RawValue& object, Slot& slot);

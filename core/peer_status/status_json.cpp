@@ -18,14 +18,14 @@ constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
 
 // ---- writing -----------------------------------------------------------------------------------------------
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
     std::string out;
     json_quote(out, text);
     return out;
 }
 
 std::string text_or_null(std::string_view text) {
-    return text.empty() ? std::string{"null"} : quoted(text);
+    return text.empty() ? std::string{"null"} : in_quotes(text);
 }
 
 std::string json_of(Tristate membership) {
@@ -40,8 +40,8 @@ std::string json_of(const std::optional<Duration>& span) {
 
 std::string json_of(const std::optional<Head>& head) {
     if (!head) return "null";
-    return R"({"number":)" + std::to_string(head->number.value()) + R"(,"hash":)" + quoted(to_hex(head->hash)) +
-           "}";
+    return R"({"number":)" + std::to_string(head->number.value()) + R"(,"hash":)" +
+           in_quotes(to_hex(head->hash)) + "}";
 }
 
 std::string_view name_of(Protocol protocol) {
@@ -57,7 +57,7 @@ std::string_view name_of(Protocol protocol) {
 }
 
 std::string members(const ServerId& id, const Status& status) {
-    return R"("id":)" + quoted(id.text()) + R"(,"version":)" + text_or_null(status.version) +
+    return R"("id":)" + in_quotes(id.text()) + R"(,"version":)" + text_or_null(status.version) +
            R"(,"protocol":)" + text_or_null(name_of(status.protocol)) + R"(,"leaseTimeoutMs":)" +
            json_of(status.lease_timeout) + R"(,"health":)" + text_or_null(to_text(status.health)) +
            R"(,"paused":)" + json_of(status.paused) + R"(,"overridden":)" + json_of(status.overridden) +
@@ -101,9 +101,9 @@ bool read(const RawValue& value, BlockHash& out) {
     if (value.kind != Kind::string) return false;
     const auto text = json::unescape(value.raw);
     if (!text.starts_with("0x")) return false;
-    const auto octets = from_hex(std::string_view{text}.substr(2));
-    if (!octets || octets->size() != out.bytes.size()) return false;
-    std::ranges::copy(*octets, out.bytes.begin());
+    const auto bytes = from_hex(std::string_view{text}.substr(2));
+    if (!bytes || bytes->size() != out.bytes.size()) return false;
+    std::ranges::copy(*bytes, out.bytes.begin());
     return true;
 }
 

@@ -15,8 +15,8 @@ constexpr std::uint32_t flags_that_bind = 0xffffU;  // bits 16-31 are hints that
 
 template <class T>
 const T& at_stride(const T* first, std::uint32_t index, std::uint32_t stride) {
-    const auto* octets = reinterpret_cast<const unsigned char*>(first);
-    return *reinterpret_cast<const T*>(octets + std::size_t{index} * stride);
+    const auto* bytes = reinterpret_cast<const unsigned char*>(first);
+    return *reinterpret_cast<const T*>(bytes + std::size_t{index} * stride);
 }
 
 std::string or_empty(const char* text) {

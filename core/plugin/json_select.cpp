@@ -20,7 +20,7 @@ struct Found {
 };
 
 void append_utf8(std::string& out, std::uint32_t code) {
-    const auto put = [&out](std::uint32_t octet) { out.push_back(static_cast<char>(octet)); };
+    const auto put = [&out](std::uint32_t byte) { out.push_back(static_cast<char>(byte)); };
     if (code < 0x80) return put(code);
     if (code < 0x800) {
         put(0xc0U | (code >> 6U));
@@ -334,14 +334,14 @@ std::string json_quoted(std::string_view text) {
     constexpr std::string_view digits = "0123456789abcdef";
     std::string out{'"'};
     for (const char c : text) {
-        const auto octet = static_cast<unsigned char>(c);
+        const auto byte = static_cast<unsigned char>(c);
         if (c == '"' || c == '\\') {
             out += '\\';
             out += c;
-        } else if (octet < 0x20) {
+        } else if (byte < 0x20) {
             out += "\\u00";
-            out += digits[octet >> 4U];
-            out += digits[octet & 15U];
+            out += digits[byte >> 4U];
+            out += digits[byte & 15U];
         } else {
             out += c;
         }

@@ -48,7 +48,7 @@ public:
         struct stat st{};
         return ::fstat(fd_, &st) == 0 && S_ISREG(st.st_mode);
     }
-    /// All of `count` octets at `offset`, or false.
+    /// All of `count` bytes at `offset`, or false.
     bool read(void* to, std::size_t count, std::uint64_t offset) const {
         auto* at = static_cast<char*>(to);
         while (count > 0) {

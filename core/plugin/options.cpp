@@ -134,7 +134,7 @@ private:
             case OptionType::bytes:
                 if (const auto* i = std::get_if<std::int64_t>(&raw.value)) return in_range(spec, raw, *i);
                 if (const auto* s = std::get_if<std::string>(&raw.value))
-                    if (const auto octets = size_octets(*s)) return in_range(spec, raw, *octets);
+                    if (const auto bytes = size_bytes(*s)) return in_range(spec, raw, *bytes);
                 return wrong(spec, raw, "is not a size; write a number with B, KiB, MiB, GiB or TiB");
             case OptionType::string:
                 return string(spec, raw);

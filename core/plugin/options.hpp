@@ -38,7 +38,7 @@ struct RawOption {
     std::vector<RawValue> values;
 };
 
-/// Integers, booleans, durations (ns) and sizes (octets); reals; strings, choices and names of endpoints.
+/// Integers, booleans, durations (ns) and sizes (bytes); reals; strings, choices and names of endpoints.
 using OptionValue = std::variant<std::int64_t, double, std::string>;
 struct OptionValues {
     std::map<std::string, std::vector<OptionValue>, std::less<>> values;
@@ -51,7 +51,7 @@ struct OptionValues {
     const std::string& subject, const Place& place, const Descriptor& descriptor,
     const std::vector<RawOption>& raw, const std::vector<std::string>& endpoints);
 
-/// Whether `name` can name an instance: [a-z0-9-], 1 to 63 octets.
+/// Whether `name` can name an instance: [a-z0-9-], 1 to 63 bytes.
 [[nodiscard]] bool is_instance_name(std::string_view name) noexcept;
 
 }  // namespace conductor::plugin

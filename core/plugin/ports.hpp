@@ -58,7 +58,7 @@ struct HttpCall {
     std::string_view body;      ///< JSON; empty for GET
     SteadyTime deadline{SteadyTime::max()};  ///< max: the endpoint's own timeout holds
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
-    std::size_t limit{0};                    ///< octets of body, beyond which the answer is `too_large`
+    std::size_t limit{0};                    ///< bytes of body, beyond which the answer is `too_large`
 };
 
 struct HttpReply {

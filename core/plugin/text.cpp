@@ -17,7 +17,7 @@ bool continues(std::string_view text, std::size_t at) {
 }
 
 constexpr std::string_view struck = "***";
-constexpr std::size_t telling = 4;  // octets of a secret that are worth hiding
+constexpr std::size_t telling = 4;  // bytes of a secret that are worth hiding
 
 // C0, DEL and C1: a terminal obeys the last as well.
 bool is_control(std::uint32_t code) {

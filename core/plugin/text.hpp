@@ -11,7 +11,7 @@
 
 namespace conductor::plugin {
 
-/// Bounds of what a plugin may say (octets).
+/// Bounds of what a plugin may say (bytes).
 inline constexpr std::size_t error_bound = 1024;
 inline constexpr std::size_t reason_bound = 64;
 inline constexpr std::size_t detail_bound = 4096;
@@ -25,7 +25,7 @@ inline constexpr std::size_t payload_bound = 32 * 1024 * 1024;
     return text.data == nullptr ? std::string_view{} : std::string_view{text.data, text.size};
 }
 
-/// The host's side of a sink: keeps at most `bound` octets, cuts between characters, remembers that it cut. Its
+/// The host's side of a sink: keeps at most `bound` bytes, cuts between characters, remembers that it cut. Its
 /// address is in the sink, so it does not move.
 class BoundedText {
 public:
@@ -48,10 +48,10 @@ private:
 };
 
 /// Malformed UTF-8 becomes U+FFFD, a control character a space, and each of `secrets` three asterisks; so does
-/// the beginning of one, of 4 octets at least, where the text ends with it: it may have been cut there.
+/// the beginning of one, of 4 bytes at least, where the text ends with it: it may have been cut there.
 [[nodiscard]] std::string mended(std::string_view text, std::span<const std::string> secrets = {});
 
-/// Whether `text` is a slug: [a-z0-9._-], 1 to 64 octets.
+/// Whether `text` is a slug: [a-z0-9._-], 1 to 64 bytes.
 [[nodiscard]] bool is_slug(std::string_view text) noexcept;
 
 /// ` did you mean "x"?` or nothing.

@@ -18,7 +18,7 @@ constexpr std::size_t read_size = 16 * 1024;
 struct TlsClient::Outcome {
     std::optional<http::Answer> answer;
     HttpError failure;
-    bool never_began{false};    ///< the connection ended before an octet of an answer
+    bool never_began{false};    ///< the connection ended before a byte of an answer
     bool never_arrived{false};  ///< the peer cannot hold the whole request
 };
 
@@ -30,7 +30,7 @@ std::size_t TlsClient::kept() const {
     return kept_;
 }
 
-// As http::Client does it: what is dead before an octet of an answer came is tried again where the peer cannot
+// As http::Client does it: what is dead before a byte of an answer came is tried again where the peer cannot
 // have acted, or may act twice.
 Result<http::Answer, HttpError> TlsClient::exchange(const std::shared_ptr<const TlsTrust>& trust,
                                                     const TlsCall& call, const Lookup& lookup) {
@@ -100,7 +100,7 @@ TlsClient::Outcome TlsClient::attempt(Connection connection, const std::shared_p
         outcome.failure = {Kind::unreachable, reader.complaint()};
     } else if (progress == Progress::too_large) {
         outcome.failure = {Kind::too_large,
-                           "answer of more than " + std::to_string(call.answer_limit) + " octets"};
+                           "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
     } else {
         outcome.answer = std::move(reader.answer());
         if (reader.reusable() && !unsent) keep(std::move(connection), trust, call.place);

@@ -55,11 +55,11 @@ std::optional<HttpError> TlsConnection::greet(const std::string& host) {
     }
 }
 
-std::optional<HttpError> TlsConnection::send(std::string_view octets, std::size_t& sent) {
-    auto rest = octets;
+std::optional<HttpError> TlsConnection::send(std::string_view bytes, std::size_t& sent) {
+    auto rest = bytes;
     while (true) {
         const auto step = session_.send(rest);
-        sent = octets.size() - rest.size();
+        sent = bytes.size() - rest.size();
         if (step == TlsSession::Step::done) return std::nullopt;
         if (auto failed = more(step)) return failed;
     }

@@ -31,11 +31,11 @@ public:
     std::optional<HttpError> connect(const boost::asio::ip::tcp::endpoint& to);
     /// `host` is what the certificate must name.
     std::optional<HttpError> greet(const std::string& host);
-    /// `sent` is how much of `octets` has left this machine.
-    std::optional<HttpError> send(std::string_view octets, std::size_t& sent);
+    /// `sent` is how much of `bytes` has left this machine.
+    std::optional<HttpError> send(std::string_view bytes, std::size_t& sent);
     /// What comes next, in `buffer`; empty: the peer sends no more.
     Result<std::string_view, HttpError> receive(std::string& buffer);
-    /// Nothing can be read, neither an end nor octets that nobody asked for.
+    /// Nothing can be read, neither an end nor bytes that nobody asked for.
     [[nodiscard]] bool quiet() const;
 
 private:

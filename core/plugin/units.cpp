@@ -12,7 +12,7 @@ std::optional<std::int64_t> duration_ns(std::string_view text) {
     return value ? std::optional<std::int64_t>{value->count()} : std::nullopt;
 }
 
-std::optional<std::int64_t> size_octets(std::string_view text) {
+std::optional<std::int64_t> size_bytes(std::string_view text) {
     constexpr std::pair<std::string_view, unsigned> units[] = {
         {"B", 0}, {"KiB", 10}, {"MiB", 20}, {"GiB", 30}, {"TiB", 40}};
     std::int64_t count = 0;

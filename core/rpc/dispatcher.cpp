@@ -95,9 +95,9 @@ asio::awaitable<Dispatcher::Outcome> Dispatcher::handle(const Message& message, 
     facts.changes = outcome.changes;
     if (message.params) facts.params = message.params->raw;
     facts.notification = message.is_notification();
-    facts.params_octets = message.params ? message.params->raw.size() : 0;
+    facts.params_bytes = message.params ? message.params->raw.size() : 0;
     if (outcome.answer) {
-        facts.result_octets = outcome.answer->size();
+        facts.result_bytes = outcome.answer->size();
         if (!facts.notification) outcome.text = result_text(id, *outcome.answer);
     } else {
         facts.error_code = outcome.answer.error().code;
@@ -123,7 +123,7 @@ asio::awaitable<RpcAnswer> Dispatcher::dispatch(Frame frame, Caller caller) cons
     co_return answer;
 }
 
-// Go answers a batch of any length with an answer of any length; forty octets of answer for each octet of
+// Go answers a batch of any length with an answer of any length; forty bytes of answer for each byte of
 // request let one client use up the memory of the host, hence the limits.
 asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
     json::ElementCursor elements{frame.value};
@@ -148,7 +148,7 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
         }
         const auto outcome = co_await handle(message, caller);
         answer.from_transport = outcome.late;
-        full = answer.body.size() + outcome.text.size() > limits_.answer_octets;
+        full = answer.body.size() + outcome.text.size() > limits_.answer_bytes;
         if (!full) {
             add(outcome.text);
             continue;

@@ -80,7 +80,7 @@ public:
         insert(std::move(name), std::move(method));
     }
 
-    /// Null where there is none. Names are compared octet for octet.
+    /// Null where there is none. Names are compared byte for byte.
     [[nodiscard]] const Method* find(std::string_view name) const;
     /// Sorted.
     [[nodiscard]] std::vector<std::string> names() const;

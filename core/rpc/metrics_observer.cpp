@@ -3,7 +3,7 @@
 namespace conductor::rpc {
 
 void MetricsObserver::call_answered(const CallFacts& facts) {
-    metrics_.rpc_answered({facts.method, facts.took, facts.params_octets, facts.result_octets, facts.error_code,
+    metrics_.rpc_answered({facts.method, facts.took, facts.params_bytes, facts.result_bytes, facts.error_code,
                            facts.notification});
     next_.call_answered(facts);
 }
@@ -17,7 +17,7 @@ void MetricsObserver::commit_answered(const CommitFacts& facts) {
     const bool stored = facts.error.empty();
     metrics_.commit_answered(
         facts.via == CommitVia::json ? metrics::CommitRoute::json : metrics::CommitRoute::binary,
-        stored ? metrics::Outcome::success : metrics::Outcome::failure, facts.took, facts.octets);
+        stored ? metrics::Outcome::success : metrics::Outcome::failure, facts.took, facts.bytes);
     // The same wait is what op-conductor of Base calls the raft apply of a commit that succeeded.
     if (stored) metrics_.payload_replicated(facts.took);
     next_.commit_answered(facts);

@@ -23,8 +23,8 @@ struct CallFacts {
     std::string_view peer;    ///< who asked, `host:port`
     bool changes{false};      ///< a method that may change something
     Duration took{};
-    std::size_t params_octets{0};
-    std::size_t result_octets{0};
+    std::size_t params_bytes{0};
+    std::size_t result_bytes{0};
     std::optional<int> error_code;
     bool notification{false};
 };
@@ -37,7 +37,7 @@ struct CommitFacts {
     BlockNumber number;
     BlockHash hash;  ///< as its sender claims it
     Duration took{};
-    std::size_t octets{0};   ///< as SSZ
+    std::size_t bytes{0};    ///< as SSZ
     std::string_view error;  ///< empty: it was stored
 };
 

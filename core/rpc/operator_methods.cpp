@@ -84,11 +84,11 @@ asio::awaitable<Answer> reset_head(GroupOperator& group, Params params) {
     const auto arguments = decode_params<std::string>(params);
     if (!arguments) co_return arguments.error();
     const auto& text = std::get<0>(*arguments);
-    const auto octets = from_hex(text);
+    const auto bytes = from_hex(text);
     BlockHash hash;
-    if (!text.starts_with("0x") || !octets || octets->size() != hash.bytes.size())
+    if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
         co_return params_detail::invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
-    std::ranges::copy(*octets, hash.bytes.begin());
+    std::ranges::copy(*bytes, hash.bytes.begin());
     Begin begin = [&group, hash](OperatorDone done) { group.reset_head(hash, std::move(done)); };
     Wording wording;
     co_return co_await outcome_of(std::move(begin), std::move(wording));

@@ -205,7 +205,7 @@ asio::awaitable<RpcAnswer> Routes::answer_fast_commit(std::string id, payload::E
     facts.id = id;
     facts.peer = request.peer;
     facts.changes = true;
-    facts.params_octets = request.body.buffer().size();
+    facts.params_bytes = request.body.buffer().size();
     auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
 
@@ -213,7 +213,7 @@ asio::awaitable<RpcAnswer> Routes::answer_fast_commit(std::string id, payload::E
     RpcError error{code::timeout, "request timed out", {}};
     if (stored && *stored) {
         constexpr std::string_view result{"null"};
-        facts.result_octets = result.size();
+        facts.result_bytes = result.size();
         answer.body = result_text(id, result);
     } else {
         if (stored) error = stored->error();

@@ -16,7 +16,7 @@ namespace {
 // A buffer that once held a huge line gives the memory back.
 constexpr std::size_t kept_capacity = 64 * 1024;
 // A slow reader is waited for, but all the waits together cost no leader its lease.
-constexpr std::chrono::milliseconds patience{200};
+constexpr std::chrono::milliseconds time_limit{200};
 constexpr std::chrono::seconds between_waits{2};
 
 /// How standard output stands with its reader.
@@ -33,7 +33,7 @@ bool has_room() noexcept {
     const auto now = std::chrono::steady_clock::now();
     if (now < outlet.patient_from) return false;
     outlet.patient_from = now + between_waits;
-    return ::poll(&state, 1, static_cast<int>(patience.count())) > 0;
+    return ::poll(&state, 1, static_cast<int>(time_limit.count())) > 0;
 }
 
 LogTime system_now() {

@@ -55,9 +55,9 @@ bool says(const std::string& text, std::string_view part) {
 std::string to_hex(const Hash& hash) {
     constexpr char digits[] = "0123456789abcdef";
     std::string out{"0x"};
-    for (const auto octet : hash) {
-        out += digits[octet >> 4];
-        out += digits[octet & 15];
+    for (const auto byte : hash) {
+        out += digits[byte >> 4];
+        out += digits[byte & 15];
     }
     return out;
 }

@@ -1,4 +1,4 @@
-// Room on the file systems that a sequencer writes to: octets, and inodes, whose end looks the same to a
+// Room on the file systems that a sequencer writes to: bytes, and inodes, whose end looks the same to a
 // writer.
 #include <sys/statvfs.h>
 #include <conductor/cpp/health_check.hpp>

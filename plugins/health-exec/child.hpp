@@ -18,7 +18,7 @@ struct ChildRun {
     std::vector<std::string> environment;  ///< all of it, `NAME=value`
     std::uint64_t deadline_ns{0};          ///< CLOCK_MONOTONIC: killed then
     int cancel_fd{-1};                     ///< killed once readable; -1: none
-    std::size_t output_limit{4096};        ///< octets
+    std::size_t output_limit{4096};        ///< bytes
 };
 
 [[nodiscard]] ChildEnd run_child(const ChildRun& run);

@@ -11,7 +11,7 @@ struct RoundRobin : Strategy {
 
 }  // namespace
 
-TEST_CASE("each other voter is named once, by id as octets, starting behind the leader",
+TEST_CASE("each other voter is named once, by id as bytes, starting behind the leader",
           "[plugins][transfer-round-robin][5.7.1]") {
     RoundRobin strategy;
     auto learner = voter("seq-3");

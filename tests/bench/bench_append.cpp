@@ -1,4 +1,4 @@
-// Appending through LogStore against a raw file: the same octets, written to a file that is full of zeros and
+// Appending through LogStore against a raw file: the same bytes, written to a file that is full of zeros and
 // flushed, alternately, in one run. Prints a table for people and one JSON line for each case.
 //
 //   bench_append [directory [case]]   default: here, all cases; about 5 GB are written
@@ -49,7 +49,7 @@ double at_quantile(std::vector<double> values, double quantile) {
 
 struct Case {
     std::string name;
-    std::size_t octets;
+    std::size_t bytes;
     int appends_in_round;
     std::chrono::milliseconds pace;
 };
@@ -59,7 +59,7 @@ class Subject {
 public:
     Subject(FileSystem& files, const std::string& directory, std::uint64_t retain) : files_{files} {
         options_.directory = directory;
-        options_.retain_octets = retain;
+        options_.retain_bytes = retain;
         open();
     }
     void open() {
@@ -104,7 +104,7 @@ private:
     LogIndex last_;
 };
 
-// The floor: octets into a file that is there and full of zeros, then fdatasync.
+// The floor: bytes into a file that is there and full of zeros, then fdatasync.
 class Floor {
 public:
     Floor(FileSystem& files, const std::string& path) : file_{must(files.open(path, OpenMode::create))} {
@@ -128,14 +128,14 @@ private:
     std::uint64_t at_{0};
 };
 
-Bytes body(std::size_t octets) {
-    std::vector<std::uint8_t> out(octets);
+Bytes body(std::size_t bytes) {
+    std::vector<std::uint8_t> out(bytes);
     std::uint64_t state = 88172645463325252ULL;
-    for (auto& octet : out) {
+    for (auto& byte : out) {
         state ^= state << 13U;
         state ^= state >> 7U;
         state ^= state << 17U;
-        octet = static_cast<std::uint8_t>(state);
+        byte = static_cast<std::uint8_t>(state);
     }
     return Bytes::adopt(std::move(out));
 }
@@ -160,13 +160,13 @@ void run_case(FileSystem& files, const std::string& root, const Case& one) {
     fs::create_directories(root);
     Floor floor{files, root + "/floor"};
     Subject subject{files, root + "/store", 256ULL << 20U};
-    const auto data = body(one.octets);
-    const auto kept = std::max<std::uint64_t>(4, (64ULL << 20U) / one.octets);
+    const auto data = body(one.bytes);
+    const auto kept = std::max<std::uint64_t>(4, (64ULL << 20U) / one.bytes);
     subject.await_spares();
     // Until the segments that are written into were used before.
-    for (std::uint64_t written = 0; written < (400ULL << 20U); written += one.octets) {
+    for (std::uint64_t written = 0; written < (400ULL << 20U); written += one.bytes) {
         subject.append(data);
-        if ((written / one.octets) % 16 == 15) subject.keep(kept);
+        if ((written / one.bytes) % 16 == 15) subject.keep(kept);
     }
     subject.await_spares();
 
@@ -193,10 +193,10 @@ void run_case(FileSystem& files, const std::string& root, const Case& one) {
     const auto after = subject.stats();
     print_case(one.name, ours, raw, ratios);
     const auto batches = static_cast<double>(ours.size() + snapshots);
-    std::printf("%-24s %.3f flushes a batch, %.4f octets written for each of the payloads\n", "",
+    std::printf("%-24s %.3f flushes a batch, %.4f bytes written for each of the payloads\n", "",
                 static_cast<double>(after.flushes - before.flushes) / batches,
-                static_cast<double>(after.octets_written - before.octets_written) /
-                    (static_cast<double>(ours.size()) * static_cast<double>(one.octets)));
+                static_cast<double>(after.bytes_written - before.bytes_written) /
+                    (static_cast<double>(ours.size()) * static_cast<double>(one.bytes)));
     subject.close();
     fs::remove_all(root);
 }

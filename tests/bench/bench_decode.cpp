@@ -56,8 +56,8 @@ int main(int argc, char** argv) {
          {Size{"1MB", 500'000, 40}, Size{"2.6MB", 1'300'000, 20}, Size{"20MB", 10'000'000, 5}}) {
         const auto envelope = test::generated_json({.seed = 1, .version = 4, .size = size.ssz});
         JsonBuffer body{test::commit_call(envelope)};
-        const auto octets = body.size();
-        std::string copy(octets, '\0');
+        const auto bytes = body.size();
+        std::string copy(bytes, '\0');
         SszPool pool;
         const auto fast = [&](HexKernel kernel) {
             return [&, kernel] {
@@ -67,7 +67,7 @@ int main(int argc, char** argv) {
         };
         std::vector<Subject> subjects{{"memcpy",
                                        [&] {
-                                           std::memcpy(copy.data(), body.data(), octets);
+                                           std::memcpy(copy.data(), body.data(), bytes);
                                            asm volatile("" : : "r"(copy.data()) : "memory");
                                        }},
                                       {"fast-portable", fast(HexKernel::portable)},
@@ -99,7 +99,7 @@ int main(int argc, char** argv) {
                 spread);
             char line[128];
             std::snprintf(line, sizeof line, "%-6s %-14s %8.3f ms %7.2f GB/s  %5.2f x copy  spread %3.0f %%\n",
-                          size.name, subject.name.c_str(), p50, static_cast<double>(octets) / p50 / 1e6,
+                          size.name, subject.name.c_str(), p50, static_cast<double>(bytes) / p50 / 1e6,
                           p50 / floor, 100 * spread);
             table += line;
         }

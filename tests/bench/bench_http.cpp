@@ -62,11 +62,11 @@ public:
     Connection(const Connection&) = delete;
     Connection& operator=(const Connection&) = delete;
 
-    /// Milliseconds from the first octet to the first of the answer.
-    double exchange(const std::string& octets) const {
+    /// Milliseconds from the first byte to the first of the answer.
+    double exchange(const std::string& bytes) const {
         const auto start = std::chrono::steady_clock::now();
-        for (std::size_t sent = 0; sent < octets.size();) {
-            const auto n = ::send(socket_, octets.data() + sent, octets.size() - sent, MSG_NOSIGNAL);
+        for (std::size_t sent = 0; sent < bytes.size();) {
+            const auto n = ::send(socket_, bytes.data() + sent, bytes.size() - sent, MSG_NOSIGNAL);
             if (n <= 0) fail("sending failed");
             sent += static_cast<std::size_t>(n);
         }
@@ -79,7 +79,7 @@ private:
     int socket_;
 };
 
-// The floor: bodies of one known size, read as fast as the kernel gives them, one octet back.
+// The floor: bodies of one known size, read as fast as the kernel gives them, one byte back.
 class PlainReceiver {
 public:
     explicit PlainReceiver(std::size_t body) : listener_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {

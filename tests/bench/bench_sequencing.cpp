@@ -78,7 +78,7 @@ Stopping fault_to_stop(SequencingHost& host) {
     const auto stops = host.logged("stopped sequencer");
     const auto start = Clock::now();
     host.sicken(true);
-    if (!eventually(patience, [&] { return host.logged("stopped sequencer") > stops; })) fail("no stop");
+    if (!eventually(time_limit, [&] { return host.logged("stopped sequencer") > stops; })) fail("no stop");
     const auto from_fault = ms_since(start);
     const Stopping took{between(host, "Health state changed", "stopped sequencer"), from_fault};
     host.sicken(false);

@@ -19,7 +19,7 @@
 namespace conductor::bench {
 namespace {
 
-constexpr std::size_t file_octets = 64U << 20U;
+constexpr std::size_t file_bytes = 64U << 20U;
 
 void need(bool good, const char* what) {
     if (!good) throw std::runtime_error(std::string{"floor: "} + what);
@@ -52,7 +52,7 @@ void serve(int connection, int file) {
             have += static_cast<std::size_t>(got);
         }
         const auto half = length / 2;
-        if (static_cast<std::size_t>(at) + half > file_octets) at = 0;
+        if (static_cast<std::size_t>(at) + half > file_bytes) at = 0;
         if (::pwrite(file, body.data(), half, at) != static_cast<ssize_t>(half) || ::fdatasync(file) != 0)
             return;
         at += static_cast<off_t>((half + 4095) / 4096 * 4096);
@@ -68,7 +68,7 @@ FloorServer::FloorServer(const std::filesystem::path& directory) {
     const int file = ::open((directory / "floor").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644);
     need(file >= 0, "no file");
     const std::vector<char> zeros(1U << 20U);
-    for (std::size_t at = 0; at < file_octets; at += zeros.size())
+    for (std::size_t at = 0; at < file_bytes; at += zeros.size())
         need(::pwrite(file, zeros.data(), zeros.size(), static_cast<off_t>(at)) > 0, "cannot fill the file");
     need(::fsync(file) == 0, "fsync");
 

@@ -1,4 +1,4 @@
-// The floor of a commit: a process that reads the same body over loopback HTTP, writes half as many octets to
+// The floor of a commit: a process that reads the same body over loopback HTTP, writes half as many bytes to
 // its own pre-zeroed file, calls fdatasync, and answers. What any conductor on this machine must at least pay.
 #pragma once
 

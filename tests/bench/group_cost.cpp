@@ -29,13 +29,13 @@ struct LoadOf {
 };
 
 double disk_mb(const std::filesystem::path& directory) {
-    double octets = 0;
+    double bytes = 0;
     std::error_code gone;
     for (const auto& entry : std::filesystem::recursive_directory_iterator{directory, gone}) {
         const auto size = entry.is_regular_file(gone) ? entry.file_size(gone) : 0;
-        if (!gone) octets += static_cast<double>(size);
+        if (!gone) bytes += static_cast<double>(size);
     }
-    return octets / (1 << 20);
+    return bytes / (1 << 20);
 }
 
 }  // namespace

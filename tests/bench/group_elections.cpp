@@ -18,7 +18,7 @@ using Clock = std::chrono::steady_clock;
 
 namespace {
 
-constexpr double octets_per_second = 200e6 / 8;
+constexpr double bytes_per_second = 200e6 / 8;
 
 }  // namespace
 
@@ -34,7 +34,7 @@ void elections_case(const GroupOptions& options, Verdicts& verdicts) {
                         {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "1000000"}};  // the nodes stand still
     plan.advertise = [&links](std::size_t which, const std::string& address) {
         auto& link = links[which];
-        if (!link) link = std::make_unique<ThinLink>(address, octets_per_second);
+        if (!link) link = std::make_unique<ThinLink>(address, bytes_per_second);
         return link->address();
     };
     plan.node_flags = {"--block-time-ms=1000"};

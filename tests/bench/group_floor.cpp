@@ -22,7 +22,7 @@
 namespace conductor::bench {
 namespace {
 
-constexpr std::size_t file_octets = 64U << 20U;
+constexpr std::size_t file_bytes = 64U << 20U;
 
 void need(bool good, const char* what) {
     if (!good) fail(std::string{"floor: "} + what);
@@ -35,14 +35,14 @@ public:
         : file_{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)} {
         need(file_ >= 0, "no file");
         const std::vector<char> zeros(1U << 20U);
-        for (std::size_t at = 0; at < file_octets; at += zeros.size())
+        for (std::size_t at = 0; at < file_bytes; at += zeros.size())
             need(::pwrite(file_, zeros.data(), zeros.size(), static_cast<off_t>(at)) > 0,
                  "cannot fill the file");
         need(::fsync(file_) == 0, "fsync");
     }
-    void store(const char* octets, std::size_t count) {
-        if (at_ + count > file_octets) at_ = 0;
-        need(::pwrite(file_, octets, count, static_cast<off_t>(at_)) == static_cast<ssize_t>(count), "pwrite");
+    void store(const char* bytes, std::size_t count) {
+        if (at_ + count > file_bytes) at_ = 0;
+        need(::pwrite(file_, bytes, count, static_cast<off_t>(at_)) == static_cast<ssize_t>(count), "pwrite");
         need(::fdatasync(file_) == 0, "fdatasync");
         at_ += (count + 4095) / 4096 * 4096;
     }
@@ -81,21 +81,21 @@ int connect_to(std::uint16_t port) {
     return socket;
 }
 
-bool send_all(int socket, const char* octets, std::size_t count) {
+bool send_all(int socket, const char* bytes, std::size_t count) {
     while (count > 0) {
-        const auto sent = ::send(socket, octets, count, MSG_NOSIGNAL);
+        const auto sent = ::send(socket, bytes, count, MSG_NOSIGNAL);
         if (sent <= 0) return false;
-        octets += sent;
+        bytes += sent;
         count -= static_cast<std::size_t>(sent);
     }
     return true;
 }
 
-bool receive_all(int socket, char* octets, std::size_t count) {
+bool receive_all(int socket, char* bytes, std::size_t count) {
     while (count > 0) {
-        const auto got = ::recv(socket, octets, count, 0);
+        const auto got = ::recv(socket, bytes, count, 0);
         if (got <= 0) return false;
-        octets += got;
+        bytes += got;
         count -= static_cast<std::size_t>(got);
     }
     return true;
@@ -121,9 +121,9 @@ public:
     explicit Feeder(std::vector<int> followers) {
         for (const auto follower : followers) threads_.emplace_back([this, follower] { feed(follower); });
     }
-    void begin(const char* octets, std::size_t count) {
+    void begin(const char* bytes, std::size_t count) {
         const std::lock_guard lock{mutex_};
-        octets_ = octets;
+        bytes_ = bytes;
         count_ = count;
         ++round_;
         stored_ = 0;
@@ -133,23 +133,23 @@ public:
         std::unique_lock lock{mutex_};
         changed_.wait(lock, [&] { return stored_ >= stored; });
     }
-    /// Of the round before: its octets may go.
+    /// Of the round before: its bytes may go.
     void wait_for_all() { wait_for(threads_.size()); }
 
 private:
     void feed(int follower) {
         for (std::uint64_t done = 0;; ++done) {
             std::uint64_t count = 0;
-            const char* octets = nullptr;
+            const char* bytes = nullptr;
             {
                 std::unique_lock lock{mutex_};
                 changed_.wait(lock, [&] { return round_ > done; });
                 count = count_;
-                octets = octets_;
+                bytes = bytes_;
             }
             char stored = 0;
             need(send_all(follower, reinterpret_cast<const char*>(&count), sizeof count), "a follower is gone");
-            need(send_all(follower, octets, count), "a follower is gone");
+            need(send_all(follower, bytes, count), "a follower is gone");
             need(receive_all(follower, &stored, 1), "a follower is gone");
             const std::lock_guard lock{mutex_};
             ++stored_;
@@ -158,7 +158,7 @@ private:
     }
     std::mutex mutex_;
     std::condition_variable changed_;
-    const char* octets_{nullptr};
+    const char* bytes_{nullptr};
     std::uint64_t count_{0};
     std::uint64_t round_{0};
     std::size_t stored_{0};

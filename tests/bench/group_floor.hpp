@@ -1,5 +1,5 @@
 // The floor of a commit in a group (reliability.md §5): as many processes as there are members. The first reads
-// the body over loopback HTTP and passes half of it, as many octets as the SSZ has, over loopback TCP to the
+// the body over loopback HTTP and passes half of it, as many bytes as the SSZ has, over loopback TCP to the
 // others; each writes that half to its own pre-zeroed file and calls fdatasync; the answer leaves when a
 // majority has. No protocol, no parsing, no checks: what any group on this machine must at least pay.
 #pragma once

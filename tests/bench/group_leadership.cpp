@@ -139,7 +139,7 @@ private:
 
 void rest(Stage& stage, std::size_t dead = ~std::size_t{0}) {
     const auto leads = stage.leader(dead);
-    const bool produces = eventually(patience, [&] {
+    const bool produces = eventually(time_limit, [&] {
         const auto head = stage.node(leads).head_number();
         return stage.node(leads).flag("active") && head > 0;
     });

@@ -125,7 +125,7 @@ std::size_t Stage::leader(std::size_t dead) {
 }
 
 std::uint64_t Stage::term(std::size_t which) {
-    const auto line = daemon(which).process().line_with("started metrics server", patience);
+    const auto line = daemon(which).process().line_with("started metrics server", time_limit);
     if (!line) fail("no metrics");
     HttpClient client{
         "127.0.0.1",
@@ -164,7 +164,7 @@ void Stage::sequence() {
     auto& first = node(0);
     if (result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) != "null")
         fail("the first node does not start");
-    if (!eventually(patience, [&] { return first.head_number() >= 3; }))
+    if (!eventually(time_limit, [&] { return first.head_number() >= 3; }))
         fail("the first node does not produce");
     for (std::size_t i = 0; i < size(); ++i)
         if (call(i, "conductor_resume").find("\"result\":null") == std::string::npos) fail("no resume");
@@ -174,7 +174,7 @@ void Stage::sequence() {
 }
 
 bool Stage::ready(std::size_t which) {
-    return eventually(patience, [&] {
+    return eventually(time_limit, [&] {
         const auto answer = sites_[which]->client->get("/readyz");
         return answer && answer->status == 200;
     });

@@ -16,7 +16,7 @@
 
 namespace conductor::bench {
 
-/// A block of about so many octets of SSZ, whose JSON is about twice as long.
+/// A block of about so many bytes of SSZ, whose JSON is about twice as long.
 [[nodiscard]] test::RecordedBlock block_of(std::size_t ssz);
 
 /// Above every number that the generator of blocks draws; counts up for the whole program.

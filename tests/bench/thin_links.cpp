@@ -24,17 +24,17 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t piece = 16384;  // connections of one link take turns by this
 
-/// Says when so many octets may pass.
+/// Says when so many bytes may pass.
 class Meter {
 public:
     explicit Meter(double rate) : rate_{rate} {}
-    void pass(std::size_t octets) {
+    void pass(std::size_t bytes) {
         Clock::time_point mine;
         {
             const std::lock_guard lock{mutex_};
             free_at_ = std::max(free_at_, Clock::now()) +
                        std::chrono::duration_cast<Clock::duration>(
-                           std::chrono::duration<double>(static_cast<double>(octets) / rate_));
+                           std::chrono::duration<double>(static_cast<double>(bytes) / rate_));
             mine = free_at_;
         }
         std::this_thread::sleep_until(mine);
@@ -49,20 +49,20 @@ private:
 // Small buffers: what waits here has not been sent, as far as the sender can tell.
 void narrow(int socket) {
     const int on = 1;
-    const int octets = 1 << 16;
+    const int bytes = 1 << 16;
     ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &octets, sizeof octets);
-    ::setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &octets, sizeof octets);
+    ::setsockopt(socket, SOL_SOCKET, SO_RCVBUF, &bytes, sizeof bytes);
+    ::setsockopt(socket, SOL_SOCKET, SO_SNDBUF, &bytes, sizeof bytes);
 }
 
 void pump(int from, int to, Meter& meter) {
-    char octets[piece];
+    char bytes[piece];
     while (true) {
-        const auto got = ::recv(from, octets, sizeof octets, 0);
+        const auto got = ::recv(from, bytes, sizeof bytes, 0);
         if (got <= 0) break;
         meter.pass(static_cast<std::size_t>(got));
         for (ssize_t sent = 0; sent < got;) {
-            const auto now = ::send(to, octets + sent, static_cast<std::size_t>(got - sent), MSG_NOSIGNAL);
+            const auto now = ::send(to, bytes + sent, static_cast<std::size_t>(got - sent), MSG_NOSIGNAL);
             if (now <= 0) break;
             sent += now;
         }
@@ -101,7 +101,7 @@ void pump(int from, int to, Meter& meter) {
 
 }  // namespace
 
-ThinLink::ThinLink(const std::string& target, double octets_per_second) {
+ThinLink::ThinLink(const std::string& target, double bytes_per_second) {
     const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in to{};
     to.sin_family = AF_INET;
@@ -118,7 +118,7 @@ ThinLink::ThinLink(const std::string& target, double octets_per_second) {
     if (pid_ < 0) fail("fork");
     if (pid_ == 0) {
         ::prctl(PR_SET_PDEATHSIG, SIGKILL);
-        serve(listener, port, octets_per_second);
+        serve(listener, port, bytes_per_second);
     }
     ::close(listener);
 }

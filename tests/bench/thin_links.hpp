@@ -12,8 +12,8 @@ namespace conductor::bench {
 
 class ThinLink {
 public:
-    /// Passes on to `target` (host:port on loopback), both ways, at most `octets_per_second` each.
-    ThinLink(const std::string& target, double octets_per_second);
+    /// Passes on to `target` (host:port on loopback), both ways, at most `bytes_per_second` each.
+    ThinLink(const std::string& target, double bytes_per_second);
     ~ThinLink();
     ThinLink(const ThinLink&) = delete;
     ThinLink& operator=(const ThinLink&) = delete;

@@ -21,12 +21,12 @@ func (g *Group) burst() {
 	}
 }
 
-// fill sees to it that so many transactions wait; new ones have so many octets. What fails is made good the next time.
-func (h *Host) fill(waiting uint64, octets int) {
+// fill sees to it that so many transactions wait; new ones have so many bytes. What fails is made good the next time.
+func (h *Host) fill(waiting uint64, bytes int) {
 	included, err := h.transactions("latest")
 	sent, missing := h.transactions("pending")
 	for ; err == nil && missing == nil && sent < included+waiting; sent++ {
-		_, err = try[string](time.Second, h.engineURL(), "eth_sendRawTransaction", transaction(sent, octets))
+		_, err = try[string](time.Second, h.engineURL(), "eth_sendRawTransaction", transaction(sent, bytes))
 	}
 }
 

@@ -10,11 +10,11 @@ import (
 	"golang.org/x/crypto/sha3"
 )
 
-// transaction is one of the signer's to itself, with so many octets in it, signed for L2: as a node takes it.
+// transaction is one of the signer's to itself, with so many bytes in it, signed for L2: as a node takes it.
 func transaction(nonce uint64, size int) string {
-	const gas, gasOfOctet, price = 21_000, 40, 100_000_000_000 // more than they can come to
+	const gas, gasOfByte, price = 21_000, 40, 100_000_000_000 // more than they can come to
 	self, _ := hex.DecodeString(signer)
-	content := [][]byte{number(nonce), number(price), number(gas + gasOfOctet*uint64(size)), self, nil,
+	content := [][]byte{number(nonce), number(price), number(gas + gasOfByte*uint64(size)), self, nil,
 		bytes.Repeat([]byte{0xda}, size)}
 
 	hash := sha3.NewLegacyKeccak256()

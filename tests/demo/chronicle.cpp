@@ -152,7 +152,7 @@ void Chronicle::check_logs() {
         if (std::ranges::none_of(*stored, [&](const auto& block) { return to_hex(block.first) == newest; }))
             throw Failed{sites_.at(i).id + ": Raft went on without the newest block of the override"};
     }
-    say("logs of all three, opened and read: each has all %zu blocks that went through Raft, octet for octet, "
+    say("logs of all three, opened and read: each has all %zu blocks that went through Raft, byte for byte, "
         "and "
         "nothing that is not on the chain; of the %zu under the override it has the newest, from which Raft "
         "went on",

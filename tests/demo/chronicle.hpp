@@ -30,7 +30,7 @@ public:
     /// it every block that was ever published; throws Failed otherwise.
     void check_engines();
     /// Before: the conductors have stopped. Whether each log has every block that was published through Raft,
-    /// octet for octet; throws Failed otherwise.
+    /// byte for byte; throws Failed otherwise.
     void check_logs();
 
 private:

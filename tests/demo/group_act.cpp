@@ -45,7 +45,7 @@ public:
         return static_cast<std::size_t>(found);
     }
     /// Whoever leads and is not `old`.
-    std::size_t heir_of(std::size_t old) {
+    std::size_t successor_of(std::size_t old) {
         std::size_t successor = old;
         await("another one to lead", [&] {
             for (std::size_t i = 0; i < sites.size(); ++i)
@@ -131,7 +131,7 @@ void kill_the_leader(Group& group) {
     say("SIGKILL: conductord of %s, which leads. Its node seals on, but cannot have a block stored, so it "
         "publishes none",
         group.id(old));
-    const auto successor = group.heir_of(old);
+    const auto successor = group.successor_of(old);
     const auto head = group.node(old).head_number();
     say("%s is elected by the two that are left, %.2f s after the SIGKILL", group.id(successor),
         watch.seconds());
@@ -151,7 +151,7 @@ void hand_over(Group& group) {
     await("the hand-over to be taken on",
           [&] { return !result_of(group.sites.call(old, "conductor_transferLeader")).empty(); });
     say("conductor_transferLeader at %s, as before maintenance", group.id(old));
-    const auto successor = group.heir_of(old);
+    const auto successor = group.successor_of(old);
     const auto head = group.node(old).head_number();
     say("%s leads, %.2f s after the call", group.id(successor), watch.seconds());
     group.watch_first(successor, head, watch, "the call");
@@ -171,7 +171,7 @@ void cut_off(Group& group) {
     say("%s says conductor_leader: false after %.2f s: without a quorum's answers its lease has run out. Its "
         "node stands at block %llu",
         group.id(old), watch.seconds(), printable(head));
-    const auto successor = group.heir_of(old);
+    const auto successor = group.successor_of(old);
     say("%s is elected by the two that see each other, %.2f s after the cut", group.id(successor),
         watch.seconds());
     group.watch_first(successor, head, watch, "the cut");

@@ -113,7 +113,7 @@ void audit(const ConductorDaemon& daemon, const Account& account) {
     const auto stored = blocks_in_log(daemon.store());
     if (!stored) throw Failed{stored.error()};
     if (const auto wrong = compare(*stored, account); !wrong.empty()) throw Failed{wrong};
-    say("its log, opened and read: all %zu acknowledged blocks are there, octet for octet; of the %zu that got "
+    say("its log, opened and read: all %zu acknowledged blocks are there, byte for byte; of the %zu that got "
         "no "
         "acknowledgement %zu; nothing that nobody sent",
         account.acknowledged.size(), account.sent.size() - account.acknowledged.size(),

@@ -56,7 +56,7 @@ void quote_metrics(std::uint16_t port, std::initializer_list<const char*> series
 }
 
 std::uint16_t metrics_port(ConductorDaemon& daemon) {
-    const auto line = daemon.process().line_with("started metrics server", patience);
+    const auto line = daemon.process().line_with("started metrics server", time_limit);
     if (!line) throw Failed{"conductord serves no metrics"};
     return static_cast<std::uint16_t>(std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10));
 }
@@ -131,7 +131,7 @@ void end(ConductorDaemon& daemon, SimnodeProcess& node) {
     stop(daemon);
     const auto wrong = compare_log(daemon.store(), account);
     if (!wrong.empty()) throw Failed{wrong};
-    say("its log, opened and read: all %zu blocks of the node's chain are there, octet for octet, and no "
+    say("its log, opened and read: all %zu blocks of the node's chain are there, byte for byte, and no "
         "others",
         account.acknowledged.size());
     if (node.stop() != 0) throw Failed{"the node did not end cleanly"};

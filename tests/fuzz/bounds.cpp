@@ -22,13 +22,13 @@ namespace {
 thread_local std::size_t live = 0;
 thread_local std::size_t peak = 0;
 
-void took(std::size_t octets) {
-    live += octets;
+void took(std::size_t bytes) {
+    live += bytes;
     if (live > peak) peak = live;
 }
 // What was there before the input may go while it runs.
-void gave(std::size_t octets) {
-    live -= octets < live ? octets : live;
+void gave(std::size_t bytes) {
+    live -= bytes < live ? bytes : live;
 }
 
 }  // namespace
@@ -46,7 +46,7 @@ std::size_t __sanitizer_get_allocated_size(const volatile void* memory);
 namespace {
 constexpr int slowness = 10;
 const int hooks = __sanitizer_install_malloc_and_free_hooks(
-    [](const volatile void*, std::size_t octets) { took(octets); },
+    [](const volatile void*, std::size_t bytes) { took(bytes); },
     [](const volatile void* memory) { gave(__sanitizer_get_allocated_size(memory)); });
 }  // namespace
 
@@ -56,8 +56,8 @@ namespace {
 
 constexpr int slowness = 1;
 
-void* counted(std::size_t octets) {
-    void* memory = std::malloc(octets == 0 ? 1 : octets);
+void* counted(std::size_t bytes) {
+    void* memory = std::malloc(bytes == 0 ? 1 : bytes);
     if (memory == nullptr) std::abort();
     took(malloc_usable_size(memory));
     return memory;
@@ -71,11 +71,11 @@ void discounted(void* memory) noexcept {
 
 }  // namespace
 
-void* operator new(std::size_t octets) {
-    return counted(octets);
+void* operator new(std::size_t bytes) {
+    return counted(bytes);
 }
-void* operator new[](std::size_t octets) {
-    return counted(octets);
+void* operator new[](std::size_t bytes) {
+    return counted(bytes);
 }
 void operator delete(void* memory) noexcept {
     discounted(memory);
@@ -105,7 +105,7 @@ std::chrono::nanoseconds processor_time() {
 
 }  // namespace
 
-Bounds::Bounds(std::size_t input_octets) : input_octets_{input_octets}, began_{processor_time()} {
+Bounds::Bounds(std::size_t input_bytes) : input_bytes_{input_bytes}, began_{processor_time()} {
 #ifdef CONDUCTOR_FUZZ_ASAN
     require(hooks != 0, "the sanitizer takes no hooks");
 #endif
@@ -115,8 +115,8 @@ Bounds::Bounds(std::size_t input_octets) : input_octets_{input_octets}, began_{p
 
 Bounds::~Bounds() {
     constexpr std::size_t mebibyte = 1 << 20;
-    require(peak < 4 * input_octets_ + mebibyte, "memory: more than 4 times the input and 1 MiB");
-    const auto mebibytes = static_cast<int>(input_octets_ / mebibyte) + 1;
+    require(peak < 4 * input_bytes_ + mebibyte, "memory: more than 4 times the input and 1 MiB");
+    const auto mebibytes = static_cast<int>(input_bytes_ / mebibyte) + 1;
     const auto elapsed = processor_time() - began_;
     require(elapsed < std::chrono::milliseconds{50} * mebibytes * slowness, "time: more than 50 ms a MiB");
 }

@@ -11,13 +11,13 @@ namespace conductor::fuzz {
 /// MiB (never less than 50 ms; sanitizers get ten times that).
 class Bounds {
 public:
-    explicit Bounds(std::size_t input_octets);
+    explicit Bounds(std::size_t input_bytes);
     ~Bounds();
     Bounds(const Bounds&) = delete;
     Bounds& operator=(const Bounds&) = delete;
 
 private:
-    std::size_t input_octets_;
+    std::size_t input_bytes_;
     std::chrono::nanoseconds began_;
 };
 

@@ -6,13 +6,13 @@ using namespace conductor;
 using namespace conductor::wire;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const ByteSpan octets{data, size};
+    const ByteSpan bytes{data, size};
     {
         const fuzz::Bounds bounds{size};
-        const auto configuration = decode_configuration(octets);
+        const auto configuration = decode_configuration(bytes);
         if (!configuration) return 0;
     }
-    const auto configuration = decode_configuration(octets);
+    const auto configuration = decode_configuration(bytes);
     const auto once = encode_configuration(*configuration);
     const auto again = decode_configuration(once.span());
     fuzz::require(again.has_value(), "own configuration does not decode");

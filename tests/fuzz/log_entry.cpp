@@ -1,4 +1,4 @@
-// One entry as it lies in the store: decoding stays within bounds, and what decodes encodes to octets that
+// One entry as it lies in the store: decoding stays within bounds, and what decodes encodes to bytes that
 // decode to the same entry, with the same stamp.
 #include "core/raft/wire/entry.hpp"
 #include "tests/fuzz/bounds.hpp"
@@ -19,13 +19,13 @@ Bytes encoded(const consensus::Entry& entry) {
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const Bytes octets{nullptr, ByteSpan{data, size}};
+    const Bytes bytes{nullptr, ByteSpan{data, size}};
     {
         const fuzz::Bounds bounds{size};
-        const auto entry = decode_entry(octets);
+        const auto entry = decode_entry(bytes);
         if (!entry) return 0;
     }
-    const auto entry = decode_entry(octets);
+    const auto entry = decode_entry(bytes);
     const auto once = encoded(*entry);
     const auto again = decode_entry(once);
     fuzz::require(again.has_value(), "own entry does not decode");

@@ -13,11 +13,11 @@ namespace {
 int replay(const std::filesystem::path& file) {
     std::ifstream in{file, std::ios::binary};
     const std::vector<char> text{std::istreambuf_iterator<char>{in}, {}};
-    // A copy of its own size, so that a sanitizer sees one octet too many.
-    const std::vector<std::uint8_t> octets{text.begin(), text.end()};
-    std::printf("%s (%zu)\n", file.filename().c_str(), octets.size());
+    // A copy of its own size, so that a sanitizer sees one byte too many.
+    const std::vector<std::uint8_t> bytes{text.begin(), text.end()};
+    std::printf("%s (%zu)\n", file.filename().c_str(), bytes.size());
     std::fflush(stdout);
-    LLVMFuzzerTestOneInput(octets.data(), octets.size());
+    LLVMFuzzerTestOneInput(bytes.data(), bytes.size());
     return 1;
 }
 

@@ -1,5 +1,5 @@
-// A stream of requests, and the same octets as answers: decoding stays within bounds, in one piece or in many,
-// and what was decoded encodes to octets that decode to the same again.
+// A stream of requests, and the same bytes as answers: decoding stays within bounds, in one piece or in many,
+// and what was decoded encodes to bytes that decode to the same again.
 #include "core/raft/wire/protocol.hpp"
 #include "tests/fuzz/bounds.hpp"
 
@@ -33,48 +33,48 @@ void check_reply(Rpc asked, const Reply& reply) {
     static_cast<void>(understand(asked, reply));
 }
 
-// The end of a message must not depend on how its octets were cut.
-void check_cut(const Bytes& octets, std::size_t consumed) {
+// The end of a message must not depend on how its bytes were cut.
+void check_cut(const Bytes& bytes, std::size_t consumed) {
     RequestDecoder decoder;
-    const auto early = decoder.advance(octets.slice(0, consumed / 2));
+    const auto early = decoder.advance(bytes.slice(0, consumed / 2));
     fuzz::require(early.has_value() && !early->has_value(), "half a request is taken for a whole one");
-    const auto whole = decoder.advance(octets);
+    const auto whole = decoder.advance(bytes);
     fuzz::require(whole.has_value() && whole->has_value(), "a request is refused when it comes in two pieces");
     fuzz::require((*whole)->consumed == consumed, "a request in two pieces ends elsewhere");
 }
 
-void read_requests(Bytes octets) {
+void read_requests(Bytes bytes) {
     RequestDecoder decoder;
-    static_cast<void>(sender_so_far(octets));
+    static_cast<void>(sender_so_far(bytes));
     while (true) {
-        auto framed = decoder.advance(octets);
+        auto framed = decoder.advance(bytes);
         if (!framed || !*framed) return;
         const auto consumed = (*framed)->consumed;
         {
             const auto asked = understand(std::move((*framed)->message));
             static_cast<void>(asked.has_value());
         }
-        octets = octets.slice(consumed, octets.size() - consumed);
+        bytes = bytes.slice(consumed, bytes.size() - consumed);
     }
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    const Bytes octets{nullptr, ByteSpan{data, size}};
+    const Bytes bytes{nullptr, ByteSpan{data, size}};
     {
         const fuzz::Bounds bounds{size};
-        read_requests(octets);
+        read_requests(bytes);
     }
     RequestDecoder decoder;
-    if (const auto framed = decoder.advance(octets); framed && *framed) {
+    if (const auto framed = decoder.advance(bytes); framed && *framed) {
         check_request((*framed)->message);
-        check_cut(octets, (*framed)->consumed);
+        check_cut(bytes, (*framed)->consumed);
     }
     for (std::uint8_t rpc = 0; rpc <= 4; ++rpc) {
         ReplyDecoder answers;
         const fuzz::Bounds bounds{size};
-        const auto framed = answers.advance(static_cast<Rpc>(rpc), octets);
+        const auto framed = answers.advance(static_cast<Rpc>(rpc), bytes);
         if (framed && *framed) check_reply(static_cast<Rpc>(rpc), (*framed)->message);
     }
     return 0;

@@ -1,4 +1,4 @@
-// A directory of ours with some octets flipped, cut or replaced: it opens or says why not, twice alike, and
+// A directory of ours with some bytes flipped, cut or replaced: it opens or says why not, twice alike, and
 // shows nothing that was not written. The input is a list of changes to a directory that is built once.
 #include <algorithm>
 #include <map>
@@ -12,14 +12,14 @@ using namespace conductor::storage;
 
 namespace {
 
-constexpr std::size_t change_octets = 8;  // file (1), kind (1), offset (4), value (2)
+constexpr std::size_t change_bytes = 8;  // file (1), kind (1), offset (4), value (2)
 constexpr std::size_t max_changes = 64;
 constexpr std::uint64_t entries = 12;
 
 StoreOptions options() {
     StoreOptions some;
     some.directory = "/store";
-    some.segment_octets = 32U << 10U;
+    some.segment_bytes = 32U << 10U;
     some.background_spares = false;
     return some;
 }
@@ -51,20 +51,20 @@ const conductor::test::DiskImage& written() {
 
 void change(conductor::test::DiskImage& image, const std::uint8_t* what) {
     const auto names = image.paths("/store/");
-    auto* octets = image.find(names[what[0] % names.size()]);
-    if (octets == nullptr || octets->empty()) return;
+    auto* bytes = image.find(names[what[0] % names.size()]);
+    if (bytes == nullptr || bytes->empty()) return;
     const auto offset =
-        (std::size_t{what[2]} | std::size_t{what[3]} << 8U | std::size_t{what[4]} << 16U) % octets->size();
+        (std::size_t{what[2]} | std::size_t{what[3]} << 8U | std::size_t{what[4]} << 16U) % bytes->size();
     switch (what[1] % 3) {
         case 0:
-            (*octets)[offset] = static_cast<std::uint8_t>((*octets)[offset] ^ what[6]);
+            (*bytes)[offset] = static_cast<std::uint8_t>((*bytes)[offset] ^ what[6]);
             break;
         case 1:
-            octets->resize(offset);
+            bytes->resize(offset);
             break;
         default:
-            std::fill_n(octets->begin() + static_cast<std::ptrdiff_t>(offset),
-                        std::min<std::size_t>(what[7] * 16U, octets->size() - offset), what[6]);
+            std::fill_n(bytes->begin() + static_cast<std::ptrdiff_t>(offset),
+                        std::min<std::size_t>(what[7] * 16U, bytes->size() - offset), what[6]);
     }
 }
 
@@ -98,8 +98,8 @@ Seen look(conductor::test::CrashFiles& files) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     auto image = written();
-    for (std::size_t i = 0; i < std::min(size / change_octets, max_changes); ++i)
-        change(image, data + i * change_octets);
+    for (std::size_t i = 0; i < std::min(size / change_bytes, max_changes); ++i)
+        change(image, data + i * change_bytes);
 
     conductor::test::CrashFiles files{image};
     const auto first = look(files);

@@ -1,5 +1,5 @@
-// Octets that decode survive the way through JSON, are what an entry and a snapshot make the head, and can be
-// hashed; octets that do not have a complaint.
+// Bytes that decode survive the way through JSON, are what an entry and a snapshot make the head, and can be
+// hashed; bytes that do not have a complaint.
 #include <algorithm>
 
 #include "core/base/check.hpp"

@@ -1,4 +1,4 @@
-// Any octets as a vote file: it is believed or refused, changed by neither look, and what is believed survives
+// Any bytes as a vote file: it is believed or refused, changed by neither look, and what is believed survives
 // being written again.
 #include "core/raft/storage/vote_file.hpp"
 #include "core/base/check.hpp"

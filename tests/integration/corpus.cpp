@@ -61,7 +61,7 @@ std::string form(const json::RawValue& value) {
     return "{" + out + "}";
 }
 
-// The octets of one answer of a call, with the form of its result in place of the result.
+// The bytes of one answer of a call, with the form of its result in place of the result.
 std::string with_form(std::string_view text, const json::RawValue& call) {
     if (call.kind != json::Kind::object) return std::string{text};
     json::MemberCursor members{call};
@@ -113,7 +113,7 @@ Answer comparable(const rpc::test::RawAnswer& answer, const std::string& version
 }
 
 Answer comparable(const rpc::test::Line& recorded, const std::string& version) {
-    return comparable(static_cast<int>(recorded.number("status")), recorded.headers(), recorded.octets("body"),
+    return comparable(static_cast<int>(recorded.number("status")), recorded.headers(), recorded.bytes("body"),
                       version);
 }
 

@@ -93,17 +93,17 @@ TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head 
     std::uint64_t number = 1'000'000;
     for (int i = 0; i < 300; ++i) {  // 600 MB
         REQUIRE(account.commit(*client, at_height(large, ++number)).empty());
-        std::uintmax_t octets = 0;
+        std::uintmax_t bytes = 0;
         for (const auto& file : std::filesystem::recursive_directory_iterator{daemon.store()}) {
             std::error_code gone;  // a segment may be recycled while we look
             const auto size = file.file_size(gone);
-            if (!gone && file.is_regular_file(gone)) octets += size;
+            if (!gone && file.is_regular_file(gone)) bytes += size;
         }
-        most = std::max(most, octets);
+        most = std::max(most, bytes);
         if (i % 20 == 0) account = {};
     }
     CHECK(most <= retained * 105 / 100 + 128 * large.envelope.ssz.size() + 4 * segment);
-    INFO("most octets on disk: " << most);
+    INFO("most bytes on disk: " << most);
 
     daemon.process().kill_hard();
     daemon.start();
@@ -192,7 +192,7 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process",
     node.fault("hang 3");
     std::string answer;
     std::thread committer{[&] { answer = node.account.commit(*node.client, small_block(1'000'002)); }};
-    const auto lost = node.daemon.process().line_with("storage hangs", patience);
+    const auto lost = node.daemon.process().line_with("storage hangs", time_limit);
     const auto asking = node.daemon.client(1s);
     const auto leader = rpc_call(*asking, "conductor_leader");
     const auto ready = asking->get("/readyz");
@@ -204,7 +204,7 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process",
     CHECK(ready->status == 503);
     CHECK(answer.find("leadership lost") != std::string::npos);
 
-    REQUIRE(node.daemon.process().line_with("storage answers again", patience).has_value());
+    REQUIRE(node.daemon.process().line_with("storage answers again", time_limit).has_value());
     REQUIRE(node.daemon.leads());
     CHECK(node.account.commit(*node.client, small_block(1'000'003)).empty());
     CHECK(node.daemon.stop() == 0);

@@ -30,7 +30,7 @@ std::string readiness(Site& site) {
 
 /// Somebody other than `than` says that it leads.
 bool another_leads(Sites& sites, std::size_t than) {
-    return eventually(patience, [&] {
+    return eventually(time_limit, [&] {
         const auto leads = sites.leader();
         return leads >= 0 && static_cast<std::size_t>(leads) != than;
     });
@@ -51,7 +51,7 @@ void lose_a_disk(Sites& sites, Account& account, std::uint64_t& number) {
     std::filesystem::remove_all(sites.at(2).daemon.store());
 }
 
-/// How often within four seconds, four times the patience of a follower, somebody led.
+/// How often within four seconds, four times the timeout of a follower, somebody led.
 int reigns_seen(Sites& sites, const std::vector<std::size_t>& who) {
     int seen = 0;
     const auto until = std::chrono::steady_clock::now() + 4s;
@@ -78,7 +78,7 @@ TEST_CASE("a leader that was killed is known to be gone, a frozen one is not",
     REQUIRE(another_leads(sites, killed));
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
-        if (i != killed) CHECK(sites.at(i).daemon.process().line_with(leader_gone, patience));
+        if (i != killed) CHECK(sites.at(i).daemon.process().line_with(leader_gone, time_limit));
     }
     REQUIRE(sites.start(killed));
     REQUIRE(sites.commit(account, small_block(number++)).empty());
@@ -128,13 +128,13 @@ TEST_CASE("a voter that lost its disk elects nobody before it has caught up",
     sites.kill(2);
     REQUIRE(sites.start(1));
     REQUIRE(sites.start(2));
-    CHECK(sites.at(2).daemon.process().line_with("event=vote_held", patience));
+    CHECK(sites.at(2).daemon.process().line_with("event=vote_held", time_limit));
     CHECK(reigns_seen(sites, {1, 2}) == 0);
     CHECK(readiness(sites.at(2)).find("503") == 0);
     CHECK(readiness(sites.at(2)).find("vote is held") != std::string::npos);
 
     REQUIRE(sites.start(0));
-    CHECK(sites.at(2).daemon.process().line_with("event=vote_free", patience));
+    CHECK(sites.at(2).daemon.process().line_with("event=vote_free", time_limit));
     for (int i = 0; i < 5; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
     CHECK(readiness(sites.at(2)).find("200") == 0);
@@ -176,7 +176,7 @@ TEST_CASE("a wiped member with the bootstrap flag returns to its group and found
     REQUIRE(another_leads(sites, 0));
 
     REQUIRE(sites.start(0));
-    CHECK(sites.at(0).daemon.process().line_with("event=not_bootstrapping", patience));
+    CHECK(sites.at(0).daemon.process().line_with("event=not_bootstrapping", time_limit));
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
     CHECK(sites.call(0, "conductor_clusterMembership") ==

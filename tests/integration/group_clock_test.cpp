@@ -20,7 +20,7 @@ TEST_CASE("wall clocks that jump by an hour or by decades cost a group neither i
     }
     group.begin(5);
     const auto term = [&] { return group.sites.figure(group.leader, "op_conductor_raft_term").value_or(-1); };
-    REQUIRE(eventually(patience, [&] { return term() > 0; }));
+    REQUIRE(eventually(time_limit, [&] { return term() > 0; }));
     const auto before = term();
 
     constexpr std::int64_t year = 31'557'600;
@@ -36,7 +36,7 @@ TEST_CASE("wall clocks that jump by an hour or by decades cost a group neither i
         }
     CHECK(term() == before);
     for (std::size_t i = 0; i < 3; ++i)
-        CHECK(group.sites.at(i).daemon.process().line_with("event=wall_jumped", patience).has_value());
+        CHECK(group.sites.at(i).daemon.process().line_with("event=wall_jumped", time_limit).has_value());
 
     // One that comes up in the seventies, as a host without a battery does.
     const auto follower = (group.leader + 1) % 3;

@@ -73,22 +73,22 @@ std::ptrdiff_t segments_in(const std::filesystem::path& store) {
                                  [](const auto& file) { return file.path().extension() == ".segment"; });
 }
 
-/// Flips one bit of the entry that holds this block, `within` octets from its front; where `copy` is 1, of the
+/// Flips one bit of the entry that holds this block, `within` bytes from its front; where `copy` is 1, of the
 /// snapshot that holds it too. False: it is in no segment so often.
 bool rot(const std::filesystem::path& store, const RecordedBlock& block, std::size_t within, int copy = 0) {
     const auto front = block.envelope.ssz.span().first(536);
     const auto same = [](char a, std::uint8_t b) { return static_cast<std::uint8_t>(a) == b; };
     for (const auto& file : std::filesystem::directory_iterator{store / "segments"}) {
         if (file.path().extension() != ".segment") continue;
-        const auto octets = read_file(file.path());
-        auto at = std::search(octets.begin(), octets.end(), front.begin(), front.end(), same);
-        for (int i = 0; i < copy && at != octets.end(); ++i)
-            at = std::search(at + 1, octets.end(), front.begin(), front.end(), same);
-        if (at == octets.end()) continue;
-        const auto offset = (at - octets.begin()) + static_cast<std::ptrdiff_t>(within);
+        const auto bytes = read_file(file.path());
+        auto at = std::search(bytes.begin(), bytes.end(), front.begin(), front.end(), same);
+        for (int i = 0; i < copy && at != bytes.end(); ++i)
+            at = std::search(at + 1, bytes.end(), front.begin(), front.end(), same);
+        if (at == bytes.end()) continue;
+        const auto offset = (at - bytes.begin()) + static_cast<std::ptrdiff_t>(within);
         std::fstream open{file.path(), std::ios::in | std::ios::out | std::ios::binary};
         open.seekp(offset);
-        open.put(static_cast<char>(octets[static_cast<std::size_t>(offset)] ^ 4));
+        open.put(static_cast<char>(bytes[static_cast<std::size_t>(offset)] ^ 4));
         return open.good();
     }
     return false;
@@ -159,14 +159,14 @@ TEST_CASE(
 
     daemon.start();
     REQUIRE(daemon.serves());
-    CHECK(daemon.process().line_with("event=log_damaged", patience).has_value());
+    CHECK(daemon.process().line_with("event=log_damaged", time_limit).has_value());
     CHECK_FALSE(daemon.leads(2s));
     CHECK(daemon.stop() == 0);
 
     daemon.set("OP_CONDUCTOR_STORAGE_GIVE_UP_UNREADABLE", "true");
     daemon.start();
     REQUIRE(daemon.leads());
-    CHECK(daemon.process().line_with("event=log_given_up", patience).has_value());
+    CHECK(daemon.process().line_with("event=log_given_up", time_limit).has_value());
     CHECK(account.commit(*daemon.client(), large_block(1'000'004)) == "");
     CHECK(daemon.stop() == 0);
 

@@ -20,15 +20,15 @@ constexpr Road cut{true, 0ms, 0, 0};
 struct Linked : CommittingGroup {
     explicit Linked(const std::string& name) : CommittingGroup{networked(name)} {
         begin(3);
-        REQUIRE(eventually(patience, [&] { return term(leader) > 0; }));
+        REQUIRE(eventually(time_limit, [&] { return term(leader) > 0; }));
     }
     double term(std::size_t which) { return sites.figure(which, "op_conductor_raft_term").value_or(-1); }
     [[nodiscard]] const std::string& id(std::size_t which) { return sites.at(which).id; }
     [[nodiscard]] std::size_t other(std::size_t which) const { return (leader + which) % 3; }
     /// Whoever leads and is not `old`; -1 after ten seconds.
-    int heir_of(std::size_t old) {
+    int successor_of(std::size_t old) {
         int successor = -1;
-        (void)eventually(patience, [&] {
+        (void)eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3; ++i)
                 if (i != old && sites.at(i).runs && sites.leads(i)) successor = static_cast<int>(i);
             return successor >= 0;
@@ -53,7 +53,7 @@ TEST_CASE("a leader that is cut off, wholly or one way, gives up, and the others
                 group.sites.network().set(group.id(old), group.id(i), cut);
         }
         CHECK(eventually(3s, [&] { return !group.sites.leads(old); }));
-        const auto successor = group.heir_of(old);
+        const auto successor = group.successor_of(old);
         REQUIRE(successor >= 0);
         const auto refused =
             group.account.commit(*group.sites.at(old).daemon.client(), small_block(group.number + 1'000'000));
@@ -120,7 +120,7 @@ TEST_CASE("where small frames pass and large ones do not, another leads within s
             std::this_thread::sleep_for(20ms);
         }
     }};
-    const auto successor = group.heir_of(old);
+    const auto successor = group.successor_of(old);
     const auto took = std::chrono::steady_clock::now() - since;
     done.store(true);
     proposer.join();
@@ -163,7 +163,7 @@ TEST_CASE("a leader that slept for ten seconds never says first that it leads", 
     auto& sleeper = group.sites.at(old).daemon;
     sleeper.process().signal(SIGSTOP);
     group.sites.at(old).runs = false;  // it answers nobody
-    const auto successor = group.heir_of(old);
+    const auto successor = group.successor_of(old);
     REQUIRE(successor >= 0);
     group.commit(20);
 

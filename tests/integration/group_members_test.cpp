@@ -80,7 +80,7 @@ TEST_CASE("an address that a member has is not given to another id, nor an id to
     // the newcomer, who knows nothing, is fed before he counts.
     Newcomer twin{group.sites, id, "twin", false};
     INFO(group.add(id, twin.address()));
-    CHECK(eventually(patience, [&] { return group.members().find(twin.address()) != std::string::npos; }));
+    CHECK(eventually(time_limit, [&] { return group.members().find(twin.address()) != std::string::npos; }));
     CHECK(group.members().find(address) == std::string::npos);
     const auto unshaken = [&](std::chrono::milliseconds span) {
         const auto until = std::chrono::steady_clock::now() + span;
@@ -93,7 +93,7 @@ TEST_CASE("an address that a member has is not given to another id, nor an id to
     CHECK_FALSE(group.sites.leads(away));
     CHECK(group.sites.stop(away) == 0);
     unshaken(1s);
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         return head_of(twin.daemon()) == static_cast<double>(group.number) &&
                group.members().find("\"" + twin.address() + "\",\"suffrage\":0") != std::string::npos;
     }));
@@ -128,7 +128,7 @@ TEST_CASE("a newcomer that leads a group of its own is not taken in, and neither
     CHECK(answer.find(
               "failed to add voter: seq-4 did not catch up, it says: the only voter of a group of its own "
               "follows nobody") != std::string::npos);
-    CHECK(eventually(patience, [&] { return group.members().find("seq-4") == std::string::npos; }));
+    CHECK(eventually(time_limit, [&] { return group.members().find("seq-4") == std::string::npos; }));
     group.commit(20);
     CHECK(group.sites.leads(leads));
     CHECK(foreign.daemon().leads());

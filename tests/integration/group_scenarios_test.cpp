@@ -65,11 +65,11 @@ struct Hosts {
     }
     bool produces(std::size_t which, std::uint64_t more = 5) {
         const auto from = node(which).count("sealed");
-        return eventually(patience, [&] { return node(which).count("sealed") >= from + more; });
+        return eventually(time_limit, [&] { return node(which).count("sealed") >= from + more; });
     }
     /// Whether all others soon report this of `which` (conductor_peers).
     bool known(std::size_t which, const std::string& member) {
-        return eventually(patience, [&] {
+        return eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3; ++i) {
                 if (i == which || !sites.at(i).runs) continue;
                 const auto table = sites.call(i, "conductor_peers");
@@ -167,7 +167,7 @@ TEST_CASE("a change of the members counts only at its leader and upon the versio
     Hosts hosts{"scenario-members"};
     const auto leads = hosts.leader();
     const auto follows = (leads + 1) % 3;
-    REQUIRE(eventually(patience, [&] {
+    REQUIRE(eventually(time_limit, [&] {
         return hosts.version(0) != 0 && hosts.version(0) == hosts.version(1) &&
                hosts.version(1) == hosts.version(2);
     }));
@@ -233,7 +233,7 @@ TEST_CASE("a nonvoter never leads, whoever dies", "[group][scenario][S-6]") {
     REQUIRE(
         has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(demoted) + "\",0]"), "\"result\":null"));
     hosts.sites.kill(leads);
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         return hosts.sites.leads(successor) ||
                has(rpc_call(*fourth.client(), "conductor_leader"), "\"result\":true");
     }));
@@ -270,7 +270,7 @@ TEST_CASE("a leader that removes itself is followed by another, stays up, and is
     REQUIRE(successor >= 0);
     CHECK(hosts.sites.at(old).daemon.process().running());
     CHECK_FALSE(hosts.sites.leads(old));
-    CHECK(eventually(patience, [&] { return !hosts.node(old).flag("active"); }));
+    CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     CHECK(hosts.sites.add_voter(static_cast<std::size_t>(successor), old) == "");
     CHECK(hosts.has_member(hosts.id(old), 0));
     CHECK(twice(published(hosts)) == "");
@@ -304,7 +304,7 @@ TEST_CASE("handed over by RPC, to anybody and to each in turn, sequencing goes a
     for (std::size_t turn = 0; turn < 3; ++turn) {
         const auto next = (leads + 1) % 3;
         INFO(hosts.id(leads) << " to " << hosts.id(next));
-        REQUIRE(eventually(patience, [&] {
+        REQUIRE(eventually(time_limit, [&] {
             return has(hosts.sites.call(leads, "conductor_transferLeaderToServer", to(next)),
                        "\"result\":null");
         }));
@@ -351,8 +351,8 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
         CHECK((has(status, "node is not the leader") || has(status, "leadership lost while committing log")));
     }
     hosts.sites.network().heal();
-    CHECK(eventually(patience, [&] { return !hosts.node(old).flag("active"); }));
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
+    CHECK(eventually(time_limit, [&] {
         return hosts.node(old).head_number() + 3 >=
                hosts.node(static_cast<std::size_t>(successor)).head_number();
     }));
@@ -375,7 +375,7 @@ TEST_CASE("when only the leader's conductor dies its node publishes nothing more
     CHECK(sealed() == at_death);
     CHECK(hosts.node(old).count("commits_failed") > 0);
     REQUIRE(hosts.sites.start(old));
-    CHECK(eventually(patience, [&] { return !hosts.node(old).flag("active"); }));
+    CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     CHECK(hosts.sites.leads(static_cast<std::size_t>(successor)));
     const auto all = published(hosts);
     CHECK(twice(all) == "");
@@ -393,14 +393,14 @@ TEST_CASE("without both standbys the leader stops publishing, and nobody's hand 
         if (i != old) hosts.sites.kill(i);
     }
     CHECK(eventually(3s, [&] { return !hosts.sites.leads(old); }));
-    CHECK(eventually(patience, [&] { return !hosts.node(old).flag("active"); }));
+    CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     const auto head = hosts.node(old).head_number();
     std::this_thread::sleep_for(1s);
     CHECK(hosts.node(old).head_number() == head);
     for (std::size_t i = 0; i < 3; ++i)
         if (i != old) REQUIRE(hosts.sites.start(i));
     REQUIRE(hosts.sites.leader() >= 0);
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         for (std::size_t i = 0; i < 3; ++i)
             if (hosts.node(i).flag("active") && hosts.node(i).head_number() > head + 5) return true;
         return false;
@@ -444,9 +444,9 @@ TEST_CASE(
         CHECK(hosts.sites.stop(i) == 0);
         REQUIRE(hosts.sites.start(i));
         const auto leads = hosts.leader();
-        REQUIRE(
-            eventually(patience, [&] { return hosts.node(leads).flag("active") && hosts.produces(leads, 1); }));
-        REQUIRE(eventually(patience,
+        REQUIRE(eventually(time_limit,
+                           [&] { return hosts.node(leads).flag("active") && hosts.produces(leads, 1); }));
+        REQUIRE(eventually(time_limit,
                            [&] { return hosts.node(i).head_number() + 3 >= hosts.node(leads).head_number(); }));
         CHECK(has(hosts.sites.call(i, "conductor_resume"), "\"result\":null"));
         REQUIRE(hosts.all_healthy());
@@ -505,7 +505,7 @@ TEST_CASE("after a run under override the group goes on from that chain, without
         if (i != last) hosts.sites.kill(i);
     }
     auto& node = hosts.node(last);
-    REQUIRE(eventually(patience, [&] { return !hosts.sites.leads(last) && !node.flag("active"); }));
+    REQUIRE(eventually(time_limit, [&] { return !hosts.sites.leads(last) && !node.flag("active"); }));
     CHECK(
         has(node.cl("admin_startSequencer", "[\"" + node.head_hash() + "\"]"), "sequencer is not the leader"));
     REQUIRE(has(hosts.sites.call(last, "conductor_pause"), "\"result\":null"));
@@ -530,7 +530,7 @@ TEST_CASE("after a run under override the group goes on from that chain, without
     (void)node.sim("sim_restart", "[0]");
     REQUIRE(has(hosts.sites.call(last, "conductor_overrideLeader", "[false]"), "\"result\":null"));
     REQUIRE(has(hosts.sites.call(last, "conductor_resume"), "\"result\":null"));
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         for (std::size_t i = 0; i < 3; ++i)
             if (hosts.node(i).flag("active") && hosts.node(i).head_number() > head + 5) return true;
         return false;

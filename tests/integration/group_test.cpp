@@ -39,7 +39,7 @@ std::string row_of(Sites& sites, std::size_t site, std::size_t other) {
 
 /// Whether everybody else soon says this of `other`.
 bool all_know(Sites& sites, std::size_t other, const std::string& member) {
-    return eventually(patience, [&] {
+    return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < sites.size(); ++i)
             if (i != other && row_of(sites, i, other).find(member) == std::string::npos) return false;
         return true;
@@ -54,7 +54,7 @@ TEST_CASE("a group of three loses nothing that was acknowledged when its leader 
     REQUIRE(sites.form().empty());
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
-        CHECK(eventually(patience, [&] {
+        CHECK(eventually(time_limit, [&] {
             const auto members = sites.call(i, "conductor_clusterMembership");
             return members.find("\"seq-2\",\"addr\":\"" + sites.at(1).daemon.raft_address() +
                                 "\",\"suffrage\":0") != std::string::npos &&
@@ -77,7 +77,7 @@ TEST_CASE("a group of three loses nothing that was acknowledged when its leader 
     for (const auto* series : {"failover_duration_seconds_count 1\n", "raft_last_contact_seconds{peer=\"seq-",
                                "raft_peer_next_index{peer=\"seq-"}) {
         INFO(series);
-        CHECK(eventually(patience, [&] {  // levels are renewed once a second
+        CHECK(eventually(time_limit, [&] {  // levels are renewed once a second
             const auto figures = sites.metrics(static_cast<std::size_t>(successor));
             return figures.find("\nop_conductor_" + std::string{series}) != std::string::npos;
         }));
@@ -100,10 +100,10 @@ TEST_CASE("sequencing goes on elsewhere when leader and node are killed, on top 
     // The first block of a network is an operator's to start.
     auto& first = sites.at(0).node;
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
-    REQUIRE(eventually(patience, [&] { return first.head_number() >= 5; }));
+    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
     for (std::size_t i = 0; i < sites.size(); ++i)
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(patience, [&] { return first.head_number() >= 20; }));
+    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 20; }));
     const auto dead = static_cast<std::size_t>(sites.leader());
     const auto before = produced_by(sites.at(dead).node);
     sites.kill_with_node(dead);
@@ -112,7 +112,7 @@ TEST_CASE("sequencing goes on elsewhere when leader and node are killed, on top 
     REQUIRE(leads >= 0);
     auto& next = sites.at(static_cast<std::size_t>(leads)).node;
     // Not told by the head: the conductor may still feed it a block of the dead one's.
-    REQUIRE(eventually(patience, [&] { return next.flag("active") && produced_by(next).size() >= 20; }));
+    REQUIRE(eventually(time_limit, [&] { return next.flag("active") && produced_by(next).size() >= 20; }));
     const auto after = produced_by(next);
 
     for (std::size_t i = 0; i < sites.size(); ++i) {
@@ -143,11 +143,11 @@ TEST_CASE("members know how the others are, and a leader whose node falls ill ha
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
     for (std::size_t i = 0; i < sites.size(); ++i)
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(patience, [&] { return first.head_number() >= 10; }));
+    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 10; }));
     CHECK(all_know(sites, 0, "\"paused\":false"));
     CHECK(all_know(sites, 0, "\"active\":true"));
     CHECK(all_know(sites, 1, "\"active\":false"));
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         return sites.metrics(0).find(R"(op_conductor_peer_rpc_known{guessed="false",peer="seq-2"} 1)") !=
                std::string::npos;
     }));
@@ -158,31 +158,31 @@ TEST_CASE("members know how the others are, and a leader whose node falls ill ha
     const auto report = sites.call(ill, "conductor_healthReport");
     CHECK(report.find("{\"verdict\":\"unhealthy\"") != std::string::npos);
     CHECK(report.find("\"instance\":\"op-node-peers\"") != std::string::npos);
-    REQUIRE(eventually(patience, [&] { return sites.leader() != static_cast<int>(ill); }));
+    REQUIRE(eventually(time_limit, [&] { return sites.leader() != static_cast<int>(ill); }));
     const auto successor = static_cast<std::size_t>(sites.leader());
     auto& next = sites.at(successor).node;
     const auto head = next.head_number();
-    CHECK(eventually(patience, [&] { return next.flag("active") && next.head_number() >= head + 10; }));
+    CHECK(eventually(time_limit, [&] { return next.flag("active") && next.head_number() >= head + 10; }));
     CHECK_FALSE(sites.at(ill).node.flag("active"));
     CHECK(all_know(sites, successor, "\"active\":true"));
 
     const auto other = 3 - ill - successor;
     sites.kill_with_node(ill);
-    CHECK(eventually(patience,
+    CHECK(eventually(time_limit,
                      [&] { return row_of(sites, other, ill).find("\"health\":null") != std::string::npos; }));
-    CHECK(sites.at(other).daemon.process().line_with("another conductor does not answer", patience));
+    CHECK(sites.at(other).daemon.process().line_with("another conductor does not answer", time_limit));
     for (const auto i : {successor, other}) CHECK(sites.at(i).daemon.stop() == 0);
 }
 
 TEST_CASE("leadership goes to the healthy follower, never to the sick one", "[integration][group][P-9]") {
-    Sites sites{three("conductord-heir")};
+    Sites sites{three("conductord-successor")};
     sites.introduce();
     REQUIRE(sites.form().empty());
     auto& first = sites.at(0).node;
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
     for (std::size_t i = 0; i < sites.size(); ++i)
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
-    REQUIRE(eventually(patience, [&] { return first.head_number() >= 5; }));
+    REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
 
     // Each of the followers is the sick one once: consensus alone would choose wrongly once.
     for (const std::size_t shift : {1U, 2U}) {
@@ -193,14 +193,14 @@ TEST_CASE("leadership goes to the healthy follower, never to the sick one", "[in
         REQUIRE(all_know(sites, sick, "\"health\":\"unhealthy\""));
         REQUIRE(all_know(sites, successor, "\"health\":\"healthy\""));
         (void)sites.at(leads).node.sim("sim_peerCount", "[0]");
-        CHECK(eventually(patience, [&] { return sites.leader() == static_cast<int>(successor); }));
+        CHECK(eventually(time_limit, [&] { return sites.leader() == static_cast<int>(successor); }));
         CHECK(sites.at(leads).daemon.process().line_with(
             "\"transferring leadership to target\" target=" + sites.at(successor).id, 5s));
         for (const auto i : {leads, sick}) {
             (void)sites.at(i).node.sim("sim_peerCount", "[1]");
             REQUIRE(all_know(sites, i, "\"health\":\"healthy\""));
         }
-        REQUIRE(eventually(patience, [&] { return sites.at(successor).node.flag("active"); }));
+        REQUIRE(eventually(time_limit, [&] { return sites.at(successor).node.flag("active"); }));
     }
 }
 

@@ -42,7 +42,7 @@ consensus::AppendRequest append_of(std::uint64_t term) {
 
 /// What no member sends, by name. Said in a member's name where that makes it worse.
 std::vector<std::pair<std::string, std::string>> bad_messages(const consensus::Sender& member) {
-    const auto good = octets_of(member, append_of(2));
+    const auto good = bytes_of(member, append_of(2));
     auto wrong_type = good;
     wrong_type.replace(wrong_type.rfind("Term") + 4, 1, "\xa1x");
     auto negative = good;
@@ -62,10 +62,10 @@ std::vector<std::pair<std::string, std::string>> bad_messages(const consensus::S
                  consensus::SnapshotRequest snapshot;
                  snapshot.term = Term{2};
                  snapshot.last = {Term{2}, LogIndex{1'000'000'000}};
-                 std::string octets;
+                 std::string bytes;
                  const auto request = wire::request_of(member, snapshot, 1ULL << 40U);
-                 for (const auto& piece : wire::encode(request)) octets += as_text(piece.span());
-                 return octets + std::string(200'000, 'b');
+                 for (const auto& piece : wire::encode(request)) bytes += as_text(piece.span());
+                 return bytes + std::string(200'000, 'b');
              }()},
             {"another protocol", "GET / HTTP/1.1\r\nHost: seq-1\r\n\r\n"}};
 }
@@ -92,19 +92,19 @@ TEST_CASE("what no member sends costs a group neither its leader nor a block", "
     Account account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, leader, account, number, 3);
-    REQUIRE(eventually(patience, [&] { return term_of(sites, leader) > 0; }));
+    REQUIRE(eventually(time_limit, [&] { return term_of(sites, leader) > 0; }));
     const auto term = term_of(sites, leader);
     const consensus::Sender stranger{ServerId{"nobody"}, "10.9.9.9:1"};
     const consensus::Sender member{ServerId{sites.at((leader + 1) % 3).id},
                                    sites.at((leader + 1) % 3).daemon.raft_address()};
     std::vector<int> open;
     for (const auto& sender : {stranger, member}) {
-        for (const auto& [name, octets] : bad_messages(sender)) {
+        for (const auto& [name, bytes] : bad_messages(sender)) {
             for (std::size_t i = 0; i < sites.size(); ++i) {
                 INFO(name << " in the name of " << sender.id.text() << " to " << sites.at(i).id);
                 const int socket = dial(sites.at(i).daemon.raft_address());
                 REQUIRE(socket >= 0);
-                (void)send_all(socket, octets);
+                (void)send_all(socket, bytes);
                 open.push_back(socket);
                 REQUIRE(sites.at(i).daemon.process().running());
             }
@@ -112,13 +112,13 @@ TEST_CASE("what no member sends costs a group neither its leader nor a block", "
             commit_through(sites, leader, account, number, 3);
         }
     }
-    // And one that is good, but comes an octet a second.
+    // And one that is good, but comes a byte a second.
     std::atomic<bool> done{false};
     std::thread slow{[&] {
         const int socket = dial(sites.at(leader).daemon.raft_address());
-        for (const auto octet : octets_of(member, append_of(2)))
+        for (const auto byte : bytes_of(member, append_of(2)))
             for (int tenth = 0; tenth < 10 && !done.load(); ++tenth) {
-                if (tenth == 0) (void)::send(socket, &octet, 1, MSG_NOSIGNAL);
+                if (tenth == 0) (void)::send(socket, &byte, 1, MSG_NOSIGNAL);
                 std::this_thread::sleep_for(100ms);
             }
         ::close(socket);
@@ -160,7 +160,7 @@ TEST_CASE("ten thousand strangers cost a group bounded memory and descriptors, a
 
     // Each says who he is and begins a message that he does not end.
     const auto begun =
-        octets_of({ServerId{"nobody"}, "10.9.9.9:1"}, append_of(2)).substr(0, 60) + std::string(2000, 'x');
+        bytes_of({ServerId{"nobody"}, "10.9.9.9:1"}, append_of(2)).substr(0, 60) + std::string(2000, 'x');
     std::vector<int> open;
     std::size_t most = 0;
     std::size_t dialled = 0;
@@ -185,7 +185,7 @@ TEST_CASE("ten thousand strangers cost a group bounded memory and descriptors, a
     CHECK(sites.leader() == static_cast<int>(leader));
     for (const int socket : open) ::close(socket);
     commit_through(sites, leader, account, number, 5);
-    CHECK(eventually(patience, [&] { return descriptors(pid) < 100; }));
+    CHECK(eventually(time_limit, [&] { return descriptors(pid) < 100; }));
     REQUIRE(sites.all_reach(number));
     for (std::size_t i = 0; i < sites.size(); ++i) {
         CHECK(sites.stop(i) == 0);
@@ -206,7 +206,7 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
     Account account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, 0, account, number, 5);
-    REQUIRE(eventually(patience, [&] { return term_of(sites, 0) > 0; }));
+    REQUIRE(eventually(time_limit, [&] { return term_of(sites, 0) > 0; }));
     const auto term = term_of(sites, 0);
 
     const std::pair<Manner, const char*> manners[]{
@@ -217,7 +217,7 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
         INFO(name);
         odd.behave(manner);
         const auto asked = odd.asked();
-        CHECK(eventually(patience, [&] {
+        CHECK(eventually(time_limit, [&] {
             commit_through(sites, 0, account, number, 1);
             return odd.asked() > asked + 1;
         }));
@@ -231,7 +231,7 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
     }
     odd.behave(Manner::sane);
     const auto asked = odd.asked();
-    CHECK(eventually(patience, [&] { return odd.asked() > asked + 5; }));
+    CHECK(eventually(time_limit, [&] { return odd.asked() > asked + 5; }));
     CHECK(term_of(sites, 0) == term);
     REQUIRE(sites.all_reach(number));
     for (const std::size_t i : {0U, 1U}) {

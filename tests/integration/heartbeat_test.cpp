@@ -23,10 +23,10 @@ namespace {
 const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:9"};
 
 /// Entry 1 makes the group, the others are blocks that nobody can read: they are stored all the same.
-consensus::AppendRequest entry_of(std::uint64_t index, std::size_t octets) {
+consensus::AppendRequest entry_of(std::uint64_t index, std::size_t bytes) {
     consensus::Entry entry;
     entry.position = {Term{2}, LogIndex{index}};
-    entry.data = Bytes::adopt(std::vector<std::uint8_t>(octets, 7));
+    entry.data = Bytes::adopt(std::vector<std::uint8_t>(bytes, 7));
     consensus::AppendRequest append;
     append.term = Term{2};
     if (index > 1) append.prev = {Term{2}, LogIndex{index - 1}};
@@ -47,13 +47,13 @@ double longest_answer(const std::string& address, const std::atomic<bool>& over)
     consensus::AppendRequest beat;
     beat.term = Term{2};
     beat.heartbeat = true;
-    const auto octets = octets_of(leader, beat);
+    const auto bytes = bytes_of(leader, beat);
     const int socket = dial(address);
     double longest = 0;
     while (!over.load()) {
         const auto start = std::chrono::steady_clock::now();
         const auto answer =
-            send_all(socket, octets) ? answer_on(socket, wire::Rpc::append_entries, 5s) : std::nullopt;
+            send_all(socket, bytes) ? answer_on(socket, wire::Rpc::append_entries, 5s) : std::nullopt;
         const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - start;
         const auto* body = answer ? std::get_if<wire::AppendEntriesReply>(&answer->body) : nullptr;
         if (body == nullptr || !body->success) longest = -1e9;
@@ -84,10 +84,10 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
     const auto stored = [&](const consensus::Message& message, wire::Rpc rpc) {
         const timeval unhurried{30, 0};
         ::setsockopt(bulk, SOL_SOCKET, SO_SNDTIMEO, &unhurried, sizeof unhurried);
-        return send_all(bulk, octets_of(leader, message)) && answer_on(bulk, rpc, 30s).has_value();
+        return send_all(bulk, bytes_of(leader, message)) && answer_on(bulk, rpc, 30s).has_value();
     };
     // Before its log is open it hangs up.
-    REQUIRE(eventually(patience, [&] {
+    REQUIRE(eventually(time_limit, [&] {
         if (stored(entry_of(1, 0), wire::Rpc::append_entries)) return true;
         ::close(std::exchange(bulk, dial(address)));
         return false;

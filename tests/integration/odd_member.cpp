@@ -10,7 +10,7 @@
 namespace conductor::test {
 namespace {
 
-std::string octets_of(const wire::Reply& reply) {
+std::string bytes_of(const wire::Reply& reply) {
     return std::string{as_text(wire::encode(reply).span())};
 }
 
@@ -76,10 +76,10 @@ void OddMember::serve(int socket) {
         const int ready = ::poll(&look, 1, 100);
         if (ready == 0 && !held.empty()) say(socket, std::exchange(held, {}), Manner::sane);
         if (ready <= 0) continue;
-        std::uint8_t octets[65536];
-        const auto got = ::recv(socket, octets, sizeof octets, 0);
+        std::uint8_t bytes[65536];
+        const auto got = ::recv(socket, bytes, sizeof bytes, 0);
         if (got <= 0) break;
-        received.insert(received.end(), octets, octets + got);
+        received.insert(received.end(), bytes, bytes + got);
         while (!received.empty()) {
             const auto framed = decoder.advance(Bytes::adopt(received));
             if (!framed || !*framed) break;
@@ -96,7 +96,7 @@ void OddMember::serve(int socket) {
 }
 
 std::string OddMember::answer(const wire::Request& request, Manner manner, std::string& held) {
-    const auto sane = octets_of(sane_reply(request, {ServerId{id_}, address_}));
+    const auto sane = bytes_of(sane_reply(request, {ServerId{id_}, address_}));
     switch (manner) {
         case Manner::silent:
             return {};
@@ -123,15 +123,15 @@ std::string OddMember::answer(const wire::Request& request, Manner manner, std::
     return std::exchange(held, {}) + sane;
 }
 
-void OddMember::say(int socket, const std::string& octets, Manner manner) {
+void OddMember::say(int socket, const std::string& bytes, Manner manner) {
     const auto send = [&](const char* data, std::size_t size) {
         return ::send(socket, data, size, MSG_NOSIGNAL) == static_cast<ssize_t>(size);
     };
     if (manner == Manner::slow) {
-        for (const auto octet : octets)
+        for (const auto byte : bytes)
             for (int tenth = 0; tenth < 10; ++tenth) {
                 if (ending_.load() || manner_.load() != Manner::slow) return;
-                if (tenth == 0 && !send(&octet, 1)) return;
+                if (tenth == 0 && !send(&byte, 1)) return;
                 std::this_thread::sleep_for(std::chrono::milliseconds{100});
             }
         return;
@@ -142,7 +142,7 @@ void OddMember::say(int socket, const std::string& octets, Manner manner) {
         while (!ending_.load() && manner_.load() == Manner::endless && send(text.data(), text.size())) continue;
         return;
     }
-    (void)send(octets.data(), octets.size());
+    (void)send(bytes.data(), bytes.size());
 }
 
 }  // namespace conductor::test

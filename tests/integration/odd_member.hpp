@@ -20,7 +20,7 @@ enum class Manner : std::uint8_t {
     wrong_type,  ///< numbers are texts
     nested,      ///< a thousand arrays in each other, and more
     endless,     ///< an error text that is announced as 4 GiB, and comes
-    slow,        ///< an octet a second
+    slow,        ///< a byte a second
     swapped,     ///< the second answer first
     garbage,
 };
@@ -46,7 +46,7 @@ private:
     void serve(int socket);
     /// What it says to this; empty: nothing. `held` keeps what is to be said later.
     [[nodiscard]] std::string answer(const wire::Request& request, Manner manner, std::string& held);
-    void say(int socket, const std::string& octets, Manner manner);
+    void say(int socket, const std::string& bytes, Manner manner);
 
     std::string id_;
     std::string address_;

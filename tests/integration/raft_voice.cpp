@@ -21,17 +21,17 @@ int dial(const std::string& address) {
     return -1;
 }
 
-bool send_all(int socket, const std::string& octets) {
-    return ::send(socket, octets.data(), octets.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(octets.size());
+bool send_all(int socket, const std::string& bytes) {
+    return ::send(socket, bytes.data(), bytes.size(), MSG_NOSIGNAL) == static_cast<ssize_t>(bytes.size());
 }
 
-std::string octets_of(const consensus::Sender& from, const consensus::Message& message) {
+std::string bytes_of(const consensus::Sender& from, const consensus::Message& message) {
     const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&message);
     const auto payload = snapshot != nullptr ? snapshot->payload : Bytes{};
-    std::string octets;
+    std::string bytes;
     for (const auto& piece : wire::encode(wire::request_of(from, message, payload.size())))
-        octets += as_text(piece.span());
-    return octets + std::string{as_text(payload.span())};
+        bytes += as_text(piece.span());
+    return bytes + std::string{as_text(payload.span())};
 }
 
 std::optional<wire::Reply> answer_on(int socket, wire::Rpc asked, std::chrono::milliseconds limit) {
@@ -39,9 +39,9 @@ std::optional<wire::Reply> answer_on(int socket, wire::Rpc asked, std::chrono::m
     ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &waits, sizeof waits);
     wire::ReplyDecoder decoder;
     std::vector<std::uint8_t> received;
-    std::uint8_t octets[512];
-    for (ssize_t got = 0; (got = ::recv(socket, octets, sizeof octets, 0)) > 0;) {
-        received.insert(received.end(), octets, octets + got);
+    std::uint8_t bytes[512];
+    for (ssize_t got = 0; (got = ::recv(socket, bytes, sizeof bytes, 0)) > 0;) {
+        received.insert(received.end(), bytes, bytes + got);
         auto framed = decoder.advance(asked, Bytes::copy_of(ByteSpan{received}));
         if (!framed) return std::nullopt;
         if (*framed) return std::move((*framed)->message);

@@ -11,9 +11,9 @@ namespace conductor::test {
 
 /// A connection to a raft port; -1: refused.
 [[nodiscard]] int dial(const std::string& address);
-[[nodiscard]] bool send_all(int socket, const std::string& octets);
+[[nodiscard]] bool send_all(int socket, const std::string& bytes);
 /// A request as it travels; of a snapshot, with its payload.
-[[nodiscard]] std::string octets_of(const consensus::Sender& from, const consensus::Message& message);
+[[nodiscard]] std::string bytes_of(const consensus::Sender& from, const consensus::Message& message);
 /// The next answer on that connection, which nothing else is read from; nothing: closed, or late.
 [[nodiscard]] std::optional<wire::Reply> answer_on(int socket, wire::Rpc asked,
                                                    std::chrono::milliseconds limit);

@@ -1,4 +1,4 @@
-// What real op-conductors were asked, asked of a real conductord: the recorded octets over a fresh connection,
+// What real op-conductors were asked, asked of a real conductord: the recorded bytes over a fresh connection,
 // in the recorded state, status, header and body compared. Once as the daemon comes, once with compat=go.
 
 #include <algorithm>
@@ -58,7 +58,7 @@ struct Replay {
         const auto version = host.ask("health_status");
         rpc::test::RawClient client{host.daemon().port()};
         std::string sent;
-        for (const auto& request : one_or_several(line, "request", "requests")) sent += stage.octets(request);
+        for (const auto& request : one_or_several(line, "request", "requests")) sent += stage.bytes(request);
         (void)client.send(sent);  // some are answered, and closed upon, before they are all sent
         if (recorded.name.find("end of stream") != std::string::npos) client.end_sending();
 
@@ -78,7 +78,7 @@ struct Replay {
     }
 
     void after_stop(RecordedStage& stage, const RecordedCase& recorded) {
-        const auto code = stage.follower().daemon().process().wait(patience);
+        const auto code = stage.follower().daemon().process().wait(time_limit);
         const auto refused = !stage.follower().daemon().client()->get("/healthz").has_value();
         CHECK(refused);
         judge(recorded, {0, {}, code ? "exit " + std::to_string(*code) : "process alive"},

@@ -38,7 +38,7 @@ void put(SequencingHost& host, bool paused, bool overridden) {
 std::optional<bool> recorded_health(const Line& recorded) {
     const auto response = recorded.object("response");
     if (!recorded.need("name").starts_with("conductor_sequencerHealthy") || !response) return std::nullopt;
-    const auto body = response->octets("body");
+    const auto body = response->bytes("body");
     if (contains(body, "\"result\":true")) return true;
     if (contains(body, "\"result\":false")) return false;
     return std::nullopt;
@@ -74,11 +74,11 @@ RecordedStage::RecordedStage(const std::string& flavour, const std::string& comp
 std::string RecordedStage::set() {
     if (auto wrong = leader_->sequence_by_hand(); !wrong.empty()) return "leader: " + wrong;
     if (!follower_->start_daemon()) return "the follower does not serve";
-    const auto address = follower_->daemon().raft_address(patience);
+    const auto address = follower_->daemon().raft_address(time_limit);
     if (leader_->ask("conductor_addServerAsNonvoter", "[\"" + follower_id_ + "\",\"" + address + "\",0]") !=
         "null")
         return "the follower is not added";
-    if (!eventually(patience, [&] { return contains(follower_->ask("conductor_leaderWithID"), "seq-"); }))
+    if (!eventually(time_limit, [&] { return contains(follower_->ask("conductor_leaderWithID"), "seq-"); }))
         return "the follower knows no leader";
     if (!taker_->start_daemon() || !taker_->says("conductor_leader", "true") ||
         !taker_->says("conductor_paused", "true"))
@@ -124,8 +124,8 @@ SequencingHost& RecordedStage::host_for(const Line& recorded) {
     return host;
 }
 
-std::string RecordedStage::octets(const Line& request) {
-    const auto text = rpc::test::request_octets(request);
+std::string RecordedStage::bytes(const Line& request) {
+    const auto text = rpc::test::request_bytes(request);
     std::string out;
     std::size_t from = 0;
     for (const auto& member : pattern::matches(text, R"(127\.0\.0\.1:2[12]0[0-9][0-9])")) {

@@ -35,8 +35,8 @@ public:
     [[nodiscard]] std::string set();
     /// The daemon for this case, in the state that was recorded.
     [[nodiscard]] SequencingHost& host_for(const rpc::test::Line& recorded);
-    /// The request's octets, with addresses of ours for those of the recorded group.
-    [[nodiscard]] std::string octets(const rpc::test::Line& request);
+    /// The request's bytes, with addresses of ours for those of the recorded group.
+    [[nodiscard]] std::string bytes(const rpc::test::Line& request);
     /// When to play a case: those that end something come last.
     [[nodiscard]] static int act(const rpc::test::Line& recorded);
     /// Between two acts.

@@ -86,7 +86,7 @@ std::string usage_line(const std::string& output) {
 
 End recorded_end(const Place& place, const Line& line) {
     const auto code = std::to_string(line.number("exit"));
-    const auto output = line.octets("stdout");
+    const auto output = line.bytes("stdout");
     if (line.raw("had_to_be_stopped")->raw == "true") return {"runs, exit " + code, ""};
     return {"exit " + code + ": " + place.plain(crit_text(output)), usage_line(output)};
 }
@@ -111,7 +111,7 @@ End our_end(const Place& place, const Line& line, const std::string& compat, int
 
     DaemonProcess process{
         {conductord_program(), words, environment, place.work() / ("out-" + std::to_string(number) + ".log")}};
-    const bool runs = process.line_with("OpConductor started", patience).has_value();
+    const bool runs = process.line_with("OpConductor started", time_limit).has_value();
     if (runs) process.signal(SIGTERM);
     const auto code = process.wait(10s);
     const auto output = process.output();

@@ -28,16 +28,16 @@ TEST_CASE("a killed leader that comes back leaves its sequencer running", "[inte
     REQUIRE(daemon.leads());
     node.sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(daemon.port()) + "\"]");
     CHECK(result_of(rpc_call(*daemon.client(), "conductor_resume")) == "null");
-    REQUIRE(eventually(patience, [&] { return node.head_number() > 3; }));
+    REQUIRE(eventually(time_limit, [&] { return node.head_number() > 3; }));
 
     const auto failed_before = node.count("commits_failed");
     daemon.process().kill_hard();
-    REQUIRE(eventually(patience, [&] { return node.count("commits_failed") > failed_before; }));
+    REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") > failed_before; }));
     const auto head = node.head_number();
     daemon.start();
     REQUIRE(daemon.leads());
 
-    CHECK(eventually(patience, [&] { return node.head_number() > head + 3; }));
+    CHECK(eventually(time_limit, [&] { return node.head_number() > head + 3; }));
     CHECK(daemon.process().output().find("stopping sequencer") == std::string::npos);
     CHECK(daemon.stop() == 0);
 }
@@ -58,14 +58,14 @@ TEST_CASE("a process that waits for the log leaves the sequencer of the one that
     REQUIRE(holder.leads());
     node.sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(holder.port()) + "\"]");
     CHECK(result_of(rpc_call(*holder.client(), "conductor_resume")) == "null");
-    REQUIRE(eventually(patience, [&] { return node.head_number() > 3; }));
+    REQUIRE(eventually(time_limit, [&] { return node.head_number() > 3; }));
 
     const TempDir elsewhere{"conductord-waits-log"};
     variables["OP_CONDUCTOR_RAFT_STORAGE_DIR"] = (work.path() / "data").string();
     variables["OP_CONDUCTOR_CONTROL_STARTUP_GRACE"] = "100ms";
     ConductorDaemon waiting{{conductord_program(), elsewhere.path(), "seq-1", variables, {}}};
     waiting.start();
-    REQUIRE(waiting.process().line_with("health monitor started", patience).has_value());
+    REQUIRE(waiting.process().line_with("health monitor started", time_limit).has_value());
     CHECK_FALSE(waiting.process().line_with("stopping sequencer", 3s).has_value());
     CHECK(waiting.process().output().find("held by another process") != std::string::npos);
 
@@ -89,7 +89,7 @@ TEST_CASE("an override that ended while a process waited for the log is not take
                              {{"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()}},
                              {}}};
     waiting.start();
-    REQUIRE(waiting.process().line_with("held by another process", patience).has_value());
+    REQUIRE(waiting.process().line_with("held by another process", time_limit).has_value());
     const auto overridden = [&] {
         return result_of(rpc_call(*waiting.client(), "conductor_leaderOverridden"));
     };
@@ -98,7 +98,7 @@ TEST_CASE("an override that ended while a process waited for the log is not take
 
     CHECK(result_of(rpc_call(*holder.client(), "conductor_overrideLeader", "[false]")) == "null");
     CHECK(holder.stop() == 0);
-    REQUIRE(waiting.process().line_with("OpConductor started", patience).has_value());
+    REQUIRE(waiting.process().line_with("OpConductor started", time_limit).has_value());
     CHECK(overridden() == "false");
     CHECK(waiting.stop() == 0);
 }

@@ -61,7 +61,7 @@ SequencingHost::~SequencingHost() {
 
 bool SequencingHost::start_daemon() {
     daemon_.start();
-    if (!daemon_.serves(patience)) return false;
+    if (!daemon_.serves(time_limit)) return false;
     (void)node_.sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(daemon_.port()) + "\"]");
     return true;
 }
@@ -95,7 +95,7 @@ SequencingHost::Sibling SequencingHost::sibling_of_head() {
 bool SequencingHost::rest() {
     if (ask("conductor_pause") != "null") return false;
     (void)node_.cl("admin_stopSequencer");
-    return eventually(patience, [&] { return !node_.flag("active"); });
+    return eventually(time_limit, [&] { return !node_.flag("active"); });
 }
 
 std::string SequencingHost::ask(std::string_view method, std::string_view params) {
@@ -138,7 +138,7 @@ void SequencingHost::heal() {
 }
 
 std::optional<double> SequencingHost::figure(const std::string& series) {
-    const auto line = daemon_.process().line_with("started metrics server", patience);
+    const auto line = daemon_.process().line_with("started metrics server", time_limit);
     if (!line) return std::nullopt;
     const auto port = std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10);
     HttpClient client{"127.0.0.1", static_cast<std::uint16_t>(port), 5s};

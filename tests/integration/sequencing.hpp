@@ -56,9 +56,9 @@ public:
     [[nodiscard]] std::string ask(std::string_view method, std::string_view params = "[]");
     [[nodiscard]] int status(std::string_view path);
     [[nodiscard]] bool says(std::string_view method, std::string_view result,
-                            std::chrono::milliseconds limit = patience);
+                            std::chrono::milliseconds limit = time_limit);
     /// Whether the log has `text`, within `limit`.
-    [[nodiscard]] bool logs(const std::string& text, std::chrono::milliseconds limit = patience);
+    [[nodiscard]] bool logs(const std::string& text, std::chrono::milliseconds limit = time_limit);
     [[nodiscard]] std::uint64_t logged(const std::string& text);
 
     /// How often the node was asked so. Starts and stops include those that it refused.
@@ -66,7 +66,7 @@ public:
     /// A series by its name without `op_conductor_`, with its labels, of a daemon that serves metrics; nothing
     /// where it is not served.
     [[nodiscard]] std::optional<double> figure(const std::string& series);
-    [[nodiscard]] bool produces(std::uint64_t more = 1, std::chrono::milliseconds limit = patience);
+    [[nodiscard]] bool produces(std::uint64_t more = 1, std::chrono::milliseconds limit = time_limit);
     void fault(const std::string& surface, const std::string& spec) {
         (void)node_.sim("sim_fault", "[\"" + surface + "\"," + spec + "]");
     }

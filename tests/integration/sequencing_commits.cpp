@@ -44,19 +44,19 @@ TEST_CASE(
     REQUIRE(slow.host.sequence());
     const auto failed = node.count("commits_failed");
     slow.hang(6);
-    REQUIRE(eventually(patience, [&] { return node.count("commits_failed") > failed; }));
+    REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") > failed; }));
     const auto held_up = node.head_number() + 1;
     if (!in_flight) {
         (void)node.sim("sim_stall", "[true]");
         const auto applied = static_cast<double>(held_up);
-        REQUIRE(eventually(patience,
+        REQUIRE(eventually(time_limit,
                            [&] { return slow.host.figure("unsafe_head_number{source=\"fsm\"}") == applied; }));
     }
     (void)node.sim("sim_fork", "[0,0]");  // the next block on this parent is another one
     (void)node.sim("sim_stall", "[false]");
-    CHECK(eventually(patience, [&] { return slow.refused(); }));
+    CHECK(eventually(time_limit, [&] { return slow.refused(); }));
     CHECK(slow.host.logs("stopped sequencer", 20s));
-    CHECK(eventually(patience, [&] { return node.head_number() > held_up + 2; }));
+    CHECK(eventually(time_limit, [&] { return node.head_number() > held_up + 2; }));
     CHECK_FALSE(slow.published(held_up));
     CHECK(slow.published(held_up + 1));
     CHECK(slow.host.calls("admin_postUnsafePayload") == 1);
@@ -108,7 +108,7 @@ TEST_CASE("a block that is too large to post is posted once, and started on as s
     const std::string complaint{"failed to post unsafe head payload envelope to op-node"};
     REQUIRE(host.logs(complaint));
     CHECK(host.logs("413"));
-    CHECK(eventually(patience, [&] { return host.figure("start_wedged") == 1.0; }));
+    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 1.0; }));
     std::this_thread::sleep_for(1s);  // several retries of the start
     CHECK(host.logged(complaint) == 1);
     CHECK(host.calls("admin_startSequencer") == starts);
@@ -122,7 +122,7 @@ TEST_CASE("a block that is too large to post is posted once, and started on as s
     REQUIRE(taken->status == 200);
     CHECK(host.produces(1, 15s));
     CHECK(host.logs("head=" + head));
-    CHECK(eventually(patience, [&] { return host.figure("start_wedged") == 0.0; }));
+    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 0.0; }));
 }
 
 TEST_CASE("a block of ten mebibytes is committed either way within the default limits",

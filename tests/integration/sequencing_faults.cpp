@@ -42,7 +42,7 @@ void stop_one_behind(SequencingHost& host) {
 void stops_in_the_end(SequencingHost& host, const std::string& how) {
     spoil(host, {"cl", "admin_stopSequencer"}, how);
     host.sicken(true);
-    CHECK(eventually(patience, [&] { return host.calls("admin_stopSequencer") > 0; }));
+    CHECK(eventually(time_limit, [&] { return host.calls("admin_stopSequencer") > 0; }));
     CHECK(host.ask("conductor_leader") == "true");
     host.heal();
     CHECK(host.produces(2));
@@ -84,7 +84,7 @@ TEST_CASE("a daemon whose node is not there yet waits, alive and not ready, and 
     SequencingHost host{"absent"};
     host.node().kill();
     host.daemon().start();
-    REQUIRE(host.daemon().serves(patience));
+    REQUIRE(host.daemon().serves(time_limit));
     CHECK(host.says("conductor_leader", "true"));
     CHECK(host.status("/livez") == 200);
     CHECK(host.status("/readyz") == 503);
@@ -93,7 +93,7 @@ TEST_CASE("a daemon whose node is not there yet waits, alive and not ready, and 
     host.heal();
     (void)host.node().sim("sim_conductor",
                           "[\"http://127.0.0.1:" + std::to_string(host.daemon().port()) + "\"]");
-    CHECK(eventually(patience, [&] { return host.status("/readyz") == 200; }));
+    CHECK(eventually(time_limit, [&] { return host.status("/readyz") == 200; }));
     CHECK(host.ask("conductor_resume") == "null");
     CHECK(host.produces(1));
 }
@@ -102,7 +102,7 @@ TEST_CASE("a node that says that no conductor decides ends the daemon", "[sequen
     SequencingHost host{"disabled"};
     (void)host.node().sim("sim_conductorEnabled", "[false]");
     host.daemon().start();
-    CHECK(host.daemon().process().wait(patience) == 1);
+    CHECK(host.daemon().process().wait(time_limit) == 1);
     CHECK(host.logged("conductor is not enabled on sequencer, exiting...") > 0);
 }
 
@@ -133,7 +133,7 @@ TEST_CASE("a node that hangs in any call keeps the daemon from nothing else", "[
         const auto before = host.calls(asked.method);
         spoil(host, asked, how);
         stop_one_behind(host);
-        CHECK(eventually(patience, [&] { return host.calls(asked.method) > before; }));
+        CHECK(eventually(time_limit, [&] { return host.calls(asked.method) > before; }));
         CHECK(host.ask("conductor_leader") == "true");
         CHECK(host.status("/livez") == 200);
         host.heal();
@@ -164,7 +164,7 @@ TEST_CASE("whatever call of the node hangs, a pause is acknowledged within 50 ms
                 host.sicken(true);
             else
                 stop_one_behind(host);
-            REQUIRE(eventually(patience, [&] { return host.calls(asked.method) > before; }));
+            REQUIRE(eventually(time_limit, [&] { return host.calls(asked.method) > before; }));
             const auto client = host.daemon().client();
             const Timed earlier{*client, "conductor_paused"};
             const Timed pause{*client, "conductor_pause"};
@@ -175,7 +175,7 @@ TEST_CASE("whatever call of the node hangs, a pause is acknowledged within 50 ms
             host.heal();
             host.sicken(false);
             REQUIRE(host.says("conductor_sequencerHealthy", "true"));
-            REQUIRE(eventually(patience, [&] { return host.ask("conductor_resume") == "null"; }));
+            REQUIRE(eventually(time_limit, [&] { return host.ask("conductor_resume") == "null"; }));
             REQUIRE(host.produces(1));
         }
         CHECK(best <= 50ms);
@@ -210,12 +210,12 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
     SECTION("while its node is absent") {
         host.node().kill();
         host.daemon().start();
-        REQUIRE(host.daemon().serves(patience));
+        REQUIRE(host.daemon().serves(time_limit));
     }
     SECTION("while its node hangs in the first question") {
         host.fault("cl", R"({"method":"admin_conductorEnabled","kind":"hang","ms":20000})");
         host.daemon().start();
-        REQUIRE(eventually(patience, [&] { return host.calls("admin_conductorEnabled") > 0; }));
+        REQUIRE(eventually(time_limit, [&] { return host.calls("admin_conductorEnabled") > 0; }));
     }
     SECTION("while another process holds its log") {
         storage::PosixFiles files;
@@ -226,7 +226,7 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
         REQUIRE(held.has_value());
         host.daemon().start();
         REQUIRE(host.logs("held by another process"));
-        CHECK(host.daemon().stop(patience) == 0);
+        CHECK(host.daemon().stop(time_limit) == 0);
         return;
     }
     SECTION("while it asks silent members whether there is a group already") {
@@ -235,9 +235,9 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
                               {{"OP_CONDUCTOR_PEERS_RPC", "seq-2=http://" + silent.address()},
                                {"OP_CONDUCTOR_PEERS_POLL_TIMEOUT", "5s"}}};
         asking.daemon().start();
-        REQUIRE(asking.daemon().serves(patience));
+        REQUIRE(asking.daemon().serves(time_limit));
         REQUIRE(asking.logs("OpConductor started"));
-        CHECK(asking.daemon().stop(patience) == 0);
+        CHECK(asking.daemon().stop(time_limit) == 0);
         return;
     }
     SECTION("once it leads") {
@@ -249,10 +249,10 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
         REQUIRE(host.start_daemon());
         REQUIRE(host.says("conductor_paused", "true"));
         CHECK(host.ask("conductor_resume") == "null");
-        REQUIRE(eventually(patience, [&] { return host.calls("admin_startSequencer") > 0; }));
+        REQUIRE(eventually(time_limit, [&] { return host.calls("admin_startSequencer") > 0; }));
     }
     SECTION("while it produces") {
         REQUIRE(host.sequence(1));
     }
-    CHECK(host.daemon().stop(patience) == 0);
+    CHECK(host.daemon().stop(time_limit) == 0);
 }

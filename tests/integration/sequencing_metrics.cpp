@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 namespace {
 
 bool above_zero(SequencingHost& host, const std::string& series) {
-    return eventually(patience, [&] { return host.figure(series).value_or(0) > 0; });
+    return eventually(time_limit, [&] { return host.figure(series).value_or(0) > 0; });
 }
 
 }  // namespace
@@ -60,7 +60,7 @@ TEST_CASE("a check that finds the sequencer unhealthy is shown so, and a node th
     REQUIRE(host.sequence());
     host.sicken(true);
     CHECK(host.says("conductor_sequencerHealthy", "false"));
-    CHECK(eventually(patience, [&] {
+    CHECK(eventually(time_limit, [&] {
         return host.figure("health_check_ok{check=\"op-node-sync\"}") == 0.0 &&
                host.figure("health_check_ok{check=\"op-node-peers\"}") == 1.0 &&
                host.figure("unsafe_head_age_seconds").value_or(0) > 1000;
@@ -68,5 +68,5 @@ TEST_CASE("a check that finds the sequencer unhealthy is shown so, and a node th
     CHECK(above_zero(host, "sequencer_stops_count{success=\"true\"}"));
     CHECK(above_zero(host, "action_failures_total{action=\"transfer\",reason=\"failed\"}"));
     host.node().kill();
-    CHECK(eventually(patience, [&] { return !host.figure("unsafe_head_number{source=\"el\"}"); }));
+    CHECK(eventually(time_limit, [&] { return !host.figure("unsafe_head_number{source=\"el\"}"); }));
 }

@@ -48,10 +48,10 @@ bool closed_unread(const std::string& address, std::chrono::milliseconds limit) 
     at.sin_port = htons(port);
     at.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     pollfd readable{socket, POLLIN, 0};
-    char octet = 0;
+    char byte = 0;
     const bool closed = ::connect(socket, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0 &&
                         ::poll(&readable, 1, static_cast<int>(limit.count())) == 1 &&
-                        ::recv(socket, &octet, 1, 0) <= 0;
+                        ::recv(socket, &byte, 1, 0) <= 0;
     ::close(socket);
     return closed;
 }
@@ -62,7 +62,7 @@ TEST_CASE("a stop is answered at once, and the process ends with code 0", "[sequ
     SequencingHost host{"stop"};
     REQUIRE(host.sequence(1));
     CHECK(host.ask("conductor_stop") == "null");
-    CHECK(host.daemon().process().wait(patience) == 0);
+    CHECK(host.daemon().process().wait(time_limit) == 0);
     CHECK_FALSE(host.daemon().client()->get("/healthz").has_value());
 }
 
@@ -111,7 +111,7 @@ TEST_CASE("an override with a time to live ends by itself, whether the daemon is
     std::this_thread::sleep_for(1100ms);
     REQUIRE(host.start_daemon());
     CHECK(host.says("conductor_leaderOverridden", "false"));
-    CHECK(eventually(patience, [&] { return !std::filesystem::exists(mark); }));
+    CHECK(eventually(time_limit, [&] { return !std::filesystem::exists(mark); }));
 }
 
 TEST_CASE("a page may read, changes nothing unless its origin is listed, and a big body is asked for",
@@ -138,13 +138,13 @@ TEST_CASE("a page may read, changes nothing unless its origin is listed, and a b
                           "\n");
     CHECK(host.ask("conductor_leaderOverridden") == "false");
     CHECK(host.ask("conductor_paused") == "true");
-    const std::string octets{"application/octet-stream"};
-    const auto binary = posted(host, page + sized("x"), "/commit-unsafe-payload", octets, "x");
+    const std::string bytes{"application/octet-stream"};
+    const auto binary = posted(host, page + sized("x"), "/commit-unsafe-payload", bytes, "x");
     REQUIRE(binary.has_value());
     CHECK(binary->status == 403);
     CHECK(has(binary->body, "origin not allowed"));
     const auto listed =
-        posted(host, "Origin: https://ours.example" + sized("x"), "/commit-unsafe-payload", octets, "x");
+        posted(host, "Origin: https://ours.example" + sized("x"), "/commit-unsafe-payload", bytes, "x");
     REQUIRE(listed.has_value());
     CHECK(listed->status == 500);
     CHECK(has(listed->body, "invalid ssz payload"));
@@ -153,7 +153,7 @@ TEST_CASE("a page may read, changes nothing unless its origin is listed, and a b
         CAPTURE(path);
         const auto asks_first = [&](const std::string& length) {
             const auto told = posted(host, "Expect: 100-continue\r\nContent-Length: " + length, path,
-                                     path == "/" ? "application/json" : octets);
+                                     path == "/" ? "application/json" : bytes);
             return told ? told->status : 0;
         };
         CHECK(asks_first("9") == 100);
@@ -165,13 +165,13 @@ TEST_CASE("a stranger's raft connection is closed before a word is read, and the
           "[sequencing][S-69]") {
     SequencingHost host{"strangers", {{"OP_CONDUCTOR_RAFT_ALLOW_CIDR", "10.0.0.0/8"}}};
     REQUIRE(host.sequence(1));
-    CHECK(closed_unread(host.daemon().raft_address(patience), patience));
+    CHECK(closed_unread(host.daemon().raft_address(time_limit), time_limit));
     CHECK(host.ask("conductor_leader") == "true");
     CHECK(host.produces(1));
 
     SequencingHost open{"anybody"};
     REQUIRE(open.start_daemon());
-    CHECK_FALSE(closed_unread(open.daemon().raft_address(patience), 300ms));
+    CHECK_FALSE(closed_unread(open.daemon().raft_address(time_limit), 300ms));
 }
 
 TEST_CASE("a voter that answers no raft is not taken in, and costs a sole voter no block",
@@ -187,7 +187,7 @@ TEST_CASE("a voter that answers no raft is not taken in, and costs a sole voter 
     INFO(answer);
     CHECK(has(answer, "\"error\""));
     CHECK(host.node().count("sealed") > sealed);
-    CHECK(eventually(patience, [&] { return !has(host.ask("conductor_clusterMembership"), "seq-9"); }));
+    CHECK(eventually(time_limit, [&] { return !has(host.ask("conductor_clusterMembership"), "seq-9"); }));
     CHECK(has(before, "\"seq-1\""));
     CHECK(host.ask("conductor_leader") == "true");
     CHECK(host.produces(2));

@@ -54,13 +54,13 @@ TEST_CASE("whatever a check does wrong is said, becomes a verdict, and no block 
     REQUIRE(host->sequence(1));
     if (fault.log != nullptr) CHECK(host->logs(fault.log));
     const auto wanted = std::string{"\"verdict\":"} + fault.verdict;
-    CHECK(eventually(patience, [&] { return extra_in(*host).find(wanted) != std::string::npos; }));
+    CHECK(eventually(time_limit, [&] { return extra_in(*host).find(wanted) != std::string::npos; }));
     CHECK(extra_in(*host).find(fault.detail) != std::string::npos);
     CHECK(extra_in(*host).size() < 8192);
     CHECK(host->produces(5));
     CHECK(host->logged("stopping sequencer") == 0);
     CHECK(host->ask("conductor_sequencerHealthy") == "true");
-    CHECK(host->daemon().stop(patience) == 0);
+    CHECK(host->daemon().stop(time_limit) == 0);
 }
 
 TEST_CASE("a gate that cannot look holds its verdict for a while and is unhealthy then",
@@ -83,7 +83,7 @@ TEST_CASE("a check that hangs for good goes out of service, is shown so, and is 
     host.write("mode = \"" + mode + "\", release = \"/nowhere\"", "role = \"advice\"\ntimeout = \"100ms\"\n");
     REQUIRE(host->sequence(1));
     CHECK(host->produces(2));
-    CHECK(host->daemon().stop(patience) == 0);
+    CHECK(host->daemon().stop(time_limit) == 0);
     CHECK(host->logged("msg=\"plugin does not end, leaving without it\" plugin=extra id=org.example.sample") ==
           1);
 }
@@ -101,10 +101,10 @@ TEST_CASE("a library that is replaced on the disk judges on as it was mapped, al
     host.write("mode = \"degraded\"");
     host->daemon().process().signal(SIGHUP);
     CHECK(host->logs("msg=\"configuration read again\" reloaded=extra"));
-    CHECK(eventually(patience,
+    CHECK(eventually(time_limit,
                      [&] { return extra_in(*host).find("\"verdict\":\"degraded\"") != std::string::npos; }));
     CHECK(host->produces(3));
-    CHECK(host->daemon().stop(patience) == 0);
+    CHECK(host->daemon().stop(time_limit) == 0);
     // The next start meets what lies there.
     CHECK(host.refusal(1).find("passed over: " + file.string() + ": not a shared library") !=
           std::string::npos);
@@ -115,9 +115,9 @@ TEST_CASE("SIGTERM while a plugin hangs in its start ends the daemon with code 0
     PluginHost host{"fault-hang-in-start", "org.example.sample",
                     "mode = \"hang-in-start\", release = \"/nowhere\""};
     host->daemon().start();
-    REQUIRE(host->daemon().serves(patience));
+    REQUIRE(host->daemon().serves(time_limit));
     CHECK(host->status("/readyz") == 503);
-    CHECK(host->daemon().stop(patience) == 0);
+    CHECK(host->daemon().stop(time_limit) == 0);
     CHECK(host->logged("plugin does not end, leaving without it") == 1);
     CHECK(host->logged("Application failed") == 0);
 }

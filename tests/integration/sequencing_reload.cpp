@@ -22,7 +22,7 @@ std::string row_of_extra(PluginHost& host) {
     return at == std::string::npos ? std::string{} : list.substr(at, list.find('}', at) - at);
 }
 bool shows(PluginHost& host, const std::string& state) {
-    return eventually(patience, [&] { return row_of_extra(host).find(state) != std::string::npos; });
+    return eventually(time_limit, [&] { return row_of_extra(host).find(state) != std::string::npos; });
 }
 /// Since when the file's check says what it says.
 std::string since_of_extra(PluginHost& host) {
@@ -91,8 +91,8 @@ TEST_CASE("a bad configuration is refused with its places, and everything stays 
     CHECK(refused.find("is out of range") != std::string::npos);
     host.write("mode = ");
     host->daemon().process().signal(SIGHUP);
-    CHECK(
-        eventually(patience, [&] { return host->logged("reload refused, everything stays as it was") >= 3; }));
+    CHECK(eventually(time_limit,
+                     [&] { return host->logged("reload refused, everything stays as it was") >= 3; }));
     CHECK(host->logs(".toml:7:"));
     CHECK(shows(host, "\"state\":\"degraded, "));
     CHECK(host->produces(1));

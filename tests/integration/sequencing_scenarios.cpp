@@ -124,7 +124,7 @@ TEST_CASE("a daemon that finds its node producing and no leader stops it once, a
     REQUIRE(result_of(host.node().cl(start_call, "[\"" + head + "\"]")) == "null");
     const auto since = Clock::now();
     REQUIRE(host.start_daemon());
-    CHECK(eventually(patience, [&] { return host.calls(stop_call) > 0; }));
+    CHECK(eventually(time_limit, [&] { return host.calls(stop_call) > 0; }));
     CHECK(Clock::now() - since >= 1s);
     CHECK(host.logs("stopped sequencer"));
     std::this_thread::sleep_for(some_rounds);
@@ -210,7 +210,7 @@ TEST_CASE("a pause during a start that hangs is acknowledged at once, and nothin
     host.fault("cl", R"({"method":"admin_startSequencer","kind":"hang","ms":10000})");
     const auto starts = host.calls(start_call);
     REQUIRE(host.start_daemon());
-    REQUIRE(eventually(patience, [&] { return host.calls(start_call) == starts + 1; }));
+    REQUIRE(eventually(time_limit, [&] { return host.calls(start_call) == starts + 1; }));
     const auto asked = Clock::now();
     CHECK(host.ask("conductor_pause") == "null");
     CHECK(Clock::now() - asked < 1s);  // the promise is 50 ms; of a busy machine no test may ask that
@@ -248,7 +248,7 @@ TEST_CASE("a paused leader calls nothing while its health comes and goes, and pa
     CHECK(host.produces(1));
     CHECK(host.ask("conductor_pause") == "null");
     CHECK(host.ask("conductor_stop") == "null");
-    CHECK(host.daemon().process().wait(patience) == 0);
+    CHECK(host.daemon().process().wait(time_limit) == 0);
 }
 
 TEST_CASE("a node that is restarted under a leader produces again without a change of leadership",
@@ -323,7 +323,7 @@ TEST_CASE("a node ahead whose block does not hash to what it claims is neither c
     std::this_thread::sleep_for(some_rounds);
     CHECK(host.calls(start_call) == starts);
     CHECK(host.logged("started sequencer") == 0);
-    CHECK(eventually(patience, [&] { return host.figure("start_wedged") == 1.0; }));
+    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 1.0; }));
     CHECK(host.figure("unsafe_head_number{source=\"fsm\"}") == replicated);
     CHECK(host.figure("commit_total{result=\"success\"}").value_or(0) == 0.0);
 }

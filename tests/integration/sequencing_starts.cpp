@@ -49,22 +49,22 @@ TEST_CASE("exactly the runbook's variables start a daemon that leads and lets it
     SequencingHost host{"runbook"};
     DaemonProcess process{
         {conductord_program(), {}, runbook(host.work(), host.node()), host.work() / "out.log"}};
-    const auto served = process.line_with("Started RPC server", patience);
+    const auto served = process.line_with("Started RPC server", time_limit);
     REQUIRE(served.has_value());
     const auto port = static_cast<std::uint16_t>(std::stoul(served->substr(served->rfind(':') + 1)));
     HttpClient client{"127.0.0.1", port, 5s};
-    CHECK(eventually(patience, [&] { return result_of(rpc_call(client, "conductor_leader")) == "true"; }));
+    CHECK(eventually(time_limit, [&] { return result_of(rpc_call(client, "conductor_leader")) == "true"; }));
     CHECK(rpc_call(client, "conductor_leaderWithID").find("\"id\":\"sequencer-0\"") != std::string::npos);
-    const auto named = process.line_with("RAFT_SERVER_ID_PREFIX serves as server id", patience);
+    const auto named = process.line_with("RAFT_SERVER_ID_PREFIX serves as server id", time_limit);
     REQUIRE(named.has_value());
     CHECK(named->find("lvl=warn") != std::string::npos);
     const auto said = process.output();
     CHECK(said.find("RAFT_SERVER_ID_PREFIX") == said.rfind("RAFT_SERVER_ID_PREFIX"));
-    const auto defaulted = process.line_with("consensus.addr", patience);
+    const auto defaulted = process.line_with("consensus.addr", time_limit);
     REQUIRE(defaulted.has_value());
     CHECK(defaulted->find("127.0.0.1") != std::string::npos);
     process.signal(SIGTERM);
-    CHECK(process.wait(patience) == 0);
+    CHECK(process.wait(time_limit) == 0);
 }
 
 TEST_CASE("under compat=go the runbook's variables are not enough", "[sequencing][start][S-61]") {
@@ -72,7 +72,7 @@ TEST_CASE("under compat=go the runbook's variables are not enough", "[sequencing
     auto variables = runbook(host.work(), host.node());
     variables["OP_CONDUCTOR_COMPAT"] = "go";
     DaemonProcess process{{conductord_program(), {}, variables, host.work() / "out.log"}};
-    CHECK(process.wait(patience) == 1);
+    CHECK(process.wait(time_limit) == 1);
     CHECK(process.output().find("flag consensus.addr is required") != std::string::npos);
 }
 
@@ -102,7 +102,7 @@ TEST_CASE("an unknown flag, a bad value and a missing variable are refused by na
         wanted = "/nowhere/conductord.toml";
     }
     DaemonProcess process{{conductord_program(), arguments, variables, host.work() / "out.log"}};
-    CHECK(process.wait(patience) == 1);
+    CHECK(process.wait(time_limit) == 1);
     INFO(process.output());
     CHECK(process.output().find(wanted) != std::string::npos);
     CHECK_FALSE(fs::exists(host.work() / "data"));
@@ -184,7 +184,8 @@ TEST_CASE("a plugin that is not installed is named with where it was looked for"
 
 TEST_CASE("every wrong option of a plugin is named, with its place and what was meant",
           "[sequencing][plugins]") {
-    PluginHost host{"bad-options", "org.example.sample", "mod = \"healthy\", min = 2000, patience = \"soon\""};
+    PluginHost host{"bad-options", "org.example.sample",
+                    "mod = \"healthy\", min = 2000, time_limit = \"soon\""};
     const auto said = host.refusal(1);
     INFO(said);
     CHECK(said.find("did you mean \\\"mode\\\"?") != std::string::npos);
@@ -261,7 +262,7 @@ TEST_CASE("a plugin that hangs in its judgement stops neither the node nor the d
     CHECK(host->logged("stopping sequencer") == 0);
     CHECK(host->produces(5));
     CHECK(host->ask("conductor_leader") == "true");
-    CHECK(host->daemon().stop(patience) == 0);
+    CHECK(host->daemon().stop(time_limit) == 0);
 }
 
 TEST_CASE("the last line of a daemon that a plugin's constructor brought down names the library",

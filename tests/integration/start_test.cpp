@@ -277,7 +277,7 @@ TEST_CASE("a second process takes the directory over once the first has gone", "
                             {{"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()}},
                             {}}};
     second.start();
-    REQUIRE(second.process().line_with("held by another process", patience).has_value());
+    REQUIRE(second.process().line_with("held by another process", time_limit).has_value());
     CHECK(second.process().running());
     CHECK(first.stop() == 0);
     CHECK(second.leads());
@@ -308,7 +308,7 @@ TEST_CASE("SIGTERM right after the start ends it with code 0", "[integration]") 
     for (const auto delay : {0ms, 2ms, 5ms, 10ms, 20ms, 50ms}) {
         ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
         daemon.start();
-        REQUIRE(daemon.process().line_with("initializing OpConductor", patience).has_value());
+        REQUIRE(daemon.process().line_with("initializing OpConductor", time_limit).has_value());
         std::this_thread::sleep_for(delay);
         INFO(delay.count() << " ms after its first line");
         CHECK(daemon.stop() == 0);
@@ -366,9 +366,10 @@ TEST_CASE("a host that is out of descriptors says so, and answers again when it 
     REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &none, nullptr) == 0);
     const auto raft = daemon.raft_address();
     CHECK(accepts_connections(daemon.port()));
-    CHECK(daemon.process().line_with("server=rpc err=\"Too many open files\" event=accept_failed", patience));
+    CHECK(daemon.process().line_with("server=rpc err=\"Too many open files\" event=accept_failed", time_limit));
     CHECK(accepts_connections(static_cast<std::uint16_t>(std::stoul(raft.substr(raft.rfind(':') + 1)))));
-    CHECK(daemon.process().line_with("server=raft err=\"Too many open files\" event=accept_failed", patience));
+    CHECK(
+        daemon.process().line_with("server=raft err=\"Too many open files\" event=accept_failed", time_limit));
     REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &usual, nullptr) == 0);
     CHECK(daemon.leads());
     CHECK(daemon.stop() == 0);
@@ -419,7 +420,7 @@ TEST_CASE("an empty node asks who knows it before it can be added", "[integratio
     REQUIRE(daemon.serves());
     REQUIRE(rpc_call(*daemon.client(), "conductor_leader").find("false") != std::string::npos);
     CHECK(accepts_connections(raft));
-    CHECK(daemon.process().line_with("no conductor lists this node, its vote is free", patience).has_value());
+    CHECK(daemon.process().line_with("no conductor lists this node, its vote is free", time_limit).has_value());
     CHECK(asked > 0);
     CHECK_FALSE(could_be_added);
     CHECK(accepts_connections(raft));

@@ -11,14 +11,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration patience = 30s;  // of the verbs that wait
+constexpr Duration time_limit = 30s;  // of the verbs that wait
 
 sim::Plan plan_of(const Cast& cast) {
     sim::Plan plan;
     plan.seed = 1;
     plan.voters = cast.voters;
     plan.spares = cast.spares;
-    plan.octets_declared = 4;  // a block does not fit into one frame
+    plan.bytes_declared = 4;  // a block does not fit into one frame
     plan.block_time = 1s;
     plan.raft.add_voter_at_once = cast.votes_at_once;
     if (cast.real_store) plan.troubles.set(static_cast<std::size_t>(sim::Trouble::real_store));
@@ -56,21 +56,21 @@ void Stage::elect(Who who) {
             if (leads(one)) return one;
         return std::nullopt;
     };
-    if (!until(patience, [&] { return chief().has_value(); })) throw Impossible{"nobody is elected"};
+    if (!until(time_limit, [&] { return chief().has_value(); })) throw Impossible{"nobody is elected"};
     const auto settled = [&] {
         const auto one = chief();
         return one && node(*one).raft().commit_index() == node(*one).raft().last().index;
     };
     (void)until(1s, settled);
     if (const auto one = chief(); one && one != who) node(*one).transfer(node(who).sender().id, [](bool) {});
-    if (!until(patience, [&] { return leads(who) && settled(); })) throw Impossible{"it is not elected"};
+    if (!until(time_limit, [&] { return leads(who) && settled(); })) throw Impossible{"it is not elected"};
 }
 
 void Stage::commit(Who who, unsigned blocks) {
     for (unsigned i = 0; i < blocks; ++i) {
         const auto name = "#" + std::to_string(++unnamed_);
         propose(who, name);
-        if (!until(patience, [&] { return answer(name).has_value(); }))
+        if (!until(time_limit, [&] { return answer(name).has_value(); }))
             throw Impossible{"a block is not answered"};
         if (!*answer(name)) throw Impossible{"a block is refused"};
     }
@@ -91,14 +91,14 @@ void Stage::propose_on(Who who, const std::string& name, const std::string& pare
 
 void Stage::propose(Who who, const std::string& name, BlockNumber number, const BlockHash& parent) {
     const auto made = make(name, number, parent);
-    node(who).commit(made.block, made.octets, [this, name](bool taken) { answers_[name] = taken; });
+    node(who).commit(made.block, made.bytes, [this, name](bool taken) { answers_[name] = taken; });
 }
 
 sim::Sequencer::Known Stage::make(const std::string& name, BlockNumber number, const BlockHash& parent) {
-    const auto octets = sim::make_block(number, parent, sim::digest(as_octets(name)));
-    const sim::Checker::Block made{number, payload::envelope_from_ssz(octets)->hash, parent};
+    const auto bytes = sim::make_block(number, parent, sim::digest(byte_view(name)));
+    const sim::Checker::Block made{number, payload::envelope_from_ssz(bytes)->hash, parent};
     blocks_[name] = made;
-    return {made, octets};
+    return {made, bytes};
 }
 
 const sim::Checker::Block& Stage::block(const std::string& name) const {

@@ -16,7 +16,7 @@ namespace layout = payload::layout;
 namespace rlp = payload::rlp;
 using payload::Digest;
 using payload::Draft;
-using rlp::Octets;
+using rlp::ByteVector;
 
 namespace {
 
@@ -31,28 +31,28 @@ Digest digest(std::string_view what, ByteSpan of, std::uint64_t a = 0, std::uint
     std::array<std::uint8_t, 16> numbers{};
     layout::put_u64(numbers.data(), a);
     layout::put_u64(numbers.data() + 8, b);
-    return payload::Keccak256{}.update(as_octets(what)).update(of).update(numbers).finish();
+    return payload::Keccak256{}.update(byte_view(what)).update(of).update(numbers).finish();
 }
 
-Octets typed(std::uint8_t type, const Octets& items) {
-    Octets out{type};
+ByteVector typed(std::uint8_t type, const ByteVector& items) {
+    ByteVector out{type};
     rlp::append(out, rlp::list(items));
     return out;
 }
 
-Octets address(std::uint8_t first, std::uint8_t last) {
-    Octets out(20, 0);
+ByteVector address(std::uint8_t first, std::uint8_t last) {
+    ByteVector out(20, 0);
     out.front() = first;
     out.back() = last;
     return out;
 }
 
 // The L1 attributes deposit that opens every block of an OP chain.
-Octets deposit(const Digest& entropy, std::uint64_t number) {
-    Octets data(164, 0);
+ByteVector deposit(const Digest& entropy, std::uint64_t number) {
+    ByteVector data(164, 0);
     std::copy_n(entropy.begin(), 8, data.begin());
     layout::put_u64(data.data() + 8, number);
-    Octets items;
+    ByteVector items;
     rlp::append_string(items, digest("source", entropy));
     rlp::append_string(items, address(0xde, 0x01));  // from: the depositor
     rlp::append_string(items, address(0x42, 0x15));  // to: L1Block
@@ -65,16 +65,16 @@ Octets deposit(const Digest& entropy, std::uint64_t number) {
 }
 
 // Data that does not compress, so that sizes on the wire are what was asked for.
-Octets padding(const Digest& entropy, std::uint64_t nonce, std::size_t octets) {
-    Octets data(octets);
+ByteVector padding(const Digest& entropy, std::uint64_t nonce, std::size_t bytes) {
+    ByteVector data(bytes);
     auto state = layout::u64_at(entropy.data()) ^ ((nonce + 1) * 0x9e3779b97f4a7c15ULL);
-    for (auto& octet : data) {
+    for (auto& byte : data) {
         state ^= state << 13U;
         state ^= state >> 7U;
         state ^= state << 17U;
-        octet = static_cast<std::uint8_t>(state >> 56U);
+        byte = static_cast<std::uint8_t>(state >> 56U);
     }
-    Octets items;
+    ByteVector items;
     rlp::append_integer(items, chain_id);
     rlp::append_integer(items, nonce);
     rlp::append_integer(items, 0);             // priority fee
@@ -92,8 +92,8 @@ Octets padding(const Digest& entropy, std::uint64_t nonce, std::size_t octets) {
 
 class Builder {
 public:
-    void data(key::Index which, ByteSpan octets) {
-        std::ranges::copy(octets, draft_.at(payload::payload_keys[which]).begin());
+    void data(key::Index which, ByteSpan bytes) {
+        std::ranges::copy(bytes, draft_.at(payload::payload_keys[which]).begin());
         draft_.present[which] = true;
     }
     void number(key::Index which, std::uint64_t value) {
@@ -102,7 +102,7 @@ public:
     }
 
     // Twice through the decoder: the hash is part of what is decoded, but not of what is hashed.
-    Envelope build(const std::vector<Octets>& transactions) {
+    Envelope build(const std::vector<ByteVector>& transactions) {
         std::ranges::copy(extra_data, draft_.extra.begin());
         draft_.extra_size = extra_data.size();
         draft_.root_present = true;
@@ -122,8 +122,8 @@ public:
     }
 
 private:
-    Octets assemble(const std::vector<Octets>& transactions, std::size_t total) const {
-        Octets ssz;
+    ByteVector assemble(const std::vector<ByteVector>& transactions, std::size_t total) const {
+        ByteVector ssz;
         ssz.reserve(draft_.fixed_size() + extra_data.size() + 4 * transactions.size() + total);
         rlp::append(ssz, ByteSpan{draft_.fixed}.first(draft_.fixed_size()));
         rlp::append(ssz, extra_data);
@@ -148,7 +148,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
     builder.data(key::fee_recipient, address(0x42, 0x11));
     builder.data(key::state_root, digest("state", entropy, number));
     builder.data(key::receipts_root, digest("receipts", entropy, number));
-    builder.data(key::logs_bloom, Octets(256, 0));
+    builder.data(key::logs_bloom, ByteVector(256, 0));
     builder.data(key::prev_randao, digest("randao", entropy, number));
     builder.number(key::block_number, number);
     builder.number(key::gas_limit, gas_limit);
@@ -159,7 +159,7 @@ Envelope make(const BlockHash& parent, std::uint64_t number, const BlockRequest&
     builder.number(key::excess_blob_gas, 0);
     builder.data(key::withdrawals_root, digest("withdrawals", {}, request.seed));
 
-    std::vector<Octets> transactions;
+    std::vector<ByteVector> transactions;
     if (number > 0) {
         transactions.push_back(deposit(entropy, number));
         for (std::size_t done = 0; done < request.padding; done += padding_piece)

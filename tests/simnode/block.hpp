@@ -16,7 +16,7 @@ struct BlockRequest {
     std::uint64_t seed{0};         ///< of the chain
     std::uint64_t salt{0};         ///< tells siblings apart
     std::uint64_t timestamp_s{0};  ///< unix seconds
-    std::size_t padding{0};        ///< octets of transaction data beside the deposit
+    std::size_t padding{0};        ///< bytes of transaction data beside the deposit
 };
 
 [[nodiscard]] Envelope make_genesis(std::uint64_t seed, std::uint64_t timestamp_s);

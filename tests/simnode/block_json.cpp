@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view no_requests{"0xe3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"};
 constexpr std::string_view no_uncles{"0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347"};
-constexpr std::size_t header_octets = 630;  ///< of RLP, within a few: nobody computes with `size`
+constexpr std::size_t header_bytes = 630;  ///< of RLP, within a few: nobody computes with `size`
 
 std::string quantity_le(ByteSpan little_endian) {
     std::vector<std::uint8_t> big(little_endian.rbegin(), little_endian.rend());
@@ -37,7 +37,7 @@ std::string block_json(const Envelope& block, Detail detail, Truth truth) {
     const auto fields = payload::fields_of(block);
     const auto& transactions = fields.transactions;
     std::string list{"["};
-    std::size_t size = header_octets;
+    std::size_t size = header_bytes;
     for (std::size_t i = 0; i < transactions.size(); ++i) {
         if (i > 0) list += ',';
         size += transactions[i].size() + 4;

@@ -70,18 +70,18 @@ void Chain::rewind(std::uint64_t depth) {
 
 void Chain::append(const Envelope& block) {
     canonical_.insert_or_assign(block.number.value(), block);
-    if (all_.emplace(block.hash, block).second) octets_ += block.ssz.size();
+    if (all_.emplace(block.hash, block).second) bytes_ += block.ssz.size();
     prune();
 }
 
 void Chain::prune() {
-    while (octets_ > limits_.octets && canonical_.size() > limits_.blocks) {
+    while (bytes_ > limits_.bytes && canonical_.size() > limits_.blocks) {
         const auto oldest = std::next(canonical_.begin());
         const auto number = oldest->second.number;
         canonical_.erase(oldest);
         std::erase_if(all_, [&](const auto& entry) {
             const bool gone = entry.second.number <= number && entry.second.number.value() > 0;
-            if (gone) octets_ -= entry.second.ssz.size();
+            if (gone) bytes_ -= entry.second.ssz.size();
             return gone;
         });
     }

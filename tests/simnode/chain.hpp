@@ -1,4 +1,4 @@
-// The blocks one node knows and which of them it stands on. Old blocks go once there are too many octets of
+// The blocks one node knows and which of them it stands on. Old blocks go once there are too many bytes of
 // them; genesis stays. Pure; one thread.
 #pragma once
 
@@ -20,9 +20,9 @@ enum class Imported : std::uint8_t {
     full,      ///< would have to wait, but the queue is full
 };
 
-/// What is kept: at least `blocks`, and more while they have fewer than `octets`.
+/// What is kept: at least `blocks`, and more while they have fewer than `bytes`.
 struct ChainLimits {
-    std::size_t octets{std::size_t{192} << 20U};
+    std::size_t bytes{std::size_t{192} << 20U};
     std::size_t blocks{64};
 };
 
@@ -57,7 +57,7 @@ private:
     std::map<std::uint64_t, Envelope> canonical_;
     std::map<BlockHash, Envelope> all_;
     std::multimap<BlockHash, Envelope> waiting_;  ///< by parent
-    std::size_t octets_{0};
+    std::size_t bytes_{0};
 };
 
 }  // namespace conductor::simnode

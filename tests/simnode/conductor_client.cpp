@@ -18,8 +18,8 @@ constexpr Duration pause = 50ms;
 constexpr int attempts = 2;
 constexpr std::string_view no_endpoint{"no conductor RPC endpoint available: not configured"};
 
-asio::awaitable<Result<JsonText, ErrorText>> post_octets(Endpoint to, std::string octets, Duration limit) {
-    auto posting = http_post(std::move(to), std::move(octets), limit, BodyKind::octets);
+asio::awaitable<Result<JsonText, ErrorText>> post_bytes(Endpoint to, std::string bytes, Duration limit) {
+    auto posting = http_post(std::move(to), std::move(bytes), limit, BodyKind::bytes);
     const auto reply = co_await std::move(posting);
     if (!reply) co_return reply.error();
     if (reply->status != 200) co_return ErrorText{std::to_string(reply->status) + ": " + reply->body};
@@ -63,7 +63,7 @@ asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::post_ssz(std::stri
     if (!endpoint_) co_return ErrorText{std::string{no_endpoint}};
     auto endpoint = *endpoint_;
     endpoint.target = "/commit-unsafe-payload";
-    const auto attempt_once = [&](Duration left) { return post_octets(endpoint, ssz, left); };
+    const auto attempt_once = [&](Duration left) { return post_bytes(endpoint, ssz, left); };
     auto posting = within_budget(attempt_once);
     co_return co_await std::move(posting);
 }

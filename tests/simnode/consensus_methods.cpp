@@ -103,12 +103,12 @@ std::string rollup_config(const Node& node) {
 
 // The two state roots are made up; what is hashed of them is nobody's business here.
 Answer output_at(const Node& node, const std::string& number_text) {
-    std::array<std::uint8_t, 8> octets{};
+    std::array<std::uint8_t, 8> bytes{};
     const auto quoted = rpc::json_string(number_text);
-    const auto read = payload::read_quantity({json::Kind::string, quoted}, {"", "", "hexutil.Uint64"}, octets);
+    const auto read = payload::read_quantity({json::Kind::string, quoted}, {"", "", "hexutil.Uint64"}, bytes);
     if (!read) return rpc::params_detail::invalid_argument(0, read.error().text);
     std::uint64_t number = 0;
-    for (std::size_t i = 8; i-- > 0;) number = number << 8U | octets[i];
+    for (std::size_t i = 8; i-- > 0;) number = number << 8U | bytes[i];
     const auto* const block = node.chain().at(number);
     if (block == nullptr)
         return rpc::application_error(

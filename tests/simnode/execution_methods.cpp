@@ -52,11 +52,11 @@ Answer block_answer(const Node& node, const Found& found, bool full) {
 
 Answer raw_transaction(const Found& found, const json::RawValue& which) {
     if (!found) return found.error();
-    std::array<std::uint8_t, 8> octets{};
-    const auto read = payload::read_quantity(which, {"", "", "hexutil.Uint"}, octets);
+    std::array<std::uint8_t, 8> bytes{};
+    const auto read = payload::read_quantity(which, {"", "", "hexutil.Uint"}, bytes);
     if (!read) return rpc::params_detail::invalid_argument(1, read.error().text);
     std::uint64_t index = 0;
-    for (std::size_t i = 8; i-- > 0;) index = index << 8U | octets[i];
+    for (std::size_t i = 8; i-- > 0;) index = index << 8U | bytes[i];
     if (*found == nullptr) return std::string{"\"0x\""};
     const auto fields = payload::fields_of(**found);
     if (index >= fields.transactions.size()) return std::string{"\"0x\""};

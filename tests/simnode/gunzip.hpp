@@ -8,7 +8,7 @@
 
 namespace conductor::simnode {
 
-/// Nothing where the stream is broken, ends early, or holds more than `most` octets.
+/// Nothing where the stream is broken, ends early, or holds more than `most` bytes.
 [[nodiscard]] std::optional<std::string> gunzip(std::string_view packed, std::size_t most);
 
 }  // namespace conductor::simnode

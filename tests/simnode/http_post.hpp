@@ -23,7 +23,7 @@ struct HttpReply {
     int status{0};
     std::string body;
 };
-enum class BodyKind : std::uint8_t { json, octets };
+enum class BodyKind : std::uint8_t { json, bytes };
 boost::asio::awaitable<Result<HttpReply, ErrorText>> http_post(Endpoint to, std::string body, Duration limit,
                                                                BodyKind kind = BodyKind::json);
 

@@ -40,7 +40,7 @@ std::string compare(const BlocksByHash& stored, const Account& account) {
     for (const auto& [hash, ssz] : account.acknowledged) {
         const auto found = stored.find(hash);
         if (found == stored.end()) return "acknowledged, but not in the log: " + to_hex(hash);
-        if (!(found->second == ssz)) return "stored with other octets: " + to_hex(hash);
+        if (!(found->second == ssz)) return "stored with other bytes: " + to_hex(hash);
     }
     for (const auto& [hash, ssz] : stored)
         if (!account.sent.contains(hash)) return "in the log, but nobody sent it: " + to_hex(hash);

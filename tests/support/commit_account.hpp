@@ -25,7 +25,7 @@ struct Account {
 /// All blocks in the log of a daemon that does not run; the error says what cannot be read.
 [[nodiscard]] Result<BlocksByHash, std::string> blocks_in_log(const std::filesystem::path& store);
 
-/// Empty: everything acknowledged is there, octet for octet, and nothing that nobody sent; otherwise what is
+/// Empty: everything acknowledged is there, byte for byte, and nothing that nobody sent; otherwise what is
 /// wrong.
 [[nodiscard]] std::string compare(const BlocksByHash& stored, const Account& account);
 [[nodiscard]] std::string compare_log(const std::filesystem::path& store, const Account& account);

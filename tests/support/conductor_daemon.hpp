@@ -35,24 +35,24 @@ public:
     /// Starts it (again). Returns at once.
     void start();
     /// Waits until its RPC answers; false: it ended first, or `limit` passed.
-    [[nodiscard]] bool serves(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] bool serves(std::chrono::milliseconds limit = time_limit);
     /// Waits until it says that it leads.
-    [[nodiscard]] bool leads(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] bool leads(std::chrono::milliseconds limit = time_limit);
 
     /// Where other members reach it; it keeps this when it is started again. Empty: not open within `limit`.
-    [[nodiscard]] std::string raft_address(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] std::string raft_address(std::chrono::milliseconds limit = time_limit);
 
     [[nodiscard]] DaemonProcess& process() { return *process_; }
     /// Of its RPC.
     [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
     [[nodiscard]] std::uint16_t raft_port() const noexcept { return raft_.number(); }
     /// A new connection, after serves().
-    [[nodiscard]] std::unique_ptr<HttpClient> client(std::chrono::milliseconds limit = patience) const;
+    [[nodiscard]] std::unique_ptr<HttpClient> client(std::chrono::milliseconds limit = time_limit) const;
     /// Where its log lies.
     [[nodiscard]] std::filesystem::path store() const { return setup_.work / "data" / setup_.id; }
 
     /// SIGTERM; the exit code, or nothing if it still runs after `limit`.
-    [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = time_limit);
 
 private:
     DaemonSetup setup_;

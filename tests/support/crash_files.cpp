@@ -14,9 +14,9 @@ std::string directory_of(const std::string& path) {
     return path.substr(0, path.rfind('/'));
 }
 
-void write_into(std::vector<std::uint8_t>& file, std::uint64_t offset, ByteSpan octets) {
-    if (file.size() < offset + octets.size()) file.resize(offset + octets.size());
-    std::ranges::copy(octets, file.begin() + static_cast<std::ptrdiff_t>(offset));
+void write_into(std::vector<std::uint8_t>& file, std::uint64_t offset, ByteSpan bytes) {
+    if (file.size() < offset + bytes.size()) file.resize(offset + bytes.size());
+    std::ranges::copy(bytes, file.begin() + static_cast<std::ptrdiff_t>(offset));
 }
 
 }  // namespace
@@ -38,9 +38,9 @@ void DiskImage::apply(const Operation& operation) {
         [this](const auto& what) {
             using What = std::decay_t<decltype(what)>;
             if constexpr (std::is_same_v<What, Wrote>) {
-                write_into(files[what.inode], what.offset, what.octets);
+                write_into(files[what.inode], what.offset, what.bytes);
             } else if constexpr (std::is_same_v<What, Resized>) {
-                files[what.inode].resize(what.octets);
+                files[what.inode].resize(what.bytes);
             } else if constexpr (std::is_same_v<What, Linked>) {
                 names[what.path] = what.inode;
                 files[what.inode];
@@ -81,14 +81,14 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
                 image.apply(operation);
                 continue;
             }
-            // Sectors reach the disk one by one, in any order; a size may grow over octets that never came.
+            // Sectors reach the disk one by one, in any order; a size may grow over bytes that never came.
             auto& file = image.files[wrote->inode];
-            const auto end = wrote->offset + wrote->octets.size();
+            const auto end = wrote->offset + wrote->bytes.size();
             const auto whole = luck > 0 && std::uniform_int_distribution<int>{0, 2}(draw) == 0;
             for (auto at = wrote->offset; at < end;) {
                 const auto next = std::min<std::uint64_t>((at / sector + 1) * sector, end);
                 if (whole || survives())
-                    write_into(file, at, ByteSpan{wrote->octets}.subspan(at - wrote->offset, next - at));
+                    write_into(file, at, ByteSpan{wrote->bytes}.subspan(at - wrote->offset, next - at));
                 at = next;
             }
         } else if (const auto* resized = std::get_if<Resized>(&operation)) {
@@ -121,17 +121,17 @@ public:
     Handle& operator=(const Handle&) = delete;
 
     FileResult<std::size_t> read(std::uint64_t offset, storage::ByteSpace into) override {
-        const auto& octets = files_.disk_.files[inode_];
-        if (offset >= octets.size()) return std::size_t{0};
-        const auto count = std::min<std::size_t>(into.size(), octets.size() - offset);
-        std::memcpy(into.data(), octets.data() + offset, count);
+        const auto& bytes = files_.disk_.files[inode_];
+        if (offset >= bytes.size()) return std::size_t{0};
+        const auto count = std::min<std::size_t>(into.size(), bytes.size() - offset);
+        std::memcpy(into.data(), bytes.data() + offset, count);
         return count;
     }
     FileResult<std::size_t> write(std::uint64_t offset, std::span<const ByteSpan> pieces) override {
-        std::vector<std::uint8_t> octets;
-        for (const auto piece : pieces) octets.insert(octets.end(), piece.begin(), piece.end());
-        const auto count = octets.size();
-        files_.did(Wrote{inode_, offset, std::move(octets)});
+        std::vector<std::uint8_t> bytes;
+        for (const auto piece : pieces) bytes.insert(bytes.end(), piece.begin(), piece.end());
+        const auto count = bytes.size();
+        files_.did(Wrote{inode_, offset, std::move(bytes)});
         return count;
     }
     FileResult<void> sync() override {
@@ -139,13 +139,13 @@ public:
         files_.did(Synced{inode_});
         return {};
     }
-    FileResult<void> allocate(std::uint64_t offset, std::uint64_t octets) override {
+    FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
         const auto now = files_.disk_.files[inode_].size();
-        if (now < offset + octets) files_.did(Resized{inode_, offset + octets});
+        if (now < offset + bytes) files_.did(Resized{inode_, offset + bytes});
         return {};
     }
-    FileResult<void> truncate(std::uint64_t octets) override {
-        files_.did(Resized{inode_, octets});
+    FileResult<void> truncate(std::uint64_t bytes) override {
+        files_.did(Resized{inode_, bytes});
         return {};
     }
     FileResult<std::uint64_t> size() override { return std::uint64_t{files_.disk_.files[inode_].size()}; }
@@ -164,7 +164,7 @@ private:
 };
 
 CrashFiles::CrashFiles(DiskImage image, std::uint64_t seed) : disk_{std::move(image)}, draw_{seed} {
-    for (const auto& [inode, octets] : disk_.files) next_inode_ = std::max(next_inode_, inode + 1);
+    for (const auto& [inode, bytes] : disk_.files) next_inode_ = std::max(next_inode_, inode + 1);
 }
 
 void CrashFiles::did(Operation operation) {
@@ -230,7 +230,7 @@ FileResult<void> CrashFiles::sync_directory(const std::string& directory) {
     return {};
 }
 
-FileResult<std::uint64_t> CrashFiles::free_octets(const std::string& /*directory*/) {
+FileResult<std::uint64_t> CrashFiles::free_bytes(const std::string& /*directory*/) {
     return std::uint64_t{1} << 40U;
 }
 

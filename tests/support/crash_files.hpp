@@ -1,7 +1,7 @@
 // A disk in memory that remembers every operation, so that a test can build the directory as a crash at any
 // moment could have left it: what was synced is there; of the rest any part may be, each write torn at
-// 512-octet borders in any order, each name old or new. Also what deterministic tests run on: equal seeds and
-// equal calls give equal octets. One thread.
+// 512-byte borders in any order, each name old or new. Also what deterministic tests run on: equal seeds and
+// equal calls give equal bytes. One thread.
 #pragma once
 
 #include <cstdint>
@@ -29,11 +29,11 @@ using Inode = std::uint64_t;
 struct Wrote {
     Inode inode;
     std::uint64_t offset;
-    std::vector<std::uint8_t> octets;
+    std::vector<std::uint8_t> bytes;
 };
 struct Resized {
     Inode inode;
-    std::uint64_t octets;
+    std::uint64_t bytes;
 };
 struct Synced {
     Inode inode;
@@ -68,7 +68,7 @@ struct DiskImage {
     friend bool operator==(const DiskImage&, const DiskImage&) = default;
 };
 
-/// Builds what a crash after the first `count` operations on `start` may have left: names and octets that were
+/// Builds what a crash after the first `count` operations on `start` may have left: names and bytes that were
 /// synced, and of the others what `draw` decides.
 class CrashedDisk {
 public:
@@ -98,7 +98,7 @@ public:
     [[nodiscard]] FileResult<void> make_directory(const std::string& directory) override;
     [[nodiscard]] FileResult<void> remove_directory(const std::string& directory) override;
     [[nodiscard]] FileResult<void> sync_directory(const std::string& directory) override;
-    [[nodiscard]] FileResult<std::uint64_t> free_octets(const std::string& directory) override;
+    [[nodiscard]] FileResult<std::uint64_t> free_bytes(const std::string& directory) override;
     [[nodiscard]] std::uint64_t owner() const override { return 4711; }
     [[nodiscard]] std::uint32_t entropy() override { return static_cast<std::uint32_t>(draw_()); }
 

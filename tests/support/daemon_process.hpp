@@ -15,7 +15,7 @@
 namespace conductor::test {
 
 /// How long a test waits for what must come. It ends a hang and judges no speed.
-constexpr std::chrono::seconds patience{30};
+constexpr std::chrono::seconds time_limit{30};
 
 struct Launch {
     std::filesystem::path program;

@@ -74,8 +74,8 @@ ssize_t pwritev(int file, const struct iovec* pieces, int count, off_t offset) {
     return real(file, pieces, count, offset);
 }
 
-int fallocate(int file, int mode, off_t offset, off_t octets) {
+int fallocate(int file, int mode, off_t offset, off_t bytes) {
     if (full()) return -1;
     int (*real)(int, int, off_t, off_t) = (int (*)(int, int, off_t, off_t))dlsym(RTLD_NEXT, "fallocate");
-    return real(file, mode, offset, octets);
+    return real(file, mode, offset, bytes);
 }

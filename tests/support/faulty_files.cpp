@@ -37,13 +37,13 @@ public:
         if (const auto code = files_.strikes("fdatasync", path())) return FileError{code, "fdatasync", path()};
         return below_->sync();
     }
-    FileResult<void> allocate(std::uint64_t offset, std::uint64_t octets) override {
+    FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
         if (const auto code = files_.strikes("fallocate", path())) return FileError{code, "fallocate", path()};
-        return below_->allocate(offset, octets);
+        return below_->allocate(offset, bytes);
     }
-    FileResult<void> truncate(std::uint64_t octets) override {
+    FileResult<void> truncate(std::uint64_t bytes) override {
         if (const auto code = files_.strikes("truncate", path())) return FileError{code, "truncate", path()};
-        return below_->truncate(octets);
+        return below_->truncate(bytes);
     }
     FileResult<std::uint64_t> size() override {
         if (const auto code = files_.strikes("stat", path())) return FileError{code, "stat", path()};
@@ -76,13 +76,12 @@ void FaultyFiles::spoil(std::string path_part, std::uint64_t block) {
     spoilt_.emplace_back(std::move(path_part), block);
 }
 
-bool FaultyFiles::is_spoilt(const std::string& path, std::uint64_t offset, std::size_t octets) {
-    constexpr std::uint64_t block_octets = 4096;
+bool FaultyFiles::is_spoilt(const std::string& path, std::uint64_t offset, std::size_t bytes) {
+    constexpr std::uint64_t block_bytes = 4096;
     const std::lock_guard lock{mutex_};
     return std::ranges::any_of(spoilt_, [&](const auto& spoilt) {
-        const auto at = spoilt.second * block_octets;
-        return path.find(spoilt.first) != std::string::npos && offset < at + block_octets &&
-               at < offset + octets;
+        const auto at = spoilt.second * block_bytes;
+        return path.find(spoilt.first) != std::string::npos && offset < at + block_bytes && at < offset + bytes;
     });
 }
 
@@ -102,8 +101,8 @@ std::size_t FaultyFiles::counted() const {
     return counted_;
 }
 
-void FaultyFiles::write_at_most(std::size_t octets) {
-    write_limit_ = octets;
+void FaultyFiles::write_at_most(std::size_t bytes) {
+    write_limit_ = bytes;
 }
 
 void FaultyFiles::hang_syncs(const std::string& path_part) {
@@ -182,8 +181,8 @@ FileResult<void> FaultyFiles::sync_directory(const std::string& directory) {
     if (const auto code = strikes("fsync", directory)) return FileError{code, "fsync", directory};
     return below_.sync_directory(directory);
 }
-FileResult<std::uint64_t> FaultyFiles::free_octets(const std::string& directory) {
-    return below_.free_octets(directory);
+FileResult<std::uint64_t> FaultyFiles::free_bytes(const std::string& directory) {
+    return below_.free_bytes(directory);
 }
 
 }  // namespace conductor::test

@@ -26,13 +26,13 @@ public:
     explicit FaultyFiles(storage::FileSystem& below) : below_{below} {}
 
     void plan(Fault fault);
-    /// The disk refuses to read this block of 4096 octets of each file whose path holds `path_part`.
+    /// The disk refuses to read this block of 4096 bytes of each file whose path holds `path_part`.
     void spoil(std::string path_part, std::uint64_t block);
     void clear();                              ///< no fault and no spoilt block from now on
     [[nodiscard]] std::size_t struck() const;  ///< how often a fault has struck
     void count(std::string operation);         ///< from now on; counted() says how often
     [[nodiscard]] std::size_t counted() const;
-    void write_at_most(std::size_t octets);  ///< each write call; 0: no limit
+    void write_at_most(std::size_t bytes);  ///< each write call; 0: no limit
     void hang_syncs(const std::string& path_part);
     void release_syncs();
     /// Waits until a flush hangs.
@@ -46,14 +46,14 @@ public:
     [[nodiscard]] storage::FileResult<void> make_directory(const std::string& directory) override;
     [[nodiscard]] storage::FileResult<void> remove_directory(const std::string& directory) override;
     [[nodiscard]] storage::FileResult<void> sync_directory(const std::string& directory) override;
-    [[nodiscard]] storage::FileResult<std::uint64_t> free_octets(const std::string& directory) override;
+    [[nodiscard]] storage::FileResult<std::uint64_t> free_bytes(const std::string& directory) override;
     [[nodiscard]] std::uint64_t owner() const override { return below_.owner(); }
     [[nodiscard]] std::uint32_t entropy() override { return below_.entropy(); }
 
 private:
     class Handle;
     [[nodiscard]] int strikes(const std::string& operation, const std::string& path);
-    [[nodiscard]] bool is_spoilt(const std::string& path, std::uint64_t offset, std::size_t octets);
+    [[nodiscard]] bool is_spoilt(const std::string& path, std::uint64_t offset, std::size_t bytes);
     void pass_sync(const std::string& path);
 
     storage::FileSystem& below_;

@@ -68,12 +68,12 @@ bool HttpClient::connect() {
     return false;
 }
 
-bool HttpClient::send_all(std::string_view octets) const {
-    while (!octets.empty()) {
-        const auto sent = ::send(socket_, octets.data(), octets.size(), MSG_NOSIGNAL);
+bool HttpClient::send_all(std::string_view bytes) const {
+    while (!bytes.empty()) {
+        const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent < 0 && errno == EINTR) continue;
         if (sent <= 0) return false;
-        octets.remove_prefix(static_cast<std::size_t>(sent));
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
     return true;
 }

@@ -1,4 +1,4 @@
-// A blocking HTTP/1.1 client on a plain socket: sends exactly the octets it is given, keeps its connection,
+// A blocking HTTP/1.1 client on a plain socket: sends exactly the bytes it is given, keeps its connection,
 // and never waits longer than its limit. For integration tests, the demo and benchmarks. One thread.
 #pragma once
 
@@ -38,7 +38,7 @@ public:
 private:
     [[nodiscard]] bool connect();
     void disconnect();
-    [[nodiscard]] bool send_all(std::string_view octets) const;
+    [[nodiscard]] bool send_all(std::string_view bytes) const;
     [[nodiscard]] bool receive_more();
     [[nodiscard]] std::optional<HttpAnswer> receive();
 

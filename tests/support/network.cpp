@@ -18,7 +18,7 @@ namespace conductor::test {
 namespace {
 
 constexpr std::size_t most_queued = std::size_t{4} << 20U;  // of one direction; the sender waits beyond it
-constexpr std::size_t piece_octets = std::size_t{64} << 10U;
+constexpr std::size_t piece_bytes = std::size_t{64} << 10U;
 
 sockaddr_in loopback(std::uint16_t port) {
     sockaddr_in address{};
@@ -58,7 +58,7 @@ struct Network::Port {
 struct Network::Pipe {
     struct Piece {
         Clock::time_point due;
-        std::string octets;
+        std::string bytes;
     };
     int* in{nullptr};
     int* out{nullptr};
@@ -228,20 +228,20 @@ void Network::name_sender(Connection& connection, const std::string& first) {
 }
 
 void Network::receive(Connection& connection, Pipe& pipe) {
-    std::string octets(piece_octets, '\0');
-    const auto got = ::recv(*pipe.in, octets.data(), octets.size(), 0);
+    std::string bytes(piece_bytes, '\0');
+    const auto got = ::recv(*pipe.in, bytes.data(), bytes.size(), 0);
     if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (got <= 0) {
         pipe.ended = true;
         return;
     }
-    octets.resize(static_cast<std::size_t>(got));
-    if (&pipe == &connection.up && pipe.from.empty()) name_sender(connection, octets);
+    bytes.resize(static_cast<std::size_t>(got));
+    if (&pipe == &connection.up && pipe.from.empty()) name_sender(connection, bytes);
     if (connection.forgotten) return;
     const auto& road = road_of(pipe);
-    if (road.largest_piece != 0 && octets.size() > road.largest_piece) pipe.stalled = true;
-    pipe.queued += octets.size();
-    pipe.pieces.push_back({Clock::now() + road.delay, std::move(octets)});
+    if (road.largest_piece != 0 && bytes.size() > road.largest_piece) pipe.stalled = true;
+    pipe.queued += bytes.size();
+    pipe.pieces.push_back({Clock::now() + road.delay, std::move(bytes)});
 }
 
 std::optional<Network::Clock::time_point> Network::due(const Pipe& pipe) const {
@@ -253,7 +253,7 @@ void Network::deliver(Connection& connection, Pipe& pipe, Clock::time_point now)
     while (true) {
         const auto when = due(pipe);
         if (!when || *when > now) break;
-        auto& piece = pipe.pieces.front().octets;
+        auto& piece = pipe.pieces.front().bytes;
         const auto put = ::send(*pipe.out, piece.data(), piece.size(), MSG_NOSIGNAL);
         if (put < 0 && errno == EAGAIN) return;
         if (put < 0) {
@@ -265,7 +265,7 @@ void Network::deliver(Connection& connection, Pipe& pipe, Clock::time_point now)
         const auto count = static_cast<std::size_t>(put);
         pipe.queued -= count;
         arrived_[{pipe.from, pipe.to}] += count;
-        if (const auto rate = road_of(pipe).octets_per_second; rate != 0)
+        if (const auto rate = road_of(pipe).bytes_per_second; rate != 0)
             pipe.rests_until = now + std::chrono::microseconds{1'000'000 * count / rate};
         piece.erase(0, count);
         if (piece.empty()) pipe.pieces.pop_front();
@@ -301,8 +301,8 @@ void Network::run() {
         ::poll(looks.data(), looks.size(), full ? 100 : static_cast<int>(wait.count()));
         lock.lock();
 
-        char octets[64];
-        while (::read(wake_[0], octets, sizeof octets) > 0) continue;
+        char bytes[64];
+        while (::read(wake_[0], bytes, sizeof bytes) > 0) continue;
         for (std::size_t i = 0; i < listening; ++i)
             if ((looks[1 + i].revents & POLLIN) != 0 && ports_[i]->listener >= 0) accept(*ports_[i]);
         const auto now = Clock::now();

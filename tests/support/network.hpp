@@ -16,11 +16,11 @@
 
 namespace conductor::test {
 
-/// What becomes of octets on their way from one host to another.
+/// What becomes of bytes on their way from one host to another.
 struct Road {
     bool cut{false};  ///< held until the road is well again, ends of connections too; nobody is told
     std::chrono::milliseconds delay{0};
-    std::size_t octets_per_second{0};  ///< 0: no limit
+    std::size_t bytes_per_second{0};  ///< 0: no limit
     /// What comes in one piece larger than this stalls its connection for good, as behind a router that drops
     /// big packets and says nothing; 0: no limit.
     std::size_t largest_piece{0};
@@ -51,7 +51,7 @@ public:
     /// is lost. New connections are well.
     void forget_connections_of(const std::string& host);
 
-    /// Octets that have arrived at `to` from `from`.
+    /// Bytes that have arrived at `to` from `from`.
     [[nodiscard]] std::uint64_t arrived(const std::string& from, const std::string& to);
 
 private:

@@ -35,10 +35,10 @@ NotifySocket::~NotifySocket() {
 std::optional<std::string> NotifySocket::next(std::chrono::milliseconds limit) {
     pollfd ready{fd_, POLLIN, 0};
     if (::poll(&ready, 1, static_cast<int>(limit.count())) <= 0) return std::nullopt;
-    std::array<char, 4096> octets{};
-    const auto got = ::recv(fd_, octets.data(), octets.size(), 0);
+    std::array<char, 4096> bytes{};
+    const auto got = ::recv(fd_, bytes.data(), bytes.size(), 0);
     if (got < 0) return std::nullopt;
-    return std::string(octets.data(), static_cast<std::size_t>(got));
+    return std::string(bytes.data(), static_cast<std::size_t>(got));
 }
 
 std::vector<std::string> NotifySocket::until(const std::string& text, std::chrono::milliseconds limit) {

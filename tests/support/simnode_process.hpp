@@ -31,12 +31,12 @@ public:
     /// Starts it (again), with genesis as its head. Returns at once.
     void start();
     /// Waits until it listens; false: it ended first, or `limit` passed.
-    [[nodiscard]] bool serves(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] bool serves(std::chrono::milliseconds limit = time_limit);
     [[nodiscard]] DaemonProcess& process() { return *process_; }
     /// SIGKILL.
     void kill() { process_->kill_hard(); }
     /// SIGTERM; the exit code, or nothing if it still runs after `limit`.
-    [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = patience);
+    [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = time_limit);
 
     // After serves(): where the three listeners are.
     [[nodiscard]] std::string cl_url() const { return url(cl_.number()); }

@@ -20,7 +20,7 @@ bool good(const std::string& answer) {
 }  // namespace
 
 std::string metrics_of(ConductorDaemon& daemon) {
-    const auto line = daemon.process().line_with("started metrics server", patience);
+    const auto line = daemon.process().line_with("started metrics server", time_limit);
     if (!line) return {};
     const auto port = std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10);
     HttpClient client{"127.0.0.1", static_cast<std::uint16_t>(port), 5s};
@@ -160,7 +160,7 @@ bool Sites::sequence() {
     if (result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) != "null") return false;
     for (std::size_t i = 0; i < size(); ++i)
         if (!good(call(i, "conductor_resume"))) return false;
-    return eventually(patience, [&] { return first.head_number() >= 5; });
+    return eventually(time_limit, [&] { return first.head_number() >= 5; });
 }
 
 std::string Sites::call(std::size_t which, const std::string& method, const std::string& params) {
@@ -173,7 +173,7 @@ bool Sites::leads(std::size_t which) {
 
 int Sites::leader() {
     int found = -1;
-    (void)eventually(patience, [&] {
+    (void)eventually(time_limit, [&] {
         for (std::size_t i = 0; i < size() && found < 0; ++i)
             if (at(i).runs && leads(i)) found = static_cast<int>(i);
         return found >= 0;
@@ -183,7 +183,7 @@ int Sites::leader() {
 
 std::string Sites::commit(Account& account, const RecordedBlock& block) {
     std::string answer{"nobody leads"};
-    (void)eventually(patience, [&] {
+    (void)eventually(time_limit, [&] {
         const auto leads = leader();
         if (leads < 0) return false;
         answer = account.commit(*at(static_cast<std::size_t>(leads)).daemon.client(), block);
@@ -193,7 +193,7 @@ std::string Sites::commit(Account& account, const RecordedBlock& block) {
 }
 
 bool Sites::all_reach(std::uint64_t number) {
-    return eventually(patience, [&] {
+    return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < size(); ++i)
             if (at(i).runs && figure(i, "op_conductor_unsafe_head_number{source=\"fsm\"}").value_or(0) <
                                   static_cast<double>(number))

@@ -49,7 +49,7 @@ std::string difference(const consensus::StoredState& state, const ModelLog& log)
         const auto index = entry.position.index;
         if (facts.position != entry.position) return at(index) + "another position";
         if (facts.type != entry.type) return at(index) + "another type";
-        if (facts.octets != entry.data.size()) return at(index) + "another size";
+        if (facts.bytes != entry.data.size()) return at(index) + "another size";
         if ((facts.configuration != nullptr) != (entry.configuration != nullptr))
             return at(index) + "another kind of entry";
         if (facts.configuration && *facts.configuration != *entry.configuration)
@@ -62,7 +62,7 @@ std::string difference(storage::LogStore& store, const ModelLog& log) {
     if (auto facts = difference(store.recovered(), log); !facts.empty()) return facts;
     const auto payload = store.snapshot_payload();
     if (!payload) return payload.error().text;
-    if (*payload != log.payload) return "other octets in the snapshot";
+    if (*payload != log.payload) return "other bytes in the snapshot";
     for (const auto& entry : log.entries) {
         const auto stored = store.read(entry.position.index);
         if (!stored) return at(entry.position.index) + stored.error().text;
@@ -77,7 +77,7 @@ std::string difference(const consensus::StoredState& a, const consensus::StoredS
     if (a.corrupt != b.corrupt) return "other corrupt entries";
     if (a.entries.size() != b.entries.size()) return "another number of entries";
     for (std::size_t i = 0; i < a.entries.size(); ++i)
-        if (a.entries[i].position != b.entries[i].position || a.entries[i].octets != b.entries[i].octets ||
+        if (a.entries[i].position != b.entries[i].position || a.entries[i].bytes != b.entries[i].bytes ||
             a.entries[i].type != b.entries[i].type)
             return at(a.entries[i].position.index) + "other facts";
     return {};

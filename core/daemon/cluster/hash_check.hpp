@@ -31,7 +31,7 @@ public:
     [[nodiscard]] Stats stats() const;
 
 private:
-    static constexpr std::size_t queue_limit = 8;  // payloads; each keeps its octets alive
+    static constexpr std::size_t queue_limit = 8;  // payloads; each keeps its bytes alive
 
     void work();
     void check(const payload::Envelope& envelope);

@@ -30,10 +30,10 @@ std::optional<BlockNumber> number_in(const std::string& digits) {
 }
 
 std::optional<BlockHash> hash_in(const std::string& digits) {
-    const auto octets = from_hex(digits);
+    const auto bytes = from_hex(digits);
     BlockHash hash;
-    if (!octets || octets->size() != hash.bytes.size()) return std::nullopt;
-    std::ranges::copy(*octets, hash.bytes.begin());
+    if (!bytes || bytes->size() != hash.bytes.size()) return std::nullopt;
+    std::ranges::copy(*bytes, hash.bytes.begin());
     return hash;
 }
 

@@ -56,7 +56,7 @@ storage::FileResult<void> write_mark(storage::FileSystem& files, const std::stri
     if (auto made = files.make_directory(directory); !made) return made;
     auto file = files.open(draft, storage::OpenMode::create_new);
     if (!file) return file.error();
-    if (auto written = storage::write_all(**file, 0, as_octets(text)); !written) return written;
+    if (auto written = storage::write_all(**file, 0, byte_view(text)); !written) return written;
     if (auto synced = (*file)->sync(); !synced) return synced;
     if (auto renamed = files.rename(draft, path); !renamed) return renamed;
     return files.sync_directory(directory);
@@ -64,15 +64,15 @@ storage::FileResult<void> write_mark(storage::FileSystem& files, const std::stri
 
 std::optional<OverrideRecord> find_mark(storage::FileSystem& files, const std::string& directory,
                                         const std::string& name) {
-    std::array<std::uint8_t, 512> octets{};
+    std::array<std::uint8_t, 512> bytes{};
     const auto file = files.open(directory + "/" + name, storage::OpenMode::read);
     // Nor can a mark be where no directory can be: a wrong `raft.storage.dir` is no operator's order.
     const auto why = file ? 0 : file.error().code;
     if (why == ENOENT || why == ENOTDIR || why == ENAMETOOLONG) return std::nullopt;
     if (!file) return OverrideRecord{};  // who cannot look does not forget
-    const auto size = storage::read_all(**file, 0, octets);
+    const auto size = storage::read_all(**file, 0, bytes);
     if (!size) return OverrideRecord{};
-    return read_mark(as_text({octets.data(), *size}));
+    return read_mark(as_text({bytes.data(), *size}));
 }
 
 }  // namespace conductor::daemon

@@ -86,7 +86,7 @@ public:
     }
 
 private:
-    /// Beyond these, patience answers: none of them waits longer than that.
+    /// Beyond these, timeout answers: none of them waits longer than that.
     static constexpr std::size_t most_waiting{64};
 
     struct Change {
@@ -181,16 +181,16 @@ PersistentOverrides::PersistentOverrides(boost::asio::io_context& core, control:
 }
 
 PersistentOverrides::~PersistentOverrides() {
-    marks_->stop(override_patience);
+    marks_->stop(override_time_limit);
 }
 
 std::shared_ptr<PersistentOverrides::Waiting> PersistentOverrides::wait(control::OperatorDone done,
                                                                         const char* order,
-                                                                        std::chrono::milliseconds patience) {
+                                                                        std::chrono::milliseconds time_limit) {
     auto waiting = std::make_shared<Waiting>(core_, std::move(done));
-    boost::asio::post(core_, [waiting, order, patience] {
+    boost::asio::post(core_, [waiting, order, time_limit] {
         if (!waiting->mark_open) return;
-        waiting->timer.expires_after(patience);
+        waiting->timer.expires_after(time_limit);
         waiting->timer.async_wait([waiting, order](const auto& error) {
             if (error || !waiting->mark_open) return;
             logging::error("the disk hangs, order of an operator is in force and not yet kept",
@@ -204,7 +204,7 @@ std::shared_ptr<PersistentOverrides::Waiting> PersistentOverrides::wait(control:
 void PersistentOverrides::pause(std::string by, control::OperatorDone done) {
     const std::lock_guard lock{mutex_};
     if (keep_pause_ == KeepPause::no) return next_.pause(std::move(by), std::move(done));
-    const auto waiting = wait(std::move(done), "paused", pause_patience);
+    const auto waiting = wait(std::move(done), "paused", pause_time_limit);
     const auto marked = [&core = core_, waiting] { boost::asio::post(core, [waiting] { waiting->marked(); }); };
     marks_->change(pause_name, OverrideRecord{wall_now(), std::nullopt, by}, marked);
     ++pauses_under_way_;
@@ -230,7 +230,7 @@ void PersistentOverrides::resumed(const std::string& error, const std::shared_pt
     // Control answers in the order in which it obeys: a pause that it has yet to answer comes after this
     // resume, and its mark stays.
     if (pauses_under_way_ != 0) return std::exchange(waiting->done, nullptr)(error);
-    const auto kept = wait(std::exchange(waiting->done, nullptr), "resumed", pause_patience);
+    const auto kept = wait(std::exchange(waiting->done, nullptr), "resumed", pause_time_limit);
     kept->answer = error;
     marks_->change(pause_name, std::nullopt,
                    [&core = core_, kept] { boost::asio::post(core, [kept] { kept->marked(); }); });
@@ -245,7 +245,7 @@ void PersistentOverrides::override_leader(control::LeaderOverride order, control
 
 void PersistentOverrides::give(control::LeaderOverride order, OverrideRecord mark, control::OperatorDone done) {
     ordered_here_ = true;
-    const auto waiting = wait(std::move(done), "override", override_patience);
+    const auto waiting = wait(std::move(done), "override", override_time_limit);
     const auto marked = [&core = core_, waiting] { boost::asio::post(core, [waiting] { waiting->marked(); }); };
     marks_->change(override_name, order.on ? std::optional{mark} : std::nullopt, marked);
     stand(order.on ? std::optional{std::move(mark)} : std::nullopt);

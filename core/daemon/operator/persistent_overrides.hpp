@@ -35,8 +35,8 @@ enum class KeepPause : std::uint8_t { no, yes };
 class PersistentOverrides final : public control::ControlOperator {
 public:
     /// How long an acknowledgement waits for the disk: of a pause and a resume, and of the override.
-    static constexpr std::chrono::milliseconds pause_patience{40};
-    static constexpr std::chrono::milliseconds override_patience{1000};
+    static constexpr std::chrono::milliseconds pause_time_limit{40};
+    static constexpr std::chrono::milliseconds override_time_limit{1000};
 
     /// `core`, `next` and `files` outlive this object. `directory` is the member's own. Every `reminder` a line
     /// says that an override stands.
@@ -61,9 +61,9 @@ public:
 private:
     class Marks;
     struct Waiting;
-    /// Two things to wait for: the order, whose answer counts, and its mark, for `patience`.
+    /// Two things to wait for: the order, whose answer counts, and its mark, for `timeout`.
     [[nodiscard]] std::shared_ptr<Waiting> wait(control::OperatorDone done, const char* order,
-                                                std::chrono::milliseconds patience);
+                                                std::chrono::milliseconds time_limit);
     void resumed(const std::string& error, const std::shared_ptr<Waiting>& waiting);
 
     struct ActiveOverride {

@@ -19,7 +19,7 @@ Rebuild::Rebuild(boost::asio::io_context& core, Place place, plugin::OptionValue
       is_{std::move(is)},
       done_{std::move(done)},
       limits_{limits},
-      patience_{core} {}
+      time_limit_{core} {}
 
 void Rebuild::run() {
     if (place_.slot.out_of_service()) return end("it is out of service until a restart");
@@ -95,8 +95,8 @@ void Rebuild::swap_in() {
 
 void Rebuild::when_free(Then then) {
     waits_ = true;
-    patience_.expires_after(limits_.free);
-    patience_.async_wait([self = shared_from_this()](const auto& error) {
+    time_limit_.expires_after(limits_.free);
+    time_limit_.async_wait([self = shared_from_this()](const auto& error) {
         if (error || !std::exchange(self->waits_, false) || self->place_.over()) return;
         if (self->replacement_ != nullptr) self->close_replacement();
         self->end("its last call still runs");
@@ -109,7 +109,7 @@ void Rebuild::look_free(Then then) {
         if (!self->waits_ || self->place_.over()) return;
         if (self->place_.slot.busy()) return self->look_free(then);
         self->waits_ = false;
-        self->patience_.cancel();
+        self->time_limit_.cancel();
         (*self.*then)();
     });
 }

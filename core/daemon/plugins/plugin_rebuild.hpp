@@ -64,7 +64,7 @@ private:
     plugin::OptionValues is_;
     Done done_;
     RebuildLimits limits_;
-    boost::asio::steady_timer patience_;
+    boost::asio::steady_timer time_limit_;
     bool waits_{false};
     plugin::Instance* replacement_{nullptr};
     std::string failure_;  ///< of the new one

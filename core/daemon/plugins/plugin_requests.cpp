@@ -15,7 +15,7 @@ namespace conductor::daemon {
 namespace {
 
 using plugin::RawOption;
-using Problems = std::vector<std::string>;
+using ProblemList = std::vector<std::string>;
 
 constexpr const char* sync_id = "io.conductord.op-node-sync";
 constexpr const char* peers_id = "io.conductord.op-node-peers";
@@ -87,7 +87,7 @@ config::PluginInstance standard(const char* name, const char* id) {
 }
 
 PluginRequest request(config::PluginInstance instance, const char* kind, const std::string& table,
-                      const config::Settings& settings, Problems& problems) {
+                      const config::Settings& settings, ProblemList& problems) {
     PluginRequest out;
     out.kind = kind;
     out.subject = table + " \"" + instance.name + '"';
@@ -148,15 +148,15 @@ std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settin
 }
 
 Result<PluginRequests, std::vector<std::string>> plugin_requests(const config::Settings& settings) {
-    Problems problems;
+    ProblemList problems;
     PluginRequests out;
     const auto& plugins = settings.plugins;
     const auto checks = all_checks(settings);
     if (checks.size() > checks_limit)
-        return Problems{plugin::to_prefix(plugin::to_place(checks[checks_limit].place)) + "health \"" +
-                        checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
-                        " health checks are too many: at most " + std::to_string(checks_limit) +
-                        " have room, each on a thread of its own"};
+        return ProblemList{plugin::to_prefix(plugin::to_place(checks[checks_limit].place)) + "health \"" +
+                           checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
+                           " health checks are too many: at most " + std::to_string(checks_limit) +
+                           " have room, each on a thread of its own"};
     for (const auto& instance : checks)
         out.checks.push_back(request(instance, CONDUCTOR_HEALTH_CHECK, "health", settings, problems));
     out.driver = request(plugins.driver.value_or(standard("op-node", driver_id)), CONDUCTOR_SEQUENCER_DRIVER,

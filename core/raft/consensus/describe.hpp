@@ -1,4 +1,4 @@
-// Words for what the protocol did and refused. What clients see equals Go's library octet for octet
+// Words for what the protocol did and refused. What clients see equals Go's library byte for byte
 // (raft-wire 7.1), because they match on it. Pure.
 #pragma once
 

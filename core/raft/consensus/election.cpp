@@ -1,4 +1,4 @@
-// Who may lead: patience, pre-vote, vote (§3.4, §9.6, raft-wire 5.2-5.5), and what makes a node hold back.
+// Who may lead: timeout, pre-vote, vote (§3.4, §9.6, raft-wire 5.2-5.5), and what makes a node hold back.
 #include <algorithm>
 #include <utility>
 

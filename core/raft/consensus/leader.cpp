@@ -10,7 +10,7 @@ namespace conductor::consensus {
 namespace {
 
 constexpr Duration stuck_grace = std::chrono::seconds{2};
-constexpr std::uint64_t slowest_octets_per_second = 1'000'000;
+constexpr std::uint64_t slowest_bytes_per_second = 1'000'000;
 
 }  // namespace
 
@@ -161,13 +161,13 @@ bool Raft::State::is_there(const Progress& peer) const {
 }
 
 // What the slowest member that is there needs next: a batch, or the snapshot, which holds one payload.
-std::uint64_t Raft::State::octets_due() const {
+std::uint64_t Raft::State::bytes_due() const {
     std::uint64_t most = 0;
     for (const auto& peer : leader_state->peers) {
         if (!peer.voter || !is_there(peer) || peer.match > commit) continue;
         const LogIndex full{peer.next.value() + settings.max_append_entries};
-        const auto batch = std::max(log.octets(peer.next, peer.next),
-                                    std::min(log.octets(peer.next, full), settings.max_append_octets));
+        const auto batch = std::max(log.bytes(peer.next, peer.next),
+                                    std::min(log.bytes(peer.next, full), settings.max_append_bytes));
         most = std::max(most, peer.next < log.first() ? log.newest_payload() : batch);
     }
     return most;
@@ -183,11 +183,11 @@ void Raft::State::watch_progress() {
     }
     const auto oldest = commit.next();
     if (leader_state->stuck_index != oldest || leader_state->matched > leader_state->stuck_matched) {
-        const auto octets = std::max(log.octets(oldest, oldest), octets_due());
+        const auto bytes = std::max(log.bytes(oldest, oldest), bytes_due());
         leader_state->stuck_index = oldest;
         leader_state->stuck_matched = leader_state->matched;
         leader_state->stuck_until =
-            now + stuck_grace + std::chrono::milliseconds{octets * 1000 / slowest_octets_per_second};
+            now + stuck_grace + std::chrono::milliseconds{bytes * 1000 / slowest_bytes_per_second};
         leader_state->reconnected = false;
         return;
     }

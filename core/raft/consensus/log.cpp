@@ -55,17 +55,17 @@ LogIndex Log::first_of_term_at(LogIndex index) const {
     return found->position.index;
 }
 
-std::uint64_t Log::octets(LogIndex first, LogIndex last) const {
+std::uint64_t Log::bytes(LogIndex first, LogIndex last) const {
     std::uint64_t sum = 0;
     const auto begin = std::max(first, this->first());
-    for (auto index = begin; index <= last && holds(index); index = index.next()) sum += at(index).octets;
+    for (auto index = begin; index <= last && holds(index); index = index.next()) sum += at(index).bytes;
     return sum;
 }
 
 std::uint64_t Log::newest_payload() const {
     const auto found = std::find_if(entries_.rbegin(), entries_.rend(),
                                     [](const EntryFacts& entry) { return entry.type == EntryType::command; });
-    return found == entries_.rend() ? 0 : found->octets;
+    return found == entries_.rend() ? 0 : found->bytes;
 }
 
 void Log::append(EntryFacts facts) {
@@ -98,16 +98,16 @@ void Log::replace(const SnapshotMark& mark) {
 
 LogIndex first_to_keep(const Log& log, LogIndex last, const Retention& retention) {
     std::uint64_t entries = 0;
-    std::uint64_t octets = 0;
+    std::uint64_t bytes = 0;
     std::uint64_t payloads = 0;
     auto keep = log.last().index.next();
     while (keep > log.first()) {
         const auto& next = log.at(LogIndex{keep.value() - 1});
-        const bool spare = entries >= retention.entries || octets + next.octets > retention.octets;
+        const bool spare = entries >= retention.entries || bytes + next.bytes > retention.bytes;
         if (spare && payloads >= retention.payloads) break;
         keep = next.position.index;
         entries += 1;
-        octets += next.octets;
+        bytes += next.bytes;
         payloads += next.type == EntryType::command ? 1U : 0U;
     }
     return std::min(keep, last.next());

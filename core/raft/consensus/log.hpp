@@ -29,9 +29,9 @@ public:
     [[nodiscard]] std::optional<Term> term_at(LogIndex index) const noexcept;
     /// The first index kept whose entry has the term of the entry at `index`.
     [[nodiscard]] LogIndex first_of_term_at(LogIndex index) const;
-    /// Octets of the data of entries [first, last], as far as they are kept.
-    [[nodiscard]] std::uint64_t octets(LogIndex first, LogIndex last) const;
-    /// Octets of the newest command kept; 0 where there is none.
+    /// Bytes of the data of entries [first, last], as far as they are kept.
+    [[nodiscard]] std::uint64_t bytes(LogIndex first, LogIndex last) const;
+    /// Bytes of the newest command kept; 0 where there is none.
     [[nodiscard]] std::uint64_t newest_payload() const;
 
     [[nodiscard]] const std::optional<SnapshotMark>& snapshot() const noexcept { return snapshot_; }
@@ -50,11 +50,11 @@ private:
     std::deque<EntryFacts> entries_;
 };
 
-/// What must stay behind a snapshot up to `last`: at most `entries` and `octets` of the whole log, never
+/// What must stay behind a snapshot up to `last`: at most `entries` and `bytes` of the whole log, never
 /// less than `payloads` commands (reliability 1.3.5), and nothing is dropped that the snapshot lacks.
 struct Retention {
     std::uint64_t entries{0};
-    std::uint64_t octets{0};
+    std::uint64_t bytes{0};
     std::uint64_t payloads{0};
 };
 [[nodiscard]] LogIndex first_to_keep(const Log& log, LogIndex last, const Retention& retention);

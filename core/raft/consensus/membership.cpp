@@ -26,10 +26,10 @@ std::size_t count_voters(const Configuration& configuration) {
 
 bool fits_a_snapshot(const Configuration& configuration) {
     constexpr std::size_t keys = 32;  // and lengths, of one server
-    std::size_t octets = 0;
+    std::size_t bytes = 0;
     for (const auto& server : configuration.servers)
-        octets += server.id.text().size() + server.address.size() + keys;
-    return octets < 60'000;
+        bytes += server.id.text().size() + server.address.size() + keys;
+    return bytes < 60'000;
 }
 
 std::optional<std::string> fault_of(const Configuration& configuration) {

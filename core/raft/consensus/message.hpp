@@ -66,7 +66,7 @@ struct ErrorReply {
 using Message = std::variant<AppendRequest, AppendReply, VoteRequest, VoteReply, SnapshotRequest, SnapshotReply,
                              TimeoutNowRequest, TimeoutNowReply, ErrorReply>;
 
-/// Header of a request: identity and address are opaque texts, compared octet by octet (raft-wire 1.11).
+/// Header of a request: identity and address are opaque texts, compared byte by byte (raft-wire 1.11).
 struct Sender {
     ServerId id;
     std::string address;

@@ -150,7 +150,7 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
         hard.acked_end = std::max(hard.acked_end, {hard.term, log.last().index});
     if (settings.give_up_unreadable) hard.acked_end = {};  // nobody is left who could give it back
     if (voted_for_itself()) left_in = hard.vote_term;
-    octets_since_snapshot = log.octets(commit.next(), log.last().index);
+    bytes_since_snapshot = log.bytes(commit.next(), log.last().index);
     snapshot_at = now + random.once_or_twice(settings.snapshot_interval);
     if (hard.vote_term == HardState::held) hold = VoteHold::held;
     if (hard.vote_term == HardState::asking) hold = VoteHold::asking;
@@ -337,7 +337,7 @@ Position Raft::State::append_own(EntryType type, Bytes data,
 
 void Raft::State::append_facts(const Entry& entry) {
     log.append(facts_of(entry));
-    octets_since_snapshot += entry.data.size();
+    bytes_since_snapshot += entry.data.size();
     if (entry.configuration) membership.appended(*entry.configuration, entry.position.index);
     write().entries.push_back(entry);
 }

@@ -33,12 +33,12 @@ struct Settings {
     Duration lease_timeout{std::chrono::milliseconds{500}};
     Duration commit_timeout{std::chrono::milliseconds{50}};
     Duration snapshot_interval{std::chrono::seconds{120}};
-    std::uint64_t snapshot_threshold{8192};    ///< entries since the last snapshot
-    std::uint64_t trailing_logs{10240};        ///< entries kept behind a snapshot
-    std::uint64_t retain_octets{1ULL << 30U};  ///< of entry data kept behind a snapshot
-    std::uint64_t trailing_payloads{64};       ///< commands kept whatever the two bounds above say
+    std::uint64_t snapshot_threshold{8192};   ///< entries since the last snapshot
+    std::uint64_t trailing_logs{10240};       ///< entries kept behind a snapshot
+    std::uint64_t retain_bytes{1ULL << 30U};  ///< of entry data kept behind a snapshot
+    std::uint64_t trailing_payloads{64};      ///< commands kept whatever the two bounds above say
     std::uint64_t max_append_entries{64};
-    std::uint64_t max_append_octets{4ULL << 20U};        ///< a batch holds at most this, or one entry
+    std::uint64_t max_append_bytes{4ULL << 20U};         ///< a batch holds at most this, or one entry
     bool empty_snapshots{false};                         ///< every member understands a snapshot of size 0
     std::uint64_t seed{1};                               ///< of the random waits
     Duration change_timeout{std::chrono::seconds{5}};    ///< how long a change waits for its turn
@@ -63,7 +63,7 @@ struct Unanswered {  ///< a request of ours failed: refused, timed out, or its c
     ServerId peer;
     Exchange exchange;
     std::string cause{};  ///< for a person; goes into the refusal of a transfer
-    bool unsent{false};   ///< no octet of it can have reached the peer: it was certainly not obeyed
+    bool unsent{false};   ///< no byte of it can have reached the peer: it was certainly not obeyed
 };
 struct Bootstrap {
     RequestId request_id;
@@ -105,7 +105,7 @@ struct Unreadable {
     LogIndex index;
 };
 
-/// The leader's host refused connections twice with no contact since (raft-wire 8.1/11): less patience with
+/// The leader's host refused connections twice with no contact since (raft-wire 8.1/11): less timeout with
 /// that leader, and no loyalty to it, until it is heard again.
 struct LeaderGone {};
 /// Whether this node should lead (conductor.md P-2). While not, it waits longer before it campaigns, and

@@ -109,15 +109,15 @@ bool Raft::State::send_append(Progress& peer) {
     append.term = hard.term;
     append.prev = peer.heal ? Position{} : Position{*term, before};
     append.first = peer.next;
-    std::uint64_t octets = 0;
+    std::uint64_t bytes = 0;
     auto last = before;
     // Who has just failed is asked first whether it is there: entries would be read and sent for nothing.
     const bool only_asks = peer.failures > 0 && peer.mode == Mode::probe && !peer.heal;
     const auto end = only_asks ? before : sendable(peer);
     while (last < end && log.holds(last.next()) && append.count < settings.max_append_entries) {
-        const auto size = log.at(last.next()).octets;
-        if (append.count > 0 && octets + size > settings.max_append_octets) break;
-        octets += size;
+        const auto size = log.at(last.next()).bytes;
+        if (append.count > 0 && bytes + size > settings.max_append_bytes) break;
+        bytes += size;
         last = last.next();
         ++append.count;
     }

@@ -19,7 +19,7 @@ void Raft::State::maybe_snapshot() {
     const auto base = log.snapshot() ? log.snapshot()->last.index : LogIndex{};
     const bool by_time =
         now >= snapshot_at && log.last().index.value() - base.value() >= settings.snapshot_threshold;
-    const bool by_size = octets_since_snapshot > settings.retain_octets / 4;
+    const bool by_size = bytes_since_snapshot > settings.retain_bytes / 4;
     const bool mends = !corrupt.empty() && *corrupt.begin() <= applied;
     if (!by_time && !by_size && !mends) return;
     if (applied <= base) return;
@@ -36,13 +36,13 @@ void Raft::State::maybe_snapshot() {
     mark.configuration = latest ? membership.latest() : membership.committed();
     mark.configuration_index = latest ? membership.latest_index() : membership.committed_index();
     const auto keep = first_to_keep(
-        log, applied, {settings.trailing_logs, settings.retain_octets, settings.trailing_payloads});
+        log, applied, {settings.trailing_logs, settings.retain_bytes, settings.trailing_payloads});
     mark.first_kept = std::max({keep, log.first(), behind_damage(applied)});
 
     readable_again({}, applied);
     log.compact(mark);
     write().snapshot = mark;
-    octets_since_snapshot = log.octets(applied.next(), log.last().index);
+    bytes_since_snapshot = log.bytes(applied.next(), log.last().index);
     snapshot_at = now + random.once_or_twice(settings.snapshot_interval);
 }
 
@@ -103,7 +103,7 @@ void Raft::State::snapshot_requested(const Received& received, const SnapshotReq
     advance_commit(request.last.index);
     applied = std::max(applied, request.last.index);
     has_head = !request.payload.empty();
-    octets_since_snapshot = log.octets(applied.next(), log.last().index);
+    bytes_since_snapshot = log.bytes(applied.next(), log.last().index);
     acknowledged = std::max(acknowledged, request.last.index);
     reply(received, SnapshotReply{hard.term, true}, Needs::everything);
 }

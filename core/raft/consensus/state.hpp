@@ -135,14 +135,14 @@ struct Raft::State {
     /// Who was heard as leader of this term; empty: nobody yet; nothing: the term is as the disk had it, and
     /// who led in it was forgotten.
     std::optional<ServerId> led_by;
-    ServerId fell_silent;  ///< the last leader that patience ended with, until it or another is heard
+    ServerId fell_silent;  ///< the last leader that timeout ended with, until it or another is heard
     LogIndex commit;
     LogIndex applied;
     bool has_head{false};
     Exchange next_exchange{1};
 
     Instant contact{Instant::min()};
-    Instant election_at;                  ///< when patience ends
+    Instant election_at;                  ///< when timeout ends
     Instant loyal_until{Instant::min()};  ///< to a leader of before this start or this term, whoever that was
     bool leader_gone{false};
     bool stalled{false};
@@ -165,7 +165,7 @@ struct Raft::State {
     Instant last_entries_at{
         Instant::max()};  ///< the last append that was no heartbeat; max(): the alarm was raised
     Instant snapshot_at;
-    std::uint64_t octets_since_snapshot{0};
+    std::uint64_t bytes_since_snapshot{0};
 
     std::optional<Campaign> campaign;
     std::optional<LeaderState> leader_state;
@@ -244,7 +244,7 @@ struct Raft::State {
     void drop_removed_peers();
     void watch_progress();
     [[nodiscard]] bool is_there(const Progress& peer) const;  ///< answered within the lease
-    [[nodiscard]] std::uint64_t octets_due() const;
+    [[nodiscard]] std::uint64_t bytes_due() const;
 
     // ---- progress.cpp: feeding one member ----
     [[nodiscard]] Progress* peer(const ServerId& id);

@@ -48,12 +48,12 @@ enum class EntryType : std::uint8_t {
     configuration = 5,
 };
 
-/// When a leader appended an entry, as the octets of its msgpack object (raft-wire 2.3): received stamps are
+/// When a leader appended an entry, as the bytes of its msgpack object (raft-wire 2.3): received stamps are
 /// kept as they came, and nothing in the protocol reads them. Default: Go's zero time.
 struct Stamp {
-    std::array<std::uint8_t, 24> octets{0xaf, 0x01, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+    std::array<std::uint8_t, 24> bytes{0xaf, 0x01, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
     std::uint8_t size{16};
-    [[nodiscard]] ByteSpan span() const noexcept { return {octets.data(), size}; }
+    [[nodiscard]] ByteSpan span() const noexcept { return {bytes.data(), size}; }
     friend bool operator==(const Stamp& a, const Stamp& b) noexcept {
         return Bytes{nullptr, a.span()} == Bytes{nullptr, b.span()};
     }
@@ -107,7 +107,7 @@ struct SnapshotMark {
 struct EntryFacts {
     Position position;
     EntryType type{EntryType::command};
-    std::uint64_t octets{0};  ///< of `data`; what batching, retention and the simulator charge for
+    std::uint64_t bytes{0};  ///< of `data`; what batching, retention and the simulator charge for
     std::shared_ptr<const Configuration> configuration;  ///< as in Entry
 };
 

@@ -190,7 +190,7 @@ std::optional<BlockNumber> RaftNode::head_number() const {
 void RaftNode::apply_cached(const wire::EncodedEntry& entry) {
     const auto position = entry.facts.position;
     if (entry.facts.type == consensus::EntryType::command) {
-        pending_octets_ -= std::min<std::uint64_t>(pending_octets_, entry.facts.octets);
+        pending_bytes_ -= std::min<std::uint64_t>(pending_bytes_, entry.facts.bytes);
         const auto began = conductor::now();
         const auto verdict = head_.apply(entry.data);
         events_.applied(conductor::now() - began);
@@ -293,7 +293,7 @@ void RaftNode::begin_commit(payload::Envelope envelope, control::CommitDone done
 
 // op-node sends a payload again whose commit took too long for it (8.2.1). A second copy in the log would be
 // right too, but it is the slow disk that would have to take it. The hash is what the payload claims, so the
-// octets decide.
+// bytes decide.
 std::optional<consensus::Position> RaftNode::in_flight(const payload::Envelope& envelope) const {
     for (auto index = applied_.next(); index <= payload_index_.last(); index = index.next()) {
         const auto* facts = payload_index_.find(index);
@@ -315,17 +315,17 @@ void RaftNode::reset_head(const payload::Envelope& envelope, control::CommitDone
 }
 
 void RaftNode::propose(Bytes data, control::CommitDone done) {
-    pending_octets_ += data.size();
+    pending_bytes_ += data.size();
     const consensus::RequestId ask{++last_ask_};
     pending_commits_.emplace(ask, PendingCommit{data.size(), std::move(done)});
     step(consensus::Proposed{ask, std::move(data)});
 }
 
-std::optional<std::string> RaftNode::reason_to_refuse(std::size_t octets) const {
+std::optional<std::string> RaftNode::reason_to_refuse(std::size_t bytes) const {
     if (life_ == Life::dead || life_ == Life::stopped) return "raft is already shutdown";
     if (!is_raft_leader()) return "node is not the leader";  // a leader that hands over says so itself
-    const auto waiting = std::max(pending_octets_, unwritten_octets_);
-    if (waiting + octets > options_.pending_octets || waiters_.size() >= options_.pending_commits)
+    const auto waiting = std::max(pending_bytes_, unwritten_bytes_);
+    if (waiting + bytes > options_.pending_bytes || waiters_.size() >= options_.pending_commits)
         return "timed out enqueuing operation";
     return std::nullopt;
 }

@@ -15,7 +15,7 @@ void EntryCache::put(wire::EncodedEntry entry, std::uint64_t message) {
     truncate(index);
     if (!entries_.empty() && entries_.back().entry.facts.position.index.next() != index)
         clear();  // a gap: a snapshot
-    octets_ += entry.size();
+    bytes_ += entry.size();
     entries_.push_back({std::move(entry), message});
 }
 
@@ -23,21 +23,21 @@ void EntryCache::put_back(const wire::EncodedEntry& entry, std::uint64_t message
     const auto index = entry.facts.position.index;
     const auto place = place_of(index);
     if (!place) return;
-    octets_ = octets_ - entries_[*place].entry.size() + entry.size();
+    bytes_ = bytes_ - entries_[*place].entry.size() + entry.size();
     entries_[*place] = {entry, message};
     detach(index);
 }
 
 void EntryCache::truncate(LogIndex from) {
     while (!entries_.empty() && entries_.back().entry.facts.position.index >= from) {
-        octets_ -= entries_.back().entry.size();
+        bytes_ -= entries_.back().entry.size();
         entries_.pop_back();
     }
 }
 
 void EntryCache::clear() {
     entries_.clear();
-    octets_ = 0;
+    bytes_ = 0;
 }
 
 std::optional<std::size_t> EntryCache::place_of(LogIndex index) const {
@@ -54,8 +54,8 @@ const wire::EncodedEntry* EntryCache::find(LogIndex index) const {
 }
 
 void EntryCache::trim(LogIndex applied) {
-    while (octets_ > bound_ && !entries_.empty() && entries_.front().entry.facts.position.index <= applied) {
-        octets_ -= entries_.front().entry.size();
+    while (bytes_ > bound_ && !entries_.empty() && entries_.front().entry.facts.position.index <= applied) {
+        bytes_ -= entries_.front().entry.size();
         entries_.pop_front();
     }
     if (entries_.empty()) return;

@@ -13,10 +13,10 @@ namespace conductor::raft_node {
 
 class EntryCache {
 public:
-    explicit EntryCache(std::uint64_t octets) : bound_{octets} {}
+    explicit EntryCache(std::uint64_t bytes) : bound_{bytes} {}
 
     /// Entries come in index order; one that replaces an older entry cuts everything above it. `message`: the
-    /// octets of what it came in, which its data keeps in memory; 0: it came alone.
+    /// bytes of what it came in, which its data keeps in memory; 0: it came alone.
     void put(wire::EncodedEntry entry, std::uint64_t message = 0);
     /// The same entry as the one at its index, where that is held.
     void put_back(const wire::EncodedEntry& entry, std::uint64_t message = 0);
@@ -28,7 +28,7 @@ public:
     void trim(LogIndex applied);
     /// Gives an entry memory of its own if it keeps a far larger message alive.
     void detach(LogIndex index);
-    [[nodiscard]] std::uint64_t octets() const noexcept { return octets_; }
+    [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 
 private:
     struct Held {
@@ -38,7 +38,7 @@ private:
     [[nodiscard]] std::optional<std::size_t> place_of(LogIndex index) const;
 
     std::uint64_t bound_;
-    std::uint64_t octets_{0};
+    std::uint64_t bytes_{0};
     LogIndex detached_;         // up to here
     std::deque<Held> entries_;  // contiguous
 };

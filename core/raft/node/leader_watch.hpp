@@ -35,7 +35,7 @@ public:
     LeaderWatch(boost::asio::io_context& core, Dependencies deps) : core_{core}, deps_{std::move(deps)} {}
 
     /// Its last connection has ended. Dials until it was refused twice in a row, 50 ms apart, or until it is no
-    /// suspect any more, which patience with a silent leader sees to.
+    /// suspect any more, which timeout with a silent leader sees to.
     void left(const ServerId& who);
     /// Before this object goes.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }

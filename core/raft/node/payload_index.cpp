@@ -13,15 +13,15 @@ constexpr std::size_t number_at = 436;
 constexpr std::size_t hash_at = 504;
 constexpr std::size_t shortest = 536;
 
-BlockHash hash_from(ByteSpan octets) {
+BlockHash hash_from(ByteSpan bytes) {
     BlockHash hash;
-    std::ranges::copy(octets.first(hash.bytes.size()), hash.bytes.begin());
+    std::ranges::copy(bytes.first(hash.bytes.size()), hash.bytes.begin());
     return hash;
 }
 
-BlockNumber number_from(ByteSpan octets) {
+BlockNumber number_from(ByteSpan bytes) {
     std::uint64_t value = 0;
-    for (std::size_t i = 8; i > 0; --i) value = value << 8U | octets[i - 1];
+    for (std::size_t i = 8; i > 0; --i) value = value << 8U | bytes[i - 1];
     return BlockNumber{value};
 }
 
@@ -32,7 +32,7 @@ PayloadFacts facts_of(consensus::Position position, consensus::EntryType type, B
     if (type != consensus::EntryType::command) return facts;
 
     facts.kind = RecordKind::payload;
-    const auto marker = as_octets(payload::reset_prefix);
+    const auto marker = byte_view(payload::reset_prefix);
     if (prefix.size() >= marker.size() && std::ranges::equal(prefix.first(marker.size()), marker)) {
         facts.kind = RecordKind::reset;
         prefix = prefix.subspan(marker.size());

@@ -27,7 +27,7 @@ struct PayloadFacts {
     BlockHash parent;
 };
 
-/// Octets of an entry's data that facts_of must see, a reset entry's marker included.
+/// Bytes of an entry's data that facts_of must see, a reset entry's marker included.
 inline constexpr std::size_t facts_prefix = 16 + 32 + 560;
 
 /// Reads number, hash and parent where the layout has them; a full check of the body is the state machine's.

@@ -34,7 +34,7 @@ RaftNode::RaftNode(boost::asio::io_context& core, Options options, std::unique_p
       options_{std::move(options)},
       links_{links},
       events_{std::move(events)},
-      cache_{options_.cache_octets},
+      cache_{options_.cache_bytes},
       outbox_{{core, cache_, head_, disk_, links},
               {[this](const ServerId& to, consensus::Exchange exchange, const std::string& why) {
                    unanswered({to, exchange, why});
@@ -135,9 +135,9 @@ void RaftNode::receive(consensus::Received received) {
         }
     }
     if (append != nullptr)
-        for (const auto& entry : append->entries) message_octets_ += entry.data.size();
+        for (const auto& entry : append->entries) message_bytes_ += entry.data.size();
     step(received);
-    message_octets_ = 0;
+    message_bytes_ = 0;
 }
 
 void RaftNode::unanswered(const consensus::Unanswered& lost) {
@@ -212,7 +212,7 @@ void RaftNode::perform(consensus::Output out) {
 // step that commits its removal. What cannot be read is not applied soon, and whoever waits is not kept waiting
 // for it.
 void RaftNode::fail_uncommitted(const consensus::Output& out) {
-    pending_octets_ = 0;
+    pending_bytes_ = 0;
     const auto soon = missed_ ? applied_ : std::max(commit_, out.commit.value_or(commit_));
     waiters_.fail_above(soon, lead_lost());
 }
@@ -232,7 +232,7 @@ void RaftNode::answer_asks(const consensus::Output& out) {
     }
     for (const auto& refusal : out.refused) {
         if (auto asked = pending_commits_.extract(refusal.request_id)) {
-            pending_octets_ -= std::min(pending_octets_, asked.mapped().octets);
+            pending_bytes_ -= std::min(pending_bytes_, asked.mapped().bytes);
             asked.mapped().done(refused(consensus::client_text(refusal)));
         }
         if (auto asked = bootstraps_.extract(refusal.request_id)) asked.mapped()(refusal.why);

@@ -35,8 +35,8 @@ namespace conductor::raft_node {
 struct Options {
     consensus::Settings raft;
     std::chrono::milliseconds stall_timeout{2000};  ///< `storage.stall-timeout`
-    std::uint64_t cache_octets{16ULL << 20U};       ///< of applied entries kept in memory
-    std::uint64_t pending_octets{256ULL << 20U};    ///< of proposals not yet applied, or not yet on disk here
+    std::uint64_t cache_bytes{16ULL << 20U};        ///< of applied entries kept in memory
+    std::uint64_t pending_bytes{256ULL << 20U};     ///< of proposals not yet applied, or not yet on disk here
     std::size_t pending_commits{1024};
     bool refuse_siblings{true};  ///< `commit.on-sibling` is `refuse` (P-51)
 };
@@ -192,7 +192,7 @@ private:
 
     void begin_commit(payload::Envelope envelope, control::CommitDone done);
     void propose(Bytes data, control::CommitDone done);
-    [[nodiscard]] std::optional<std::string> reason_to_refuse(std::size_t octets) const;
+    [[nodiscard]] std::optional<std::string> reason_to_refuse(std::size_t bytes) const;
     [[nodiscard]] std::optional<std::string> reason_to_refuse(const payload::Envelope& envelope);
     [[nodiscard]] bool contradicts_log(const payload::Envelope& envelope) const;
     [[nodiscard]] std::optional<consensus::Position> in_flight(const payload::Envelope& envelope) const;
@@ -228,7 +228,7 @@ private:
     EntryCache cache_;
     Waiters waiters_;
     struct PendingCommit {
-        std::uint64_t octets;
+        std::uint64_t bytes;
         control::CommitDone done;
     };
     std::map<consensus::RequestId, PendingCommit> pending_commits_;
@@ -256,9 +256,9 @@ private:
     bool replaying_{false};
     std::uint64_t replay_{0};  ///< names the one under way; a snapshot makes its answer worthless
     consensus::Configuration members_;
-    std::uint64_t pending_octets_{0};
-    std::uint64_t message_octets_{0};    ///< of entry data, in the message that is being received
-    std::uint64_t unwritten_octets_{0};  ///< of entries that the disk thread has not answered for
+    std::uint64_t pending_bytes_{0};
+    std::uint64_t message_bytes_{0};    ///< of entry data, in the message that is being received
+    std::uint64_t unwritten_bytes_{0};  ///< of entries that the disk thread has not answered for
     bool stalled_{false};
     bool disk_watched_{false};
 

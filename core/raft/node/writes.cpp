@@ -43,7 +43,7 @@ storage::StoreWrite RaftNode::stage(consensus::Write what) {
     for (const auto& entry : what.put_back) {
         auto encoded = wire::encode_entry(entry);
         payload_index_.put_back(facts_of(entry.position, entry.type, entry.data.span()));
-        cache_.put_back(encoded, message_octets_);
+        cache_.put_back(encoded, message_bytes_);
         stored.entries.push_back(std::move(encoded));
         if (missed_ == entry.position.index) missed_.reset();
     }
@@ -58,7 +58,7 @@ storage::StoreWrite RaftNode::stage(consensus::Write what) {
             entry.appended_at = stamp;
         auto encoded = wire::encode_entry(entry);
         payload_index_.put(facts_of(entry.position, entry.type, entry.data.span()));
-        cache_.put(encoded, message_octets_);
+        cache_.put(encoded, message_bytes_);
         stored.entries.push_back(std::move(encoded));
     }
     return stored;
@@ -67,11 +67,11 @@ storage::StoreWrite RaftNode::stage(consensus::Write what) {
 void RaftNode::write(storage::StoreWrite what, WriteTicket ticket) {
     seal_timer_.cancel();
     if (what.snapshot) outbox_.snapshot_written(what.snapshot->last);
-    std::uint64_t octets = 0;
-    for (const auto& entry : what.entries) octets += entry.size();
-    unwritten_octets_ += octets;
-    disk_.write(std::move(what), [this, ticket, octets](const auto& result) {
-        unwritten_octets_ -= octets;
+    std::uint64_t bytes = 0;
+    for (const auto& entry : what.entries) bytes += entry.size();
+    unwritten_bytes_ += bytes;
+    disk_.write(std::move(what), [this, ticket, bytes](const auto& result) {
+        unwritten_bytes_ -= bytes;
         written(ticket, result);
     });
     watch_disk();

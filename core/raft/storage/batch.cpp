@@ -16,12 +16,12 @@ struct Checksums {
     std::uint32_t body{0};
 };
 
-// Both in one pass: the prefix is where the body's checksum passes prefix_octets.
+// Both in one pass: the prefix is where the body's checksum passes prefix_bytes.
 Checksums checksums_of(const std::vector<ByteSpan>& body) {
     Checksums sums;
     std::size_t done = 0;
     for (const auto piece : body) {
-        const auto front = std::min(piece.size(), prefix_octets - std::min(done, prefix_octets));
+        const auto front = std::min(piece.size(), prefix_bytes - std::min(done, prefix_bytes));
         sums.body = crc32c(piece.first(front), sums.body);
         if (front > 0) sums.prefix = sums.body;
         sums.body = crc32c(piece.subspan(front), sums.body);
@@ -30,9 +30,9 @@ Checksums checksums_of(const std::vector<ByteSpan>& body) {
     return sums;
 }
 
-std::uint16_t small(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= UINT16_MAX);
-    return static_cast<std::uint16_t>(octets);
+std::uint16_t small(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= UINT16_MAX);
+    return static_cast<std::uint16_t>(bytes);
 }
 
 }  // namespace
@@ -43,7 +43,7 @@ Draft draft_entry(const wire::EncodedEntry& entry) {
     draft.position = entry.facts.position;
     draft.type = entry.facts.type;
     draft.data_at = small(entry.head.size());
-    draft.data_octets = static_cast<std::uint32_t>(entry.data.size());
+    draft.data_bytes = static_cast<std::uint32_t>(entry.data.size());
     draft.body = {entry.head.span(), entry.data.span(), entry.tail.span()};
     return draft;
 }
@@ -53,7 +53,7 @@ Draft draft_snapshot(const consensus::SnapshotMark& mark, bool discard_log, Byte
     draft.kind = RecordKind::snapshot;
     draft.position = mark.last;
     draft.data_at = small(head.size());
-    draft.data_octets = static_cast<std::uint32_t>(payload.size());
+    draft.data_bytes = static_cast<std::uint32_t>(payload.size());
     draft.body = {head, payload};
     draft.snapshot = SnapshotBody{mark, discard_log};
     return draft;
@@ -72,15 +72,15 @@ Draft draft_seal() {
     return draft;
 }
 
-std::uint64_t body_octets(const Draft& draft) {
-    std::uint64_t octets = 0;
-    for (const auto piece : draft.body) octets += piece.size();
-    return octets;
+std::uint64_t body_bytes(const Draft& draft) {
+    std::uint64_t bytes = 0;
+    for (const auto piece : draft.body) bytes += piece.size();
+    return bytes;
 }
 
 LocatedRecord Batch::add(const Draft& draft, const LogView& log) {
-    const auto body = body_octets(draft);
-    CONDUCTOR_CHECK(body <= max_body_octets);
+    const auto body = body_bytes(draft);
+    CONDUCTOR_CHECK(body <= max_body_bytes);
     const auto sums = checksums_of(draft.body);
 
     RecordHeader header;
@@ -92,19 +92,19 @@ LocatedRecord Batch::add(const Draft& draft, const LogView& log) {
     header.position = draft.position;
     header.previous = log.last_known();
     header.durable = durable_;
-    header.durable_octets = start_;
-    header.body_octets = static_cast<std::uint32_t>(body);
-    header.data_octets = draft.data_octets;
+    header.durable_bytes = start_;
+    header.body_bytes = static_cast<std::uint32_t>(body);
+    header.data_bytes = draft.data_bytes;
     header.prefix_crc = sums.prefix;
     header.body_crc = sums.body;
 
-    LocatedRecord record{header, start_ + octets_, true, draft.snapshot};
+    LocatedRecord record{header, start_ + bytes_, true, draft.snapshot};
     pieces_.emplace_back(headers_.emplace_back(encode(header)));
     for (const auto piece : draft.body)
         if (!piece.empty()) pieces_.push_back(piece);
     const auto padding = aligned(body, record_alignment) - body;
     if (padding > 0) pieces_.push_back(ByteSpan{padding_zeros}.first(padding));
-    octets_ += record_octets(body);
+    bytes_ += record_bytes(body);
     return record;
 }
 

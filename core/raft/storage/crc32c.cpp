@@ -23,8 +23,8 @@ constexpr std::array<std::uint32_t, 256> byte_table = [] {
 }();
 
 // Three streams are checked side by side, because the instruction takes three cycles and one can start in
-// each. To join them, the first two are moved on over the octets that followed: feeding N zero octets is a
-// linear map of the 32 bits, tabulated per octet of the checksum.
+// each. To join them, the first two are moved on over the bytes that followed: feeding N zero bytes is a
+// linear map of the 32 bits, tabulated per byte of the checksum.
 struct Shift {
     std::array<std::array<std::uint32_t, 256>, 4> part{};
     [[nodiscard]] constexpr std::uint32_t operator()(std::uint32_t crc) const noexcept {
@@ -42,19 +42,19 @@ constexpr std::uint32_t times(const Matrix& map, std::uint32_t vector) {
     return sum;
 }
 
-constexpr Shift shift_by(std::size_t octets_power_of_two) {
+constexpr Shift shift_by(std::size_t bytes_power_of_two) {
     Matrix map{};
     map[0] = polynomial;  // one zero bit
     for (std::size_t i = 1; i < 32; ++i) map[i] = 1U << (i - 1);
-    for (std::size_t bits = 1; bits < octets_power_of_two * 8; bits *= 2) {
+    for (std::size_t bits = 1; bits < bytes_power_of_two * 8; bits *= 2) {
         Matrix square{};
         for (std::size_t i = 0; i < 32; ++i) square[i] = times(map, map[i]);
         map = square;
     }
     Shift shift;
     for (std::size_t place = 0; place < 4; ++place)
-        for (std::uint32_t octet = 0; octet < 256; ++octet)
-            shift.part[place][octet] = times(map, octet << (8U * place));
+        for (std::uint32_t byte = 0; byte < 256; ++byte)
+            shift.part[place][byte] = times(map, byte << (8U * place));
     return shift;
 }
 
@@ -90,9 +90,9 @@ __attribute__((target("sse4.2"))) std::uint64_t three_streams(const std::uint8_t
 
 }  // namespace
 
-__attribute__((target("sse4.2"))) std::uint32_t crc32c(ByteSpan octets, std::uint32_t before) noexcept {
-    const auto* at = octets.data();
-    auto left = octets.size();
+__attribute__((target("sse4.2"))) std::uint32_t crc32c(ByteSpan bytes, std::uint32_t before) noexcept {
+    const auto* at = bytes.data();
+    auto left = bytes.size();
     std::uint64_t crc = ~before;
 
     crc = three_streams<long_stride>(at, left, crc, shift_long);
@@ -103,9 +103,9 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c(ByteSpan octets, std::uin
     return ~low;
 }
 
-std::uint32_t crc32c_portable(ByteSpan octets, std::uint32_t before) noexcept {
+std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t before) noexcept {
     auto crc = ~before;
-    for (const auto octet : octets) crc = (crc >> 8U) ^ byte_table[(crc ^ octet) & 0xffU];
+    for (const auto byte : bytes) crc = (crc >> 8U) ^ byte_table[(crc ^ byte) & 0xffU];
     return ~crc;
 }
 

@@ -7,10 +7,10 @@
 
 namespace conductor::storage {
 
-/// The checksum of `octets` behind what `before` is the checksum of; 0 at the start.
+/// The checksum of `bytes` behind what `before` is the checksum of; 0 at the start.
 /// Uses the processor's instruction, three streams at once for long input; SSE4.2 is the program's floor.
-[[nodiscard]] std::uint32_t crc32c(ByteSpan octets, std::uint32_t before = 0) noexcept;
+[[nodiscard]] std::uint32_t crc32c(ByteSpan bytes, std::uint32_t before = 0) noexcept;
 /// The same from the definition, for tests and as the reference.
-[[nodiscard]] std::uint32_t crc32c_portable(ByteSpan octets, std::uint32_t before = 0) noexcept;
+[[nodiscard]] std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t before = 0) noexcept;
 
 }  // namespace conductor::storage

@@ -26,10 +26,10 @@ constexpr std::size_t most_of_go = 1 << 20;  // three keys are in that file
 
 // The pid in a lock file; empty if nothing sensible is there yet.
 std::string holder_in(File& lock) {
-    std::array<std::uint8_t, max_signature> octets{};
-    const auto got = read_all(lock, 0, octets);
+    std::array<std::uint8_t, max_signature> bytes{};
+    const auto got = read_all(lock, 0, bytes);
     if (!got) return {};
-    const auto text = as_text(ByteSpan{octets}.first(*got));
+    const auto text = as_text(ByteSpan{bytes}.first(*got));
     const auto digits = text.substr(0, std::min(text.find_first_not_of("0123456789"), text.size()));
     return std::string{digits};
 }
@@ -42,10 +42,10 @@ Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& p
         if (stable.error().code == ENOENT) return {};
         return store_error(stable.error());
     }
-    std::vector<std::uint8_t> octets(most_of_go);
-    const auto got = read_all(**stable, 0, octets);
+    std::vector<std::uint8_t> bytes(most_of_go);
+    const auto got = read_all(**stable, 0, bytes);
     if (!got) return store_error(got.error());
-    if (as_text(ByteSpan{octets}.first(*got)).find(key_of_go) == std::string_view::npos) return {};
+    if (as_text(ByteSpan{bytes}.first(*got)).find(key_of_go) == std::string_view::npos) return {};
     return StoreError{
         StoreErrc::foreign, path,
         path +
@@ -101,7 +101,7 @@ Result<std::unique_ptr<File>, StoreError> take_directory(FileSystem& files, cons
 Result<void, StoreError> sign(File& lock, std::uint64_t owner) {
     const auto text = std::to_string(owner) + "\n";
     if (const auto done = lock.truncate(0); !done) return store_error(done.error());
-    if (const auto done = write_all(lock, 0, as_octets(text)); !done) return store_error(done.error());
+    if (const auto done = write_all(lock, 0, byte_view(text)); !done) return store_error(done.error());
     return {};
 }
 

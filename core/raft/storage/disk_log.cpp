@@ -32,7 +32,7 @@ Result<void, StoreError> DiskLog::settle() {
     recovered_.hard_state = vote_.state();
     if (const auto& snapshot = view_.snapshot()) {
         recovered_.snapshot = snapshot->mark;
-        recovered_.snapshot_has_payload = snapshot->header.data_octets > 0;
+        recovered_.snapshot_has_payload = snapshot->header.data_bytes > 0;
     }
     const auto is_covered = [&](const LogSlot& slot) {
         return recovered_.snapshot && slot.position.index <= recovered_.snapshot->last.index;
@@ -45,7 +45,7 @@ Result<void, StoreError> DiskLog::settle() {
     recovered_.entries.reserve(view_.slots().size());
     for (const auto& slot : view_.slots()) {
         if (slot.position.index < first) continue;
-        consensus::EntryFacts facts{slot.position, slot.type, slot.data_octets, nullptr};
+        consensus::EntryFacts facts{slot.position, slot.type, slot.data_bytes, nullptr};
         auto readable = slot.readable;
         using enum consensus::EntryType;
         if (readable && (slot.type == configuration || slot.type == add_peer || slot.type == remove_peer)) {
@@ -113,14 +113,14 @@ Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts)
             CONDUCTOR_CHECK(behind_snapshot || index <= view_.last().index.next());
             CONDUCTOR_CHECK(index >= view_.first());
         }
-        const auto needed = record_octets(body_octets(draft));
-        const auto pending = batch ? batch->octets() : 0;
-        if (!tail_ || aligned(pending + needed, block_octets) > tail_->room()) {
+        const auto needed = record_bytes(body_bytes(draft));
+        const auto pending = batch ? batch->bytes() : 0;
+        if (!tail_ || aligned(pending + needed, block_bytes) > tail_->room()) {
             // What is pending must be durable before a later segment exists: its successor says that it was.
             if (batch)
                 if (const auto done = flush(*batch, *tail_); !done) return done.error();
             batch.reset();
-            if (!tail_ || aligned(needed, block_octets) > tail_->room())
+            if (!tail_ || aligned(needed, block_bytes) > tail_->room())
                 if (const auto begun = begin_segment(needed); !begun) return final(begun.error());
         }
         if (!batch) batch.emplace(tail_->name().id, tail_->end(), view_.last().index);
@@ -134,7 +134,7 @@ Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
     const auto written = segment.append(batch.take_pieces());
     housekeeper_->log_writes(false);
     if (!written) return final(store_error(written.error()));
-    stats_.octets_written += *written;
+    stats_.bytes_written += *written;
     ++stats_.flushes;
     return {};
 }
@@ -152,7 +152,7 @@ void DiskLog::note(const LocatedRecord& record) {
 
 // A file that counts as a spare, and goes on doing so if the process dies.
 Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t capacity) {
-    if (capacity == options_.segment_octets)
+    if (capacity == options_.segment_bytes)
         if (auto spare = housekeeper_->take_spare()) return std::move(*spare);
     // Slower to write into than a spare, faster than waiting for one. The first batch's flush covers it.
     auto path = segment_directory() + "/" + spare_file_name(id);
@@ -166,15 +166,15 @@ Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t c
 // Order matters. A seal is in the file before its name counts: should the process die next, and the newest
 // batch of the segment before rot, nothing else tells what that batch had replaced. The name is durable before
 // more is written: a crash must not leave that in a file that counts as a spare and will get that id again.
-Result<void, StoreError> DiskLog::begin_segment(std::uint64_t octets) {
-    const auto front = tail_ ? 2 * block_octets : block_octets;
-    const auto capacity = std::max(aligned(octets, block_octets) + front, options_.segment_octets);
+Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
+    const auto front = tail_ ? 2 * block_bytes : block_bytes;
+    const auto capacity = std::max(aligned(bytes, block_bytes) + front, options_.segment_bytes);
     const SegmentName name{housekeeper_->draw_id(), view_.last().index.next()};
     const auto path = segment_directory() + "/" + to_file_name(name);
 
     const auto spare = take_file(name.id, capacity);
     if (!spare) return spare.error();
-    SegmentFile::Place place{block_octets, capacity, true};
+    SegmentFile::Place place{block_bytes, capacity, true};
     std::optional<LocatedRecord> seal;
     if (tail_) {
         auto file = files_.open(*spare, OpenMode::update);
@@ -208,7 +208,7 @@ void DiskLog::let_go() {
     std::vector<Housekeeper::Retired> gone;
     while (segments_.size() > 1 && segments_.front().max_index < view_.first() &&
            segments_.front().name.id != snapshot->segment) {
-        gone.push_back({segments_.front().name, segments_.front().octets});
+        gone.push_back({segments_.front().name, segments_.front().bytes});
         reader_.forget(segments_.front().name.id);
         segments_.erase(segments_.begin());
     }
@@ -217,11 +217,11 @@ void DiskLog::let_go() {
 
 Result<Bytes, StoreError> DiskLog::snapshot_payload() {
     const auto snapshot = view_.snapshot();  // a copy: it may be written anew
-    if (!snapshot || snapshot->header.data_octets == 0) return Bytes{};
+    if (!snapshot || snapshot->header.data_bytes == 0) return Bytes{};
     const RecordPlace place{name_of(snapshot->segment), snapshot->offset, RecordKind::snapshot,
-                            snapshot->header.position, snapshot->header.body_octets};
+                            snapshot->header.position, snapshot->header.body_bytes};
     auto record = reader_.read(place);
-    if (record) return record->body.slice(record->header.data_at, record->header.data_octets);
+    if (record) return record->body.slice(record->header.data_at, record->header.data_bytes);
     if (record.error().code != StoreErrc::corrupt_record) return record.error();
 
     const auto payload = payload_in_log(*snapshot, place);
@@ -242,12 +242,12 @@ std::optional<Bytes> DiskLog::payload_in_log(const SnapshotSlot& snapshot, const
     const auto before = crc32c(front->body.span().first(header.data_at));
     const auto& slots = view_.slots();
     for (auto slot = slots.rbegin(); slot != slots.rend(); ++slot) {
-        const auto fits = slot->data_octets >= header.data_octets &&
-                          slot->data_octets - header.data_octets <= most_before_payload;
+        const auto fits = slot->data_bytes >= header.data_bytes &&
+                          slot->data_bytes - header.data_bytes <= most_before_payload;
         if (!fits || !slot->readable || slot->position.index > snapshot.mark.last.index) continue;
         const auto entry = read_slot(*slot);
         if (!entry) continue;
-        auto payload = entry->data.slice(slot->data_octets - header.data_octets, header.data_octets);
+        auto payload = entry->data.slice(slot->data_bytes - header.data_bytes, header.data_bytes);
         if (crc32c(payload.span(), before) == header.body_crc) return payload;
     }
     return std::nullopt;
@@ -261,7 +261,7 @@ const SegmentName& DiskLog::name_of(SegmentId segment) const {
 }
 
 RecordPlace DiskLog::place_of(const LogSlot& slot) const {
-    return {name_of(slot.segment), slot.offset, RecordKind::entry, slot.position, slot.body_octets};
+    return {name_of(slot.segment), slot.offset, RecordKind::entry, slot.position, slot.body_bytes};
 }
 
 namespace {
@@ -292,11 +292,11 @@ Result<consensus::Entry, StoreError> DiskLog::read_slot(const LogSlot& slot) {
     return std::move(*entry);
 }
 
-Result<Bytes, StoreError> DiskLog::read_data_prefix(LogIndex index, std::size_t octets) {
+Result<Bytes, StoreError> DiskLog::read_data_prefix(LogIndex index, std::size_t bytes) {
     const auto& slot = view_.slot(index);
     if (!slot.readable) return unreadable(segment_directory(), index);
-    const auto wanted = std::min<std::size_t>(octets, slot.data_octets);
-    const auto in_front = slot.data_at + wanted <= prefix_octets;
+    const auto wanted = std::min<std::size_t>(bytes, slot.data_bytes);
+    const auto in_front = slot.data_at + wanted <= prefix_bytes;
     const auto record = in_front ? reader_.read_prefix(place_of(slot)) : reader_.read(place_of(slot));
     if (!record) return record.error();
     return record->body.slice(slot.data_at, wanted);
@@ -316,7 +316,7 @@ Result<void, StoreError> DiskLog::probe() {
     if (const auto why = why_not()) return *why;
     if (tail_) {
         if (const auto done = tail_->touch(); !done) return final(store_error(done.error()));
-        stats_.octets_written += block_octets;
+        stats_.bytes_written += block_bytes;
         ++stats_.flushes;
         return {};
     }
@@ -327,13 +327,13 @@ Result<void, StoreError> DiskLog::probe() {
 }
 
 void DiskLog::look_at_space() {
-    if (const auto octets = files_.free_octets(options_.directory)) stats_.free_octets = *octets;
+    if (const auto bytes = files_.free_bytes(options_.directory)) stats_.free_bytes = *bytes;
 }
 
 StoreStats DiskLog::stats() const {
     auto stats = stats_;
     const auto keeper = housekeeper_->stats();
-    stats.octets_on_disk = keeper.octets_on_disk;
+    stats.bytes_on_disk = keeper.bytes_on_disk;
     stats.segments = segments_.size();
     stats.spares = keeper.spares;
     stats.spare_failures = keeper.spare_failures;

@@ -37,7 +37,7 @@ public:
     [[nodiscard]] Result<Bytes, StoreError> snapshot_payload() override;
     [[nodiscard]] Result<void, StoreError> write(std::span<const StoreWrite> batch) override;
     [[nodiscard]] Result<consensus::Entry, StoreError> read(LogIndex index) override;
-    [[nodiscard]] Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t octets) override;
+    [[nodiscard]] Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t bytes) override;
     [[nodiscard]] Result<void, StoreError> idle() override;
     [[nodiscard]] Result<void, StoreError> probe() override;
     [[nodiscard]] StoreStats stats() const override;
@@ -48,7 +48,7 @@ private:
     [[nodiscard]] Result<void, StoreError> write_drafts(const std::vector<Draft>& drafts);
     [[nodiscard]] Result<void, StoreError> flush(Batch& batch, SegmentFile& segment);
     [[nodiscard]] Result<std::string, StoreError> take_file(SegmentId id, std::uint64_t capacity);
-    [[nodiscard]] Result<void, StoreError> begin_segment(std::uint64_t octets);
+    [[nodiscard]] Result<void, StoreError> begin_segment(std::uint64_t bytes);
     void note(const LocatedRecord& record);
     void let_go();
     void look_at_space();

@@ -56,8 +56,8 @@ public:
                                                         std::span<const ByteSpan> pieces) = 0;
     [[nodiscard]] virtual FileResult<void> sync() = 0;  ///< fdatasync
     /// Reserves space, so that later writes in it cannot meet a full disk; the size grows to cover it.
-    [[nodiscard]] virtual FileResult<void> allocate(std::uint64_t offset, std::uint64_t octets) = 0;
-    [[nodiscard]] virtual FileResult<void> truncate(std::uint64_t octets) = 0;
+    [[nodiscard]] virtual FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) = 0;
+    [[nodiscard]] virtual FileResult<void> truncate(std::uint64_t bytes) = 0;
     [[nodiscard]] virtual FileResult<std::uint64_t> size() = 0;
     /// Takes the file for this open file alone, without waiting; EWOULDBLOCK: another has it. Ends with it.
     [[nodiscard]] virtual FileResult<void> lock() = 0;
@@ -79,7 +79,7 @@ public:
     [[nodiscard]] virtual FileResult<void> remove_directory(const std::string& directory) = 0;
     [[nodiscard]] virtual FileResult<void> sync_directory(const std::string& directory) = 0;
     /// Bytes that this user may still write.
-    [[nodiscard]] virtual FileResult<std::uint64_t> free_octets(const std::string& directory) = 0;
+    [[nodiscard]] virtual FileResult<std::uint64_t> free_bytes(const std::string& directory) = 0;
     /// Who asks, for the lock file: the process id.
     [[nodiscard]] virtual std::uint64_t owner() const = 0;
     /// What nobody can foresee; a simulator's comes from its seed.

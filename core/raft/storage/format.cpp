@@ -9,17 +9,17 @@
 namespace conductor::storage {
 
 void put_preamble(ByteSpace at, const FileMagic& magic) {
-    CONDUCTOR_CHECK(at.size() >= preamble_octets);
+    CONDUCTOR_CHECK(at.size() >= preamble_bytes);
     std::memcpy(at.data(), magic.data(), magic.size());
     put(at.data() + 8, format_version);
     put(at.data() + 12, crc32c(at.first(12)));
 }
 
-Preamble look_at_preamble(ByteSpan octets, const FileMagic& magic) {
-    if (octets.size() < preamble_octets) return Preamble::bad;
-    if (std::memcmp(octets.data(), magic.data(), magic.size()) != 0) return Preamble::bad;
-    if (get<std::uint32_t>(octets.data() + 12) != crc32c(octets.first(12))) return Preamble::bad;
-    const auto version = get<std::uint32_t>(octets.data() + 8);
+Preamble look_at_preamble(ByteSpan bytes, const FileMagic& magic) {
+    if (bytes.size() < preamble_bytes) return Preamble::bad;
+    if (std::memcmp(bytes.data(), magic.data(), magic.size()) != 0) return Preamble::bad;
+    if (get<std::uint32_t>(bytes.data() + 12) != crc32c(bytes.first(12))) return Preamble::bad;
+    const auto version = get<std::uint32_t>(bytes.data() + 8);
     if (version > format_version) return Preamble::newer;
     return version == format_version ? Preamble::ours : Preamble::bad;
 }

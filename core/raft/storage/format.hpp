@@ -13,11 +13,11 @@ namespace conductor::storage {
 using FileMagic = std::array<char, 8>;
 
 inline constexpr std::uint32_t format_version = 1;
-inline constexpr std::size_t preamble_octets = 16;
+inline constexpr std::size_t preamble_bytes = 16;
 
 enum class Preamble : std::uint8_t { ours, newer, bad };
 
 void put_preamble(ByteSpace at, const FileMagic& magic);
-[[nodiscard]] Preamble look_at_preamble(ByteSpan octets, const FileMagic& magic);
+[[nodiscard]] Preamble look_at_preamble(ByteSpan bytes, const FileMagic& magic);
 
 }  // namespace conductor::storage

@@ -14,13 +14,13 @@ namespace {
 constexpr std::size_t ready_spares = 2;
 /// Tables that wait longer than this are not written: the next start scans their segments instead.
 constexpr std::size_t max_waiting_tables = 8;
-constexpr std::size_t zero_octets = 256UL << 10U;
+constexpr std::size_t zero_bytes = 256UL << 10U;
 /// A fresh spare is flushed in pieces, each while the log itself writes nothing, so that a commit waits for one
 /// of them at most.
 constexpr std::uint64_t flush_every = 1ULL << 20U;
 constexpr std::chrono::seconds longest_wait{1};
 
-constexpr std::array<std::uint8_t, zero_octets> spare_zeros{};
+constexpr std::array<std::uint8_t, zero_bytes> spare_zeros{};
 
 bool full(const FileError& error) {
     return error.code == ENOSPC || error.code == EDQUOT;
@@ -29,12 +29,12 @@ bool full(const FileError& error) {
 }  // namespace
 
 Housekeeper::Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<LeveldbIndex> index,
-                         std::vector<Retired> spares, std::uint64_t octets_on_disk, std::uint64_t next_ordinal)
+                         std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal)
     : files_{files},
       settings_{std::move(settings)},
       index_{std::move(index)},
       spares_{spares.begin(), spares.end()},
-      octets_on_disk_{octets_on_disk},
+      bytes_on_disk_{bytes_on_disk},
       next_ordinal_{next_ordinal} {
     if (settings_.background) thread_ = std::thread{[this] { run(); }};
 }
@@ -67,10 +67,10 @@ std::optional<std::string> Housekeeper::take_spare() {
     return path;
 }
 
-void Housekeeper::made_segment(std::uint64_t octets) {
+void Housekeeper::made_segment(std::uint64_t bytes) {
     {
         const std::lock_guard lock{mutex_};
-        octets_on_disk_ += octets;
+        bytes_on_disk_ += bytes;
         spare_wanted_ = true;
     }
     due_.notify_one();
@@ -106,7 +106,7 @@ std::optional<StoreError> Housekeeper::failure() const {
 
 Housekeeper::Stats Housekeeper::stats() const {
     const std::lock_guard lock{mutex_};
-    return {octets_on_disk_, spares_.size(), spare_failures_};
+    return {bytes_on_disk_, spares_.size(), spare_failures_};
 }
 
 void Housekeeper::run() {
@@ -161,10 +161,10 @@ void Housekeeper::index_failed(const StoreError& error) {
 }
 
 // The new name is durable before anyone writes into the file: otherwise a crash could leave the old name on
-// new octets.
+// new bytes.
 void Housekeeper::recycle(const Retired& segment) {
     const auto from = path_of(to_file_name(segment.name));
-    const auto fits = segment.octets == settings_.segment_octets;
+    const auto fits = segment.bytes == settings_.segment_bytes;
     const auto to = path_of(spare_file_name(segment.name.id));
     const auto moved = fits ? files_.rename(from, to) : files_.unlink(from);
     if (!moved) return fail(store_error(moved.error()));
@@ -177,23 +177,23 @@ void Housekeeper::recycle(const Retired& segment) {
     if (fits)
         spares_.push_back(segment);
     else
-        octets_on_disk_ -= segment.octets;
+        bytes_on_disk_ -= segment.bytes;
 }
 
 void Housekeeper::remove_surplus() {
-    const auto bound = settings_.retain_octets + settings_.retain_octets / 20 + 4 * settings_.segment_octets;
+    const auto bound = settings_.retain_bytes + settings_.retain_bytes / 20 + 4 * settings_.segment_bytes;
     for (;;) {
         Retired surplus;
         {
             const std::lock_guard lock{mutex_};
-            if (spares_.size() <= ready_spares || octets_on_disk_ <= bound) return;
+            if (spares_.size() <= ready_spares || bytes_on_disk_ <= bound) return;
             surplus = spares_.back();
             spares_.pop_back();
         }
         const auto gone = files_.unlink(path_of(spare_file_name(surplus.name.id)));
         if (!gone) return fail(store_error(gone.error()));
         const std::lock_guard lock{mutex_};
-        octets_on_disk_ -= surplus.octets;
+        bytes_on_disk_ -= surplus.bytes;
     }
 }
 
@@ -224,13 +224,13 @@ void Housekeeper::make_spare() {
         auto file = files_.open(unfinished, OpenMode::create_new);
         if (!file) return file.error();
         std::uint64_t flushed = 0;
-        for (std::uint64_t at = 0; at < settings_.segment_octets;) {
+        for (std::uint64_t at = 0; at < settings_.segment_bytes;) {
             if (at == flushed && !await_quiet_disk()) return FileError{ECANCELED, "fill", unfinished};
-            const auto piece = std::min<std::uint64_t>(spare_zeros.size(), settings_.segment_octets - at);
+            const auto piece = std::min<std::uint64_t>(spare_zeros.size(), settings_.segment_bytes - at);
             if (const auto put = write_all(**file, at, ByteSpan{spare_zeros}.first(piece)); !put)
                 return put.error();
             at += piece;
-            if (at - flushed < flush_every && at < settings_.segment_octets) continue;
+            if (at - flushed < flush_every && at < settings_.segment_bytes) continue;
             if (const auto done = (*file)->sync(); !done) return done.error();
             flushed = at;
         }
@@ -252,8 +252,8 @@ void Housekeeper::make_spare() {
         return;
     }
     const std::lock_guard lock{mutex_};
-    spares_.push_back({SegmentName{id, LogIndex{}}, settings_.segment_octets});
-    octets_on_disk_ += settings_.segment_octets;
+    spares_.push_back({SegmentName{id, LogIndex{}}, settings_.segment_bytes});
+    bytes_on_disk_ += settings_.segment_bytes;
 }
 
 void Housekeeper::fail(StoreError error) {

@@ -26,32 +26,32 @@ class Housekeeper {
 public:
     struct Settings {
         std::string directory;  ///< of the segments
-        std::uint64_t segment_octets{0};
-        std::uint64_t retain_octets{0};
+        std::uint64_t segment_bytes{0};
+        std::uint64_t retain_bytes{0};
         bool background{true};
     };
     struct Stats {
-        std::uint64_t octets_on_disk{0};
+        std::uint64_t bytes_on_disk{0};
         std::uint64_t spares{0};
         std::uint64_t spare_failures{0};
     };
     /// A file that leaves the log.
     struct Retired {
         SegmentName name;
-        std::uint64_t octets{0};
+        std::uint64_t bytes{0};
     };
 
     /// `spares` are those found at start; `next_ordinal` is above that of every file there.
     Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<LeveldbIndex> index,
-                std::vector<Retired> spares, std::uint64_t octets_on_disk, std::uint64_t next_ordinal);
+                std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal);
     ~Housekeeper();
     Housekeeper(const Housekeeper&) = delete;
     Housekeeper& operator=(const Housekeeper&) = delete;
 
     [[nodiscard]] SegmentId draw_id();
-    /// The path of a file of segment_octets that holds nothing that counts; the caller renames it.
+    /// The path of a file of segment_bytes that holds nothing that counts; the caller renames it.
     [[nodiscard]] std::optional<std::string> take_spare();
-    void made_segment(std::uint64_t octets);  ///< a segment that was not a spare
+    void made_segment(std::uint64_t bytes);  ///< a segment that was not a spare
     /// The disk is the log's alone until it says false: nothing new is begun meanwhile, for a second at most.
     void log_writes(bool now);
     void sealed(SegmentId segment, SegmentTable table);
@@ -94,7 +94,7 @@ private:
     std::deque<Sealed> sealed_;
     std::deque<Retired> retired_;
     std::deque<Retired> spares_;  // ready; oldest first
-    std::uint64_t octets_on_disk_;
+    std::uint64_t bytes_on_disk_;
     std::uint64_t next_ordinal_;
     std::uint64_t spare_failures_{0};
     bool spare_wanted_{true};  // false after a failure, until something changes

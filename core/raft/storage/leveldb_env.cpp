@@ -13,8 +13,8 @@ using leveldb::Status;
 
 constexpr std::size_t write_buffer = 64UL << 10U;
 
-ByteSpace space(char* at, std::size_t octets) {
-    return {reinterpret_cast<std::uint8_t*>(at), octets};
+ByteSpace space(char* at, std::size_t bytes) {
+    return {reinterpret_cast<std::uint8_t*>(at), bytes};
 }
 
 std::string directory_of(const std::string& path) {
@@ -24,15 +24,15 @@ std::string directory_of(const std::string& path) {
 class Sequential final : public leveldb::SequentialFile {
 public:
     Sequential(LeveldbEnv& env, std::unique_ptr<File> file) : env_{env}, file_{std::move(file)} {}
-    Status Read(std::size_t octets, Slice* result, char* scratch) override {
-        const auto got = read_all(*file_, at_, space(scratch, octets));
+    Status Read(std::size_t bytes, Slice* result, char* scratch) override {
+        const auto got = read_all(*file_, at_, space(scratch, bytes));
         if (!got) return env_.failed(got.error());
         at_ += *got;
         *result = Slice{scratch, *got};
         return Status::OK();
     }
-    Status Skip(std::uint64_t octets) override {
-        at_ += octets;
+    Status Skip(std::uint64_t bytes) override {
+        at_ += bytes;
         return Status::OK();
     }
 
@@ -45,8 +45,8 @@ private:
 class Random final : public leveldb::RandomAccessFile {
 public:
     Random(LeveldbEnv& env, std::unique_ptr<File> file) : env_{env}, file_{std::move(file)} {}
-    Status Read(std::uint64_t offset, std::size_t octets, Slice* result, char* scratch) const override {
-        const auto got = read_all(*file_, offset, space(scratch, octets));
+    Status Read(std::uint64_t offset, std::size_t bytes, Slice* result, char* scratch) const override {
+        const auto got = read_all(*file_, offset, space(scratch, bytes));
         if (!got) return env_.failed(got.error());
         *result = Slice{scratch, *got};
         return Status::OK();
@@ -67,7 +67,7 @@ public:
     }
     Status Flush() override {
         if (buffer_.empty()) return Status::OK();
-        if (const auto done = write_all(*file_, at_, as_octets(buffer_)); !done)
+        if (const auto done = write_all(*file_, at_, byte_view(buffer_)); !done)
             return env_.failed(done.error());
         at_ += buffer_.size();
         buffer_.clear();
@@ -182,9 +182,9 @@ Status LeveldbEnv::GetFileSize(const std::string& path, std::uint64_t* size) {
     *size = 0;
     const auto file = files_.open(path, OpenMode::read);
     if (!file) return failed(file.error());
-    const auto octets = (*file)->size();
-    if (!octets) return failed(octets.error());
-    *size = *octets;
+    const auto bytes = (*file)->size();
+    if (!bytes) return failed(bytes.error());
+    *size = *bytes;
     return Status::OK();
 }
 

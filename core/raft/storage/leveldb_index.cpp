@@ -14,8 +14,8 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr std::size_t record_octets_in_table = record_header_octets + 9;  // offset, flags
-constexpr std::size_t frame_octets = 8;                                   // count, checksum
+constexpr std::size_t record_bytes_in_table = record_header_bytes + 9;  // offset, flags
+constexpr std::size_t frame_bytes = 8;                                  // count, checksum
 constexpr std::uint8_t good_body = 1;
 constexpr char table_key = 't';
 
@@ -94,11 +94,11 @@ Result<void, StoreError> LeveldbIndex::reset() {
 std::optional<SegmentTable> LeveldbIndex::find(SegmentId segment) {
     leveldb::ReadOptions options;
     options.verify_checksums = true;
-    std::string octets;
-    const auto status = database_->db->Get(options, key_of(segment), &octets);
+    std::string bytes;
+    const auto status = database_->db->Get(options, key_of(segment), &bytes);
     database_->env.run_background();
     if (!status.ok()) return std::nullopt;
-    return decode_table(as_octets(octets), segment);
+    return decode_table(byte_view(bytes), segment);
 }
 
 std::optional<SegmentId> LeveldbIndex::newest() const {
@@ -107,8 +107,8 @@ std::optional<SegmentId> LeveldbIndex::newest() const {
     const std::unique_ptr<leveldb::Iterator> at{database_->db->NewIterator(options)};
     for (at->SeekToLast(); at->Valid(); at->Prev()) {
         const auto segment = segment_of(at->key());
-        const auto octets = at->value();
-        if (segment && decode_table(as_octets(std::string_view{octets.data(), octets.size()}), *segment))
+        const auto bytes = at->value();
+        if (segment && decode_table(byte_view(std::string_view{bytes.data(), bytes.size()}), *segment))
             return segment;
     }
     return std::nullopt;
@@ -152,37 +152,37 @@ Result<void, StoreError> LeveldbIndex::keep_only(const std::vector<SegmentId>& p
 }
 
 std::string encode_table(const SegmentTable& table) {
-    std::string out(table.size() * record_octets_in_table + frame_octets, '\0');
+    std::string out(table.size() * record_bytes_in_table + frame_bytes, '\0');
     auto* at = reinterpret_cast<std::uint8_t*>(out.data());
     put(at, static_cast<std::uint32_t>(table.size()));
     at += 4;
     for (const auto& record : table) {
         std::ranges::copy(encode(record.header), at);
-        put(at + record_header_octets, record.offset);
-        at[record_header_octets + 8] = record.body_good ? good_body : std::uint8_t{0};
-        at += record_octets_in_table;
+        put(at + record_header_bytes, record.offset);
+        at[record_header_bytes + 8] = record.body_good ? good_body : std::uint8_t{0};
+        at += record_bytes_in_table;
     }
-    put(at, crc32c(as_octets(out).first(out.size() - 4)));
+    put(at, crc32c(byte_view(out).first(out.size() - 4)));
     return out;
 }
 
-std::optional<SegmentTable> decode_table(ByteSpan octets, SegmentId segment) {
-    if (octets.size() < frame_octets) return std::nullopt;
-    const auto checked = octets.first(octets.size() - 4);
-    if (get<std::uint32_t>(octets.data() + checked.size()) != crc32c(checked)) return std::nullopt;
-    const std::size_t count = get<std::uint32_t>(octets.data());
-    if (count * record_octets_in_table + frame_octets != octets.size()) return std::nullopt;
+std::optional<SegmentTable> decode_table(ByteSpan bytes, SegmentId segment) {
+    if (bytes.size() < frame_bytes) return std::nullopt;
+    const auto checked = bytes.first(bytes.size() - 4);
+    if (get<std::uint32_t>(bytes.data() + checked.size()) != crc32c(checked)) return std::nullopt;
+    const std::size_t count = get<std::uint32_t>(bytes.data());
+    if (count * record_bytes_in_table + frame_bytes != bytes.size()) return std::nullopt;
 
     SegmentTable table;
     table.reserve(count);
     for (std::size_t i = 0; i < count; ++i) {
-        const auto place = octets.subspan(4 + i * record_octets_in_table, record_octets_in_table);
-        const auto header = decode_header(place.first(record_header_octets), segment);
+        const auto place = bytes.subspan(4 + i * record_bytes_in_table, record_bytes_in_table);
+        const auto header = decode_header(place.first(record_header_bytes), segment);
         if (!header) return std::nullopt;
         LocatedRecord record;
         record.header = *header;
-        record.offset = get<std::uint64_t>(place.data() + record_header_octets);
-        record.body_good = place[record_header_octets + 8] == good_body;
+        record.offset = get<std::uint64_t>(place.data() + record_header_bytes);
+        record.body_good = place[record_header_bytes + 8] == good_body;
         table.push_back(std::move(record));
     }
     return table;

@@ -53,6 +53,6 @@ private:
 
 [[nodiscard]] std::string encode_table(const SegmentTable& table);
 /// nullopt: damaged, or another segment's.
-[[nodiscard]] std::optional<SegmentTable> decode_table(ByteSpan octets, SegmentId segment);
+[[nodiscard]] std::optional<SegmentTable> decode_table(ByteSpan bytes, SegmentId segment);
 
 }  // namespace conductor::storage

@@ -50,7 +50,7 @@ Result<void, StoreError> refuse_lost_log(FileSystem& files, const std::string& s
 Result<std::vector<Housekeeper::Retired>, StoreError> sort_out_spares(FileSystem& files,
                                                                       const std::string& directory,
                                                                       const Inventory& inventory,
-                                                                      std::uint64_t octets) {
+                                                                      std::uint64_t bytes) {
     std::vector<Housekeeper::Retired> spares;
     auto surplus = inventory.unfinished;
     for (const auto id : inventory.spares) {
@@ -59,8 +59,8 @@ Result<std::vector<Housekeeper::Retired>, StoreError> sort_out_spares(FileSystem
         if (!file) return store_error(file.error());
         const auto size = (*file)->size();
         if (!size) return store_error(size.error());
-        if (*size == octets)
-            spares.push_back({SegmentName{id, LogIndex{}}, octets});
+        if (*size == bytes)
+            spares.push_back({SegmentName{id, LogIndex{}}, bytes});
         else
             surplus.push_back(path);
     }
@@ -75,8 +75,8 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     const auto& directory = options.directory;
     const auto segments = directory + "/segments";
     CONDUCTOR_CHECK(!directory.empty());
-    CONDUCTOR_CHECK(options.segment_octets % block_octets == 0);
-    CONDUCTOR_CHECK(options.segment_octets >= 2 * block_octets);
+    CONDUCTOR_CHECK(options.segment_bytes % block_bytes == 0);
+    CONDUCTOR_CHECK(options.segment_bytes >= 2 * block_bytes);
 
     // First only look: what is not ours, or not ours to read, stays as it is.
     if (const auto ours = refuse_foreign(files, directory); !ours) return ours.error();
@@ -105,7 +105,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (newest_table && ordinal_of(*newest_table) >= newest_ordinal(*inventory))
         return log_missing(
             segments, "the segment behind number " + std::to_string(ordinal_of(*newest_table)) + " is gone");
-    auto log = recover(files, segments, *inventory, **index, options.segment_octets);
+    auto log = recover(files, segments, *inventory, **index, options.segment_bytes);
     if (!log) return log.error();
     std::vector<SegmentId> present;
     for (const auto& segment : log->segments) present.push_back(segment.name.id);
@@ -122,15 +122,14 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
         tail.emplace(name, std::move(*file), *log->tail);
     }
 
-    auto spares = sort_out_spares(files, segments, *inventory, options.segment_octets);
+    auto spares = sort_out_spares(files, segments, *inventory, options.segment_bytes);
     if (!spares) return spares.error();
-    std::uint64_t on_disk = spares->size() * options.segment_octets;
-    for (const auto& segment : log->segments) on_disk += segment.octets;
-    auto housekeeper =
-        std::make_unique<Housekeeper>(files,
-                                      Housekeeper::Settings{segments, options.segment_octets,
-                                                            options.retain_octets, options.background_spares},
-                                      std::move(*index), std::move(*spares), on_disk, inventory->next_ordinal);
+    std::uint64_t on_disk = spares->size() * options.segment_bytes;
+    for (const auto& segment : log->segments) on_disk += segment.bytes;
+    auto housekeeper = std::make_unique<Housekeeper>(
+        files,
+        Housekeeper::Settings{segments, options.segment_bytes, options.retain_bytes, options.background_spares},
+        std::move(*index), std::move(*spares), on_disk, inventory->next_ordinal);
 
     auto store = std::make_unique<DiskLog>(files, std::move(options),
                                            DiskLog::Parts{std::move(*lock), std::move(*vote), std::move(*log),

@@ -25,9 +25,9 @@ class FileSystem;
 
 struct StoreOptions {
     std::string directory;  ///< `<raft.storage.dir>/<server id>`; made if absent, mode 0755
-    std::uint64_t segment_octets{64ULL << 20U};
-    std::uint64_t retain_octets{1ULL << 30U};  ///< spare files beyond this are unlinked
-    bool background_spares{true};              ///< false: tests and simulator; spares are made inline
+    std::uint64_t segment_bytes{64ULL << 20U};
+    std::uint64_t retain_bytes{1ULL << 30U};  ///< spare files beyond this are unlinked
+    bool background_spares{true};             ///< false: tests and simulator; spares are made inline
 };
 
 /// What consensus::Write asks for, with its entries encoded and its snapshot's payload in place.
@@ -42,10 +42,10 @@ struct StoreWrite {
 
 struct StoreStats {
     std::uint64_t flushes{0};
-    std::uint64_t octets_written{0};
-    std::uint64_t octets_on_disk{0};  ///< of segment files, spares included
+    std::uint64_t bytes_written{0};
+    std::uint64_t bytes_on_disk{0};  ///< of segment files, spares included
     std::uint64_t segments{0};
-    std::uint64_t free_octets{0};     ///< of the file system, when last looked at
+    std::uint64_t free_bytes{0};      ///< of the file system, when last looked at
     std::uint64_t spares{0};          ///< segment files ready for use
     std::uint64_t spare_failures{0};  ///< spares, or the index, that a full disk refused: its early warning
 };
@@ -74,8 +74,8 @@ public:
     ///   errors  corrupt_record: also where the disk refuses to read it; not_now: ask again. Asking outside
     ///           [first, last] is our own bug.
     [[nodiscard]] virtual Result<consensus::Entry, StoreError> read(LogIndex index) = 0;
-    /// The first `octets` of the entry's data, or all of it: enough for a payload's number, hash and parent.
-    [[nodiscard]] virtual Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t octets) = 0;
+    /// The first `bytes` of the entry's data, or all of it: enough for a payload's number, hash and parent.
+    [[nodiscard]] virtual Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t bytes) = 0;
 
     /// To be called when no write came for 1 s: gives the last batch a later record that calls it durable,
     /// and does the housekeeping that must not stand on the commit path.

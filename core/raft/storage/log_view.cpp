@@ -131,8 +131,8 @@ void LogView::apply_entry(const LocatedRecord& record) {
     slot.type = header.type;
     slot.readable = record.body_good;
     slot.data_at = header.data_at;
-    slot.body_octets = header.body_octets;
-    slot.data_octets = header.data_octets;
+    slot.body_bytes = header.body_bytes;
+    slot.data_bytes = header.data_bytes;
     slot.segment = header.segment;
     slot.offset = record.offset;
 

@@ -19,8 +19,8 @@ struct LogSlot {
     bool readable{true};       ///< false: corruption took it; fetched again it is readable
     bool term_guessed{false};  ///< only while unreadable: not even its term is known, but its neighbours' are
     std::uint16_t data_at{0};
-    std::uint32_t body_octets{0};
-    std::uint32_t data_octets{0};
+    std::uint32_t body_bytes{0};
+    std::uint32_t data_bytes{0};
     SegmentId segment;
     std::uint64_t offset{0};
 };

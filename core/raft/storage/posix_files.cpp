@@ -66,19 +66,18 @@ public:
         return {};
     }
 
-    FileResult<void> allocate(std::uint64_t offset, std::uint64_t octets) override {
-        const auto done = uninterrupted([&] {
-            return ::fallocate(descriptor_, 0, static_cast<off_t>(offset), static_cast<off_t>(octets));
-        });
+    FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
+        const auto done = uninterrupted(
+            [&] { return ::fallocate(descriptor_, 0, static_cast<off_t>(offset), static_cast<off_t>(bytes)); });
         if (done == 0) return {};
         if (errno != EOPNOTSUPP) return failed("fallocate", path_);
         const auto now = size();
         if (!now) return now.error();
-        return *now < offset + octets ? truncate(offset + octets) : FileResult<void>{};
+        return *now < offset + bytes ? truncate(offset + bytes) : FileResult<void>{};
     }
 
-    FileResult<void> truncate(std::uint64_t octets) override {
-        if (uninterrupted([&] { return ::ftruncate(descriptor_, static_cast<off_t>(octets)); }) != 0)
+    FileResult<void> truncate(std::uint64_t bytes) override {
+        if (uninterrupted([&] { return ::ftruncate(descriptor_, static_cast<off_t>(bytes)); }) != 0)
             return failed("truncate", path_);
         return {};
     }
@@ -189,7 +188,7 @@ FileResult<void> PosixFiles::sync_directory(const std::string& directory) {
     return {};
 }
 
-FileResult<std::uint64_t> PosixFiles::free_octets(const std::string& directory) {
+FileResult<std::uint64_t> PosixFiles::free_bytes(const std::string& directory) {
     struct statvfs status{};
     if (::statvfs(directory.c_str(), &status) != 0) return failed("statvfs", directory);
     return static_cast<std::uint64_t>(status.f_bavail) * status.f_frsize;
@@ -201,7 +200,7 @@ std::uint64_t PosixFiles::owner() const {
 
 std::uint32_t PosixFiles::entropy() {
     std::uint32_t value = 0;
-    // Never short for so few octets; before the kernel's pool is ready it waits, which is at boot only.
+    // Never short for so few bytes; before the kernel's pool is ready it waits, which is at boot only.
     CONDUCTOR_CHECK(::getrandom(&value, sizeof value, 0) == sizeof value);
     return value;
 }

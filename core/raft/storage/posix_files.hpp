@@ -14,7 +14,7 @@ public:
     [[nodiscard]] FileResult<void> make_directory(const std::string& directory) override;
     [[nodiscard]] FileResult<void> remove_directory(const std::string& directory) override;
     [[nodiscard]] FileResult<void> sync_directory(const std::string& directory) override;
-    [[nodiscard]] FileResult<std::uint64_t> free_octets(const std::string& directory) override;
+    [[nodiscard]] FileResult<std::uint64_t> free_bytes(const std::string& directory) override;
     [[nodiscard]] std::uint64_t owner() const override;
     [[nodiscard]] std::uint32_t entropy() override;
 };

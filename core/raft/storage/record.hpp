@@ -1,5 +1,5 @@
-// One record of a segment (docs/formats/segment.md): a header of 88 octets that proves itself, and a body that
-// the header proves. What is believed about the log is decided in log_view; here are only octets. Pure.
+// One record of a segment (docs/formats/segment.md): a header of 88 bytes that proves itself, and a body that
+// the header proves. What is believed about the log is decided in log_view; here are only bytes. Pure.
 #pragma once
 
 #include <array>
@@ -18,7 +18,7 @@ enum class RecordKind : std::uint8_t {
     seal = 4,        ///< says only what every record says: what came before it was durable
 };
 
-/// Segment ids are never reused, so that the octets of a recycled file's former life prove nothing.
+/// Segment ids are never reused, so that the bytes of a recycled file's former life prove nothing.
 using SegmentId = Ordinal<struct SegmentTag>;
 
 struct RecordHeader {
@@ -28,36 +28,36 @@ struct RecordHeader {
     SegmentId segment;
     std::uint64_t sequence{0};  ///< of all records of this store, one after the other without a gap
     consensus::Position position;
-    consensus::Position previous;     ///< the last of the log, as of just before this record
-    LogIndex durable;                 ///< the last of the log, as of the flush before this record's batch
-    std::uint64_t durable_octets{0};  ///< of this segment, as of that flush; a multiple of 8
-    std::uint32_t body_octets{0};
-    std::uint32_t data_octets{0};
-    std::uint32_t prefix_crc{0};  ///< of the body's first prefix_octets, or all of it
+    consensus::Position previous;    ///< the last of the log, as of just before this record
+    LogIndex durable;                ///< the last of the log, as of the flush before this record's batch
+    std::uint64_t durable_bytes{0};  ///< of this segment, as of that flush; a multiple of 8
+    std::uint32_t body_bytes{0};
+    std::uint32_t data_bytes{0};
+    std::uint32_t prefix_crc{0};  ///< of the body's first prefix_bytes, or all of it
     std::uint32_t body_crc{0};
     friend bool operator==(const RecordHeader&, const RecordHeader&) = default;
 };
 
-inline constexpr std::size_t record_header_octets = 88;
-inline constexpr std::uint32_t record_magic = 0x43455243;  ///< "CREC", the first four octets
+inline constexpr std::size_t record_header_bytes = 88;
+inline constexpr std::uint32_t record_magic = 0x43455243;  ///< "CREC", the first four bytes
 /// Enough of an entry's body for a payload's number, hash and parent to be read, and proved, without the rest.
-inline constexpr std::size_t prefix_octets = 1024;
+inline constexpr std::size_t prefix_bytes = 1024;
 inline constexpr std::size_t record_alignment = 8;
 /// Longer bodies are our own mistake: what travels is bounded far below.
-inline constexpr std::uint64_t max_body_octets = 1ULL << 31U;
+inline constexpr std::uint64_t max_body_bytes = 1ULL << 31U;
 
-using RecordHeaderOctets = std::array<std::uint8_t, record_header_octets>;
+using RecordHeaderBytes = std::array<std::uint8_t, record_header_bytes>;
 
-[[nodiscard]] RecordHeaderOctets encode(const RecordHeader& header);
-/// nullopt: these octets are no header of `segment`, or not as they were written.
-[[nodiscard]] std::optional<RecordHeader> decode_header(ByteSpan octets, SegmentId segment);
+[[nodiscard]] RecordHeaderBytes encode(const RecordHeader& header);
+/// nullopt: these bytes are no header of `segment`, or not as they were written.
+[[nodiscard]] std::optional<RecordHeader> decode_header(ByteSpan bytes, SegmentId segment);
 
-[[nodiscard]] constexpr std::uint64_t aligned(std::uint64_t octets, std::uint64_t to) noexcept {
-    return (octets + to - 1) / to * to;
+[[nodiscard]] constexpr std::uint64_t aligned(std::uint64_t bytes, std::uint64_t to) noexcept {
+    return (bytes + to - 1) / to * to;
 }
 /// Header, body and padding.
-[[nodiscard]] constexpr std::uint64_t record_octets(std::uint64_t body_octets) noexcept {
-    return record_header_octets + aligned(body_octets, record_alignment);
+[[nodiscard]] constexpr std::uint64_t record_bytes(std::uint64_t body_bytes) noexcept {
+    return record_header_bytes + aligned(body_bytes, record_alignment);
 }
 
 }  // namespace conductor::storage

@@ -48,29 +48,29 @@ void RecordReader::forget(SegmentId segment) {
     std::erase_if(open_, [&](const OpenSegment& held) { return held.id == segment; });
 }
 
-Result<StoredRecord, StoreError> RecordReader::fetch(const RecordPlace& place, std::size_t body_octets) {
+Result<StoredRecord, StoreError> RecordReader::fetch(const RecordPlace& place, std::size_t body_bytes) {
     const auto path = path_of(place.segment);
     const auto file = open(place.segment);
     if (!file) return unread(file.error(), path, place);
 
-    // Not a vector: its octets would be zeroed first, which at megabytes costs as much as a copy.
-    const auto octets = record_header_octets + body_octets;
-    const std::shared_ptr<std::uint8_t[]> memory{new std::uint8_t[octets]};
-    const auto got = read_all(**file, place.offset, {memory.get(), octets});
+    // Not a vector: its bytes would be zeroed first, which at megabytes costs as much as a copy.
+    const auto bytes = record_header_bytes + body_bytes;
+    const std::shared_ptr<std::uint8_t[]> memory{new std::uint8_t[bytes]};
+    const auto got = read_all(**file, place.offset, {memory.get(), bytes});
     if (!got) return unread(got.error(), path, place);
-    if (*got != octets) return corrupt(path, place, "the file ends before it");
+    if (*got != bytes) return corrupt(path, place, "the file ends before it");
 
-    const auto header = decode_header({memory.get(), record_header_octets}, place.segment.id);
+    const auto header = decode_header({memory.get(), record_header_bytes}, place.segment.id);
     if (!header) return corrupt(path, place, "its header does not prove itself");
     if (header->kind != place.kind || header->position != place.position ||
-        header->body_octets != place.body_octets)
+        header->body_bytes != place.body_bytes)
         return corrupt(path, place, "another record stands there");
-    const ByteSpan body{memory.get() + record_header_octets, body_octets};
+    const ByteSpan body{memory.get() + record_header_bytes, body_bytes};
     return StoredRecord{*header, Bytes{memory, body}};
 }
 
 Result<StoredRecord, StoreError> RecordReader::read(const RecordPlace& place) {
-    auto record = fetch(place, place.body_octets);
+    auto record = fetch(place, place.body_bytes);
     if (!record) return record;
     if (crc32c(record->body.span()) != record->header.body_crc)
         return corrupt(path_of(place.segment), place, "its body has another checksum");
@@ -78,7 +78,7 @@ Result<StoredRecord, StoreError> RecordReader::read(const RecordPlace& place) {
 }
 
 Result<StoredRecord, StoreError> RecordReader::read_prefix(const RecordPlace& place) {
-    auto record = fetch(place, std::min<std::size_t>(place.body_octets, prefix_octets));
+    auto record = fetch(place, std::min<std::size_t>(place.body_bytes, prefix_bytes));
     if (!record) return record;
     if (crc32c(record->body.span()) != record->header.prefix_crc)
         return corrupt(path_of(place.segment), place, "the front of its body has another checksum");
@@ -90,10 +90,10 @@ Result<RecordHeader, StoreError> RecordReader::read_header(const SegmentName& se
     const RecordPlace place{segment, offset, {}, {}, 0};
     const auto file = open(segment);
     if (!file) return unread(file.error(), path, place);
-    RecordHeaderOctets octets{};
-    const auto got = read_all(**file, offset, octets);
+    RecordHeaderBytes bytes{};
+    const auto got = read_all(**file, offset, bytes);
     if (!got) return unread(got.error(), path, place);
-    const auto header = decode_header(ByteSpan{octets}.first(*got), segment.id);
+    const auto header = decode_header(ByteSpan{bytes}.first(*got), segment.id);
     if (!header) return corrupt(path, place, "no header stands there");
     return *header;
 }

@@ -19,12 +19,12 @@ struct RecordPlace {
     std::uint64_t offset{0};
     RecordKind kind{};
     consensus::Position position;
-    std::uint32_t body_octets{0};
+    std::uint32_t body_bytes{0};
 };
 
 struct StoredRecord {
     RecordHeader header;
-    Bytes body;  ///< of read_prefix(): its first octets only
+    Bytes body;  ///< of read_prefix(): its first bytes only
 };
 
 class RecordReader {
@@ -33,7 +33,7 @@ public:
 
     ///   errors  corrupt_record, also where the disk refuses; not_now
     [[nodiscard]] Result<StoredRecord, StoreError> read(const RecordPlace& place);
-    /// At most prefix_octets of the body, proved without the rest.
+    /// At most prefix_bytes of the body, proved without the rest.
     [[nodiscard]] Result<StoredRecord, StoreError> read_prefix(const RecordPlace& place);
     /// The header at `offset`, whatever it says; corrupt_record, too, if there is none of this segment.
     [[nodiscard]] Result<RecordHeader, StoreError> read_header(const SegmentName& segment,
@@ -49,7 +49,7 @@ private:
         return directory_ + "/" + to_file_name(segment);
     }
     [[nodiscard]] FileResult<File*> open(const SegmentName& segment);
-    [[nodiscard]] Result<StoredRecord, StoreError> fetch(const RecordPlace& place, std::size_t body_octets);
+    [[nodiscard]] Result<StoredRecord, StoreError> fetch(const RecordPlace& place, std::size_t body_bytes);
 
     FileSystem& files_;
     std::string directory_;

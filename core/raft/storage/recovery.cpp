@@ -84,7 +84,7 @@ public:
         recovered_.segments = inventory.segments;
     }
 
-    Result<Recovered, StoreError> run(std::uint64_t segment_octets) {
+    Result<Recovered, StoreError> run(std::uint64_t segment_bytes) {
         if (recovered_.segments.empty()) return std::move(recovered_);
         auto tables = load(Source::index);
         if (tables && from_index_ > 0 && !one_sequence(*tables)) {
@@ -95,7 +95,7 @@ public:
         if (!tables) return tables.error();
         if (auto replayed = replay(*tables); !replayed) return replayed.error();
         recovered_.tail_table = std::move(tables->back());
-        if (auto settled = settle_tail(segment_octets); !settled) return settled.error();
+        if (auto settled = settle_tail(segment_bytes); !settled) return settled.error();
         return std::move(recovered_);
     }
 
@@ -213,7 +213,7 @@ private:
     //   errors  not_now: the mark may be well, and a log without it would pass for one that is lost
     Result<void, StoreError> complete(LocatedRecord& record, const SegmentState& segment) {
         const RecordPlace place{segment.name, record.offset, RecordKind::snapshot, record.header.position,
-                                record.header.body_octets};
+                                record.header.body_bytes};
         auto stored = reader_.read_prefix(place);
         if (stored && record.header.data_at <= stored->body.size()) {
             record.snapshot =
@@ -234,13 +234,13 @@ private:
     }
 
     // Makes the tail fit to be appended to: what was cut can never come back, what counts is durable.
-    Result<void, StoreError> settle_tail(std::uint64_t segment_octets) {
+    Result<void, StoreError> settle_tail(std::uint64_t segment_bytes) {
         auto& state = recovered_.segments.back();
         auto file = files_.open(path_of(state.name), OpenMode::update);
         if (!file) return store_error(file.error());
         if (tail_.lost_up_to)
             if (const auto told = tell_of_lost(**file); !told) return store_error(told.error());
-        static constexpr RecordHeaderOctets nothing{};
+        static constexpr RecordHeaderBytes nothing{};
         for (const auto offset : tail_.leftovers)
             if (const auto put = write_all(**file, offset, ByteSpan{nothing}); !put)
                 return store_error(put.error());
@@ -248,9 +248,9 @@ private:
 
         SegmentFile::Place place;
         place.end = tail_.end;
-        place.capacity = std::max(state.octets, segment_octets);
+        place.capacity = std::max(state.bytes, segment_bytes);
         place.header_due = !tail_.header_good;
-        if (place.header_due && place.end != block_octets) {
+        if (place.header_due && place.end != block_bytes) {
             // A header that was damaged later; nothing depends on it but a newer program's care.
             SegmentFile damaged{state.name, std::move(*file), place};
             if (const auto done = damaged.touch(); !done) return store_error(done.error());
@@ -269,11 +269,11 @@ private:
         if (const auto done = file.sync(); !done) return done.error();
         recovered_.view.apply(seal);
         recovered_.tail_table.push_back(seal);
-        tail_.end += block_octets;
+        tail_.end += block_bytes;
 
-        static constexpr std::array<std::uint8_t, block_octets - record_header_octets> padding{};
+        static constexpr std::array<std::uint8_t, block_bytes - record_header_bytes> padding{};
         std::erase_if(tail_.leftovers, [&](std::uint64_t offset) { return offset < tail_.end; });
-        return write_all(file, seal.offset + record_header_octets, ByteSpan{padding});
+        return write_all(file, seal.offset + record_header_bytes, ByteSpan{padding});
     }
 
     FileSystem& files_;
@@ -308,10 +308,10 @@ Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& 
             saw(segment->id);
             const auto file = files.open(path, OpenMode::read);
             if (!file) return store_error(file.error());
-            std::array<std::uint8_t, preamble_octets> octets{};
-            const auto got = read_all(**file, 0, octets);  // refused, it is a damaged one, which costs nothing
+            std::array<std::uint8_t, preamble_bytes> bytes{};
+            const auto got = read_all(**file, 0, bytes);  // refused, it is a damaged one, which costs nothing
             if (!got && is_passing(got.error())) return store_error(got.error());
-            if (got && segment_preamble(ByteSpan{octets}.first(*got)) == Preamble::newer)
+            if (got && segment_preamble(ByteSpan{bytes}.first(*got)) == Preamble::newer)
                 return newer_format(path);
             const auto size = (*file)->size();
             if (!size) return store_error(size.error());
@@ -324,8 +324,8 @@ Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& 
 
 Result<Recovered, StoreError> recover(FileSystem& files, const std::string& directory,
                                       const Inventory& inventory, LeveldbIndex& index,
-                                      std::uint64_t segment_octets) {
-    return Recovery{files, directory, inventory, index}.run(segment_octets);
+                                      std::uint64_t segment_bytes) {
+    return Recovery{files, directory, inventory, index}.run(segment_bytes);
 }
 
 }  // namespace conductor::storage

@@ -20,8 +20,8 @@ namespace conductor::storage {
 /// A segment that is part of the log.
 struct SegmentState {
     SegmentName name;
-    std::uint64_t octets{0};  ///< of the file
-    LogIndex max_index;       ///< the highest entry in it that may have counted; 0: none
+    std::uint64_t bytes{0};  ///< of the file
+    LogIndex max_index;      ///< the highest entry in it that may have counted; 0: none
 };
 
 /// The directory of segments, as the names in it tell.
@@ -37,7 +37,7 @@ struct Recovered {
     std::vector<SegmentState> segments;
     SegmentTable tail_table;
     std::optional<SegmentFile::Place> tail;  ///< of the last segment, if there is one
-    std::uint64_t scanned{0};                ///< segments whose octets were read
+    std::uint64_t scanned{0};                ///< segments whose bytes were read
 };
 
 /// Lists, and refuses a newer format; changes nothing. An absent directory is an empty one.
@@ -47,6 +47,6 @@ struct Recovered {
 ///   errors  corrupt_record: the log does not reach down to its snapshot; io
 [[nodiscard]] Result<Recovered, StoreError> recover(FileSystem& files, const std::string& directory,
                                                     const Inventory& inventory, LeveldbIndex& index,
-                                                    std::uint64_t segment_octets);
+                                                    std::uint64_t segment_bytes);
 
 }  // namespace conductor::storage

@@ -10,7 +10,7 @@ namespace {
 
 constexpr FileMagic segment_magic{'C', 'N', 'D', 'S', 'E', 'G', 'M', '\n'};
 constexpr std::size_t preamble_crc_at = 32;
-constexpr std::array<std::uint8_t, block_octets> block_zeros{};
+constexpr std::array<std::uint8_t, block_bytes> block_zeros{};
 
 }  // namespace
 
@@ -23,33 +23,33 @@ HeaderBlock encode_segment_header(const SegmentName& name) {
     return block;
 }
 
-bool is_segment_header(ByteSpan octets, const SegmentName& name) {
-    if (octets.size() < preamble_crc_at + 4 || segment_preamble(octets) != Preamble::ours) return false;
-    return get<std::uint64_t>(octets.data() + 16) == name.id.value() &&
-           get<std::uint64_t>(octets.data() + 24) == name.first.value() &&
-           get<std::uint32_t>(octets.data() + preamble_crc_at) == crc32c(octets.first(preamble_crc_at));
+bool is_segment_header(ByteSpan bytes, const SegmentName& name) {
+    if (bytes.size() < preamble_crc_at + 4 || segment_preamble(bytes) != Preamble::ours) return false;
+    return get<std::uint64_t>(bytes.data() + 16) == name.id.value() &&
+           get<std::uint64_t>(bytes.data() + 24) == name.first.value() &&
+           get<std::uint32_t>(bytes.data() + preamble_crc_at) == crc32c(bytes.first(preamble_crc_at));
 }
 
-Preamble segment_preamble(ByteSpan octets) {
-    return look_at_preamble(octets, segment_magic);
+Preamble segment_preamble(ByteSpan bytes) {
+    return look_at_preamble(bytes, segment_magic);
 }
 
 FileResult<std::uint64_t> SegmentFile::append(std::vector<ByteSpan> records) {
-    std::uint64_t octets = 0;
-    for (const auto piece : records) octets += piece.size();
-    const auto padded = aligned(octets, block_octets);
+    std::uint64_t bytes = 0;
+    for (const auto piece : records) bytes += piece.size();
+    const auto padded = aligned(bytes, block_bytes);
     // Whole blocks: the page behind the batch need not be read to be completed.
-    if (padded > octets) records.push_back(ByteSpan{block_zeros}.first(padded - octets));
+    if (padded > bytes) records.push_back(ByteSpan{block_zeros}.first(padded - bytes));
 
     auto offset = place_.end;
     auto written = padded;
     HeaderBlock header;  // outlives the write
     if (place_.header_due) {
-        CONDUCTOR_CHECK(place_.end == block_octets);
+        CONDUCTOR_CHECK(place_.end == block_bytes);
         header = encode_segment_header(name_);
         records.insert(records.begin(), ByteSpan{header});
         offset = 0;
-        written += block_octets;
+        written += block_bytes;
     }
     if (const auto done = write_all(*file_, offset, records); !done) return done.error();
     if (const auto done = file_->sync(); !done) return done.error();

@@ -13,20 +13,20 @@
 namespace conductor::storage {
 
 /// Batches start at multiples of this, and the header takes as much.
-inline constexpr std::uint64_t block_octets = 4096;
+inline constexpr std::uint64_t block_bytes = 4096;
 
-using HeaderBlock = std::array<std::uint8_t, block_octets>;
+using HeaderBlock = std::array<std::uint8_t, block_bytes>;
 [[nodiscard]] HeaderBlock encode_segment_header(const SegmentName& name);
-/// Whether these octets, the file's first ones, are the header of `name` as we write it.
-[[nodiscard]] bool is_segment_header(ByteSpan octets, const SegmentName& name);
-[[nodiscard]] Preamble segment_preamble(ByteSpan octets);
+/// Whether these bytes, the file's first ones, are the header of `name` as we write it.
+[[nodiscard]] bool is_segment_header(ByteSpan bytes, const SegmentName& name);
+[[nodiscard]] Preamble segment_preamble(ByteSpan bytes);
 
 class SegmentFile {
 public:
     struct Place {
-        std::uint64_t end{block_octets};  ///< where the next batch goes
-        std::uint64_t capacity{0};        ///< of the file; a batch that does not fit goes elsewhere
-        bool header_due{true};            ///< it goes out with the first batch
+        std::uint64_t end{block_bytes};  ///< where the next batch goes
+        std::uint64_t capacity{0};       ///< of the file; a batch that does not fit goes elsewhere
+        bool header_due{true};           ///< it goes out with the first batch
     };
 
     SegmentFile(const SegmentName& name, std::unique_ptr<File> file, Place place)
@@ -39,7 +39,7 @@ public:
     }
     [[nodiscard]] const std::string& path() const { return file_->path(); }
 
-    /// Writes `records` as one batch with one call and one flush. Returns the octets written.
+    /// Writes `records` as one batch with one call and one flush. Returns the bytes written.
     [[nodiscard]] FileResult<std::uint64_t> append(std::vector<ByteSpan> records);
     /// Writes the header again, as it is, and flushes: changes nothing, and shows whether the disk works.
     [[nodiscard]] FileResult<void> touch();

@@ -12,7 +12,7 @@
 namespace conductor::storage {
 
 /// The id counts in its upper half, which gives the order; the lower half is drawn, so that nobody can put
-/// octets into a payload that look like a record of the segment that will hold it.
+/// bytes into a payload that look like a record of the segment that will hold it.
 [[nodiscard]] inline SegmentId next_segment_id(std::uint64_t ordinal, std::uint32_t drawn) noexcept {
     return SegmentId{(ordinal << 32U) | drawn};
 }

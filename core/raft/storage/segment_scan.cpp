@@ -17,19 +17,19 @@ struct Candidate {
 
 class Scanner {
 public:
-    Scanner(ByteSpan octets, const SegmentName& name, SegmentRole role)
-        : octets_{octets}, id_{name.id}, role_{role} {
-        scan_.header_good = is_segment_header(octets, name);
-        scan_.end = block_octets;
+    Scanner(ByteSpan bytes, const SegmentName& name, SegmentRole role)
+        : bytes_{bytes}, id_{name.id}, role_{role} {
+        scan_.header_good = is_segment_header(bytes, name);
+        scan_.end = block_bytes;
     }
 
     SegmentScan run() {
-        while (at_ < octets_.size()) {
+        while (at_ < bytes_.size()) {
             if (accept() || skip_padding()) continue;
             if (!step_over_damage()) break;
         }
         const auto behind = end_of_records();
-        scan_.end = std::max(scan_.end, aligned(behind, block_octets));
+        scan_.end = std::max(scan_.end, aligned(behind, block_bytes));
         if (role_ == SegmentRole::tail && candidates_)
             for (const auto& candidate : *candidates_)
                 if (candidate.offset >= behind) scan_.leftovers.push_back(candidate.offset);
@@ -38,14 +38,14 @@ public:
 
 private:
     [[nodiscard]] std::uint64_t end_of_records() const {
-        if (scan_.records.empty()) return block_octets;
+        if (scan_.records.empty()) return block_bytes;
         const auto& last = scan_.records.back();
-        return last.offset + record_octets(last.header.body_octets);
+        return last.offset + record_bytes(last.header.body_bytes);
     }
 
     [[nodiscard]] std::optional<RecordHeader> header_at(std::uint64_t offset) const {
-        if (offset + record_header_octets > octets_.size()) return std::nullopt;
-        return decode_header(octets_.subspan(offset, record_header_octets), id_);
+        if (offset + record_header_bytes > bytes_.size()) return std::nullopt;
+        return decode_header(bytes_.subspan(offset, record_header_bytes), id_);
     }
 
     [[nodiscard]] bool follows(const RecordHeader& header) const {
@@ -53,8 +53,8 @@ private:
     }
 
     [[nodiscard]] std::optional<ByteSpan> body_of(std::uint64_t offset, const RecordHeader& header) const {
-        if (offset + record_octets(header.body_octets) > octets_.size()) return std::nullopt;
-        return octets_.subspan(offset + record_header_octets, header.body_octets);
+        if (offset + record_bytes(header.body_bytes) > bytes_.size()) return std::nullopt;
+        return bytes_.subspan(offset + record_header_bytes, header.body_bytes);
     }
 
     bool accept() {
@@ -70,15 +70,15 @@ private:
         LocatedRecord record{header, offset, good, std::nullopt};
         if (header.kind == RecordKind::snapshot) record.snapshot = snapshot_of(header, body);
         scan_.records.push_back(std::move(record));
-        at_ = offset + record_octets(header.body_octets);
+        at_ = offset + record_bytes(header.body_bytes);
     }
 
     // Between the end of a batch and the block where the next one starts lie zeros.
     bool skip_padding() {
-        const auto next = aligned(at_, block_octets);
+        const auto next = aligned(at_, block_bytes);
         if (next == at_) return false;
-        const auto rest = octets_.subspan(at_, std::min<std::uint64_t>(next, octets_.size()) - at_);
-        if (std::ranges::any_of(rest, [](auto octet) { return octet != 0; })) return false;
+        const auto rest = bytes_.subspan(at_, std::min<std::uint64_t>(next, bytes_.size()) - at_);
+        if (std::ranges::any_of(rest, [](auto byte) { return byte != 0; })) return false;
         at_ = next;
         return true;
     }
@@ -87,21 +87,21 @@ private:
     bool step_over_damage() {
         if (!candidates_) collect_candidates();
         const Candidate* next = nullptr;
-        const Candidate* witness = nullptr;  // the one that calls most octets durable
+        const Candidate* witness = nullptr;  // the one that calls most bytes durable
         for (const auto& candidate : *candidates_) {
             if (candidate.offset < at_ || !comes_later(candidate.header)) continue;
             if (next == nullptr) next = &candidate;
-            if (witness == nullptr || witness->header.durable_octets < candidate.header.durable_octets)
+            if (witness == nullptr || witness->header.durable_bytes < candidate.header.durable_bytes)
                 witness = &candidate;
         }
         if (next == nullptr) return false;
-        const auto durable = witness->header.durable_octets;
+        const auto durable = witness->header.durable_bytes;
         // Not where we are: records that have become zeros were taken for padding.
         if (role_ == SegmentRole::tail && durable <= end_of_records()) return false;
 
         const auto body = body_of(next->offset, next->header);
         const auto good = body && crc32c(*body) == next->header.body_crc;
-        const auto begins_batch = next->header.durable_octets == next->offset;
+        const auto begins_batch = next->header.durable_bytes == next->offset;
         if (role_ == SegmentRole::tail && next->offset >= durable && !(good && begins_batch)) {
             // Corruption up to the last flush, and behind it a torn batch, which does not count.
             scan_.lost_up_to = witness->header.durable;
@@ -120,31 +120,31 @@ private:
     // Every header of this segment behind here, whether or not it stands where one is expected.
     void collect_candidates() {
         candidates_.emplace();
-        for (auto offset = at_; offset + record_header_octets <= octets_.size(); offset += record_alignment) {
-            if (get<std::uint32_t>(octets_.data() + offset) != record_magic) continue;
+        for (auto offset = at_; offset + record_header_bytes <= bytes_.size(); offset += record_alignment) {
+            if (get<std::uint32_t>(bytes_.data() + offset) != record_magic) continue;
             if (const auto header = header_at(offset)) candidates_->push_back({offset, *header});
         }
     }
 
-    ByteSpan octets_;
+    ByteSpan bytes_;
     SegmentId id_;
     SegmentRole role_;
-    std::uint64_t at_{block_octets};
+    std::uint64_t at_{block_bytes};
     std::optional<std::vector<Candidate>> candidates_;
     SegmentScan scan_;
 };
 
 }  // namespace
 
-SegmentScan scan_segment(ByteSpan octets, const SegmentName& name, SegmentRole role) {
-    return Scanner{octets, name, role}.run();
+SegmentScan scan_segment(ByteSpan bytes, const SegmentName& name, SegmentRole role) {
+    return Scanner{bytes, name, role}.run();
 }
 
 std::optional<SnapshotBody> snapshot_of(const RecordHeader& header, ByteSpan body) {
-    if (header.kind != RecordKind::snapshot || body.size() != header.body_octets) return std::nullopt;
+    if (header.kind != RecordKind::snapshot || body.size() != header.body_bytes) return std::nullopt;
     // The mark stands in front of the payload: mostly the prefix alone proves it, and a payload that cannot be
     // read does not cost the mark.
-    const auto prefix = body.first(std::min<std::size_t>(body.size(), prefix_octets));
+    const auto prefix = body.first(std::min<std::size_t>(body.size(), prefix_bytes));
     const auto proved = header.data_at <= prefix.size() && crc32c(prefix) == header.prefix_crc;
     if (!proved && crc32c(body) != header.body_crc) return std::nullopt;
     return decode_snapshot_head(body.first(header.data_at), header.position);

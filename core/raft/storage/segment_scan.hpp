@@ -1,4 +1,4 @@
-// Which records stand in a segment, told from its octets alone. A bad record at the very end is a torn write
+// Which records stand in a segment, told from its bytes alone. A bad record at the very end is a torn write
 // and does not count; a bad one that a later record calls durable is corruption and is reported, never cut.
 // Pure.
 #pragma once
@@ -32,7 +32,7 @@ struct SegmentScan {
     std::vector<std::uint64_t> leftovers;  ///< of a torn batch: must be wiped before anything is appended
 };
 
-[[nodiscard]] SegmentScan scan_segment(ByteSpan octets, const SegmentName& name, SegmentRole role);
+[[nodiscard]] SegmentScan scan_segment(ByteSpan bytes, const SegmentName& name, SegmentRole role);
 
 /// The mark in a snapshot record's body, if what proves it is whole.
 [[nodiscard]] std::optional<SnapshotBody> snapshot_of(const RecordHeader& header, ByteSpan body);

@@ -9,14 +9,14 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr std::size_t fixed_octets = 20;  // configuration index, first kept, flags
+constexpr std::size_t fixed_bytes = 20;  // configuration index, first kept, flags
 constexpr std::uint32_t discard_flag = 1;
 
 }  // namespace
 
 Bytes encode_snapshot_head(const consensus::SnapshotMark& mark, bool discard_log) {
     const auto configuration = wire::encode_configuration(mark.configuration);
-    std::vector<std::uint8_t> out(fixed_octets);
+    std::vector<std::uint8_t> out(fixed_bytes);
     put(out.data(), mark.configuration_index.value());
     put(out.data() + 8, mark.first_kept.value());
     put(out.data() + 16, discard_log ? discard_flag : 0U);
@@ -25,8 +25,8 @@ Bytes encode_snapshot_head(const consensus::SnapshotMark& mark, bool discard_log
 }
 
 std::optional<SnapshotBody> decode_snapshot_head(ByteSpan head, consensus::Position last) {
-    if (head.size() < fixed_octets) return std::nullopt;
-    auto configuration = wire::decode_configuration(head.subspan(fixed_octets));
+    if (head.size() < fixed_bytes) return std::nullopt;
+    auto configuration = wire::decode_configuration(head.subspan(fixed_bytes));
     if (!configuration) return std::nullopt;
 
     SnapshotBody body;

@@ -14,16 +14,16 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr std::size_t slot_octets = 4096;
+constexpr std::size_t slot_bytes = 4096;
 constexpr FileMagic vote_magic{'C', 'N', 'D', 'V', 'O', 'T', 'E', '\n'};
-constexpr std::size_t slot_crc_at = slot_octets - 4;
+constexpr std::size_t slot_crc_at = slot_bytes - 4;
 constexpr std::size_t candidate_at = 44;
 constexpr std::size_t acked_end_term_at = 4068;
 constexpr std::size_t acked_end_index_at = 4076;
 constexpr std::size_t segment_at = 4084;
 constexpr std::size_t max_candidate = acked_end_term_at - candidate_at;
 
-using Slot = std::array<std::uint8_t, slot_octets>;
+using Slot = std::array<std::uint8_t, slot_bytes>;
 
 struct Decoded {
     consensus::HardState state;
@@ -51,14 +51,14 @@ std::optional<Decoded> decode_slot(ByteSpan slot) {
     const auto* const at = slot.data();
     if (look_at_preamble(slot, vote_magic) != Preamble::ours) return std::nullopt;
     if (get<std::uint32_t>(at + slot_crc_at) != crc32c(slot.first(slot_crc_at))) return std::nullopt;
-    const auto octets = get<std::uint32_t>(at + 40);
-    if (octets > max_candidate) return std::nullopt;
+    const auto bytes = get<std::uint32_t>(at + 40);
+    if (bytes > max_candidate) return std::nullopt;
 
     Decoded decoded;
     decoded.sequence = get<std::uint64_t>(at + 16);
     decoded.state.term = Term{get<std::uint64_t>(at + 24)};
     decoded.state.vote_term = Term{get<std::uint64_t>(at + 32)};
-    decoded.state.vote_candidate = as_text(slot.subspan(candidate_at, octets));
+    decoded.state.vote_candidate = as_text(slot.subspan(candidate_at, bytes));
     decoded.state.acked_end.term = Term{get<std::uint64_t>(at + acked_end_term_at)};
     decoded.state.acked_end.index = LogIndex{get<std::uint64_t>(at + acked_end_index_at)};
     decoded.segment = get<std::uint64_t>(at + segment_at);
@@ -79,15 +79,15 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
         if (file.error().code == ENOENT) return std::optional<Found>{};
         return store_error(file.error());
     }
-    std::array<std::uint8_t, 2 * slot_octets> octets{};
+    std::array<std::uint8_t, 2 * slot_bytes> bytes{};
     std::optional<FileError> refused;  // a slot that the disk does not give back is a bad one
-    for (std::size_t at = 0; at < octets.size(); at += slot_octets) {
-        const auto got = read_all(**file, at, ByteSpace{octets}.subspan(at, slot_octets));
+    for (std::size_t at = 0; at < bytes.size(); at += slot_bytes) {
+        const auto got = read_all(**file, at, ByteSpace{bytes}.subspan(at, slot_bytes));
         if (!got) refused = got.error();
     }
 
-    const ByteSpan first = ByteSpan{octets}.first(slot_octets);
-    const ByteSpan second = ByteSpan{octets}.subspan(slot_octets);
+    const ByteSpan first = ByteSpan{bytes}.first(slot_bytes);
+    const ByteSpan second = ByteSpan{bytes}.subspan(slot_bytes);
     for (const auto slot : {first, second})
         if (look_at_preamble(slot, vote_magic) == Preamble::newer) return newer_format(path);
 
@@ -140,7 +140,7 @@ Result<void, StoreError> VoteFile::write(const consensus::HardState& state) {
     if (state.vote_candidate.size() > max_candidate)
         return StoreError{StoreErrc::io, file_->path(),
                           file_->path() + ": a candidate's address of " +
-                              std::to_string(state.vote_candidate.size()) + " octets does not fit (at most " +
+                              std::to_string(state.vote_candidate.size()) + " bytes does not fit (at most " +
                               std::to_string(max_candidate) + ")"};
     state_ = state;
     ++sequence_;
@@ -158,9 +158,9 @@ Result<bool, StoreError> VoteFile::saw_segment(std::uint64_t ordinal) {
 }
 
 FileResult<void> VoteFile::write_slot(int slot) {
-    const auto octets = encode_slot(state_, sequence_, segment_);
-    const auto offset = static_cast<std::uint64_t>(slot) * slot_octets;
-    if (const auto written = write_all(*file_, offset, ByteSpan{octets}); !written) return written.error();
+    const auto bytes = encode_slot(state_, sequence_, segment_);
+    const auto offset = static_cast<std::uint64_t>(slot) * slot_bytes;
+    if (const auto written = write_all(*file_, offset, ByteSpan{bytes}); !written) return written.error();
     return file_->sync();
 }
 

@@ -26,7 +26,7 @@ namespace {
 
 // Until descriptors are free again.
 constexpr std::chrono::milliseconds accept_pause{100};
-// How long a peer that has sent its last octet may still wait for answers.
+// How long a peer that has sent its last byte may still wait for answers.
 constexpr std::chrono::milliseconds farewell{10000};
 constexpr std::size_t refusals_said = 64;
 // A sender's address stands at the very beginning of what Go sends; later it is not searched for.
@@ -87,7 +87,7 @@ asio::awaitable<void> Acceptor::accept() {
         if (!options_.allowed.admits(from.address())) {
             ++stats_.not_allowed;
             refused(from.address());
-            continue;  // closed before an octet is read
+            continue;  // closed before a byte is read
         }
         ++stats_.accepted;
         tune(socket);
@@ -108,7 +108,7 @@ void Acceptor::refused(const asio::ip::address& from) {
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
-    while (co_await peer->owes_less(options_.max_owed_requests, options_.max_owed_octets)) {
+    while (co_await peer->owes_less(options_.max_owed_requests, options_.max_owed_bytes)) {
         const auto whole = co_await next_request(peer);
         if (!whole) break;
         auto request = wire::decode_request(*whole);
@@ -124,26 +124,26 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
         }
         judge(peer, asked->from.id.text(), asked->from.address);
         peer->sender = asked->from.id;
-        auto octets = whole->size();
+        auto bytes = whole->size();
         if (rpc == wire::Rpc::install_snapshot) {
-            auto payload = co_await read_snapshot(peer, asked->snapshot_octets, !asked->refusal);
+            auto payload = co_await read_snapshot(peer, asked->snapshot_bytes, !asked->refusal);
             if (!payload) break;
-            octets += payload->size();
+            bytes += payload->size();
             if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&asked->message))
                 snapshot->payload = std::move(*payload);
         }
-        deliver(peer, rpc, std::move(*asked), octets);
+        deliver(peer, rpc, std::move(*asked), bytes);
     }
     left(peer);
     if (peer->ended && !peer->owed().empty()) {
-        peer->expect_octets_within(farewell);
+        peer->expect_bytes_within(farewell);
         static_cast<void>(co_await peer->owes_less(1, 1));
     }
     peer->close("closed by the peer");
     forget(peer);
 }
 
-// The octets of one whole request, or nothing: the connection has ended or must end.
+// The bytes of one whole request, or nothing: the connection has ended or must end.
 asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
     wire::RequestDecoder decoder;
     bool begun = false;
@@ -158,7 +158,7 @@ asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
             peer->calm();
             co_return peer->received.take(**end);
         }
-        if (peer->received.size() >= options_.max_message_octets) {
+        if (peer->received.size() >= options_.max_message_bytes) {
             undecodable(peer, "request larger than the limit");
             co_return std::nullopt;
         }
@@ -166,7 +166,7 @@ asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
             if (!co_await peer->read_more()) co_return std::nullopt;
             continue;
         }
-        if (!std::exchange(begun, true)) peer->expect_octets_within(options_.unidentified_timeout);
+        if (!std::exchange(begun, true)) peer->expect_bytes_within(options_.unidentified_timeout);
         if (peer->stranger && looked_at < address_comes_within) {
             looked_at = std::min(peer->received.size(), address_comes_within);
             const auto sender = wire::sender_so_far(Bytes{nullptr, peer->received.span().first(looked_at)});
@@ -179,7 +179,7 @@ asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
 // Members may take their time as long as something comes; a stranger has one span for the whole message.
 asio::awaitable<bool> Acceptor::read_inside_message(Peer peer) {
     if (!make_room(peer)) co_return false;
-    if (!peer->stranger) peer->expect_octets_within(options_.member_patience);
+    if (!peer->stranger) peer->expect_bytes_within(options_.member_time_limit);
     co_return co_await peer->read_more();
 }
 
@@ -195,13 +195,13 @@ bool Acceptor::make_room(const Peer& peer) {
 }
 
 // Reads everything before any answer, kept or not, or the next request would begin inside the snapshot.
-asio::awaitable<std::optional<Bytes>> Acceptor::read_snapshot(Peer peer, std::uint64_t octets, bool keep) {
-    if (octets > options_.max_message_octets) {
+asio::awaitable<std::optional<Bytes>> Acceptor::read_snapshot(Peer peer, std::uint64_t bytes, bool keep) {
+    if (bytes > options_.max_message_bytes) {
         undecodable(peer, "snapshot larger than the limit");
         co_return std::nullopt;
     }
-    if (peer->stranger) peer->expect_octets_within(options_.unidentified_timeout);
-    auto missing = static_cast<std::size_t>(octets);
+    if (peer->stranger) peer->expect_bytes_within(options_.unidentified_timeout);
+    auto missing = static_cast<std::size_t>(bytes);
     while (!keep && missing > peer->received.size()) {
         missing -= peer->received.size();
         peer->received.drop(peer->received.size());
@@ -223,9 +223,9 @@ void Acceptor::judge(const Peer& peer, const std::string& id, const std::string&
     if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
 }
 
-void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t octets) {
+void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes) {
     const Exchange exchange{++last_exchange_};
-    peer->owe({exchange, rpc, octets, std::nullopt});
+    peer->owe({exchange, rpc, bytes, std::nullopt});
     if (asked.refusal) return peer->answer(exchange, wire::encode(*asked.refusal));
 
     // Its sender has given the hand-over up: a process that was frozen finds such an order in its socket.

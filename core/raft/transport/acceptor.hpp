@@ -26,13 +26,13 @@
 namespace conductor::transport {
 
 struct AcceptorOptions {
-    std::size_t max_message_octets{1 << 30};  ///< of one request or snapshot
+    std::size_t max_message_bytes{1 << 30};  ///< of one request or snapshot
     UnidentifiedPeerLimits unidentified;
     AllowList allowed;
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
-    std::chrono::milliseconds member_patience{30000};       ///< between two reads inside a message
+    std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
     std::size_t max_owed_requests{64};                      ///< of a connection; it is read no further beyond
-    std::size_t max_owed_octets{64 << 20};
+    std::size_t max_owed_bytes{64 << 20};
 };
 
 struct AcceptorEvents {
@@ -89,11 +89,11 @@ private:
     void refused(const boost::asio::ip::address& from);
     boost::asio::awaitable<void> serve(Peer peer);
     boost::asio::awaitable<std::optional<Bytes>> next_request(Peer peer);
-    boost::asio::awaitable<std::optional<Bytes>> read_snapshot(Peer peer, std::uint64_t octets, bool keep);
+    boost::asio::awaitable<std::optional<Bytes>> read_snapshot(Peer peer, std::uint64_t bytes, bool keep);
     boost::asio::awaitable<bool> read_inside_message(Peer peer);
     [[nodiscard]] bool make_room(const Peer& peer);
     void judge(const Peer& peer, const std::string& id, const std::string& address);
-    void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t octets);
+    void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes);
     void undecodable(const Peer& peer, const std::string& why);
     void evict(consensus::Connection who);
     void left(const Peer& peer);

@@ -99,7 +99,7 @@ asio::awaitable<Result<tcp::socket>> dial(std::string address, Duration limit) {
 
 // An address that swallows packets must not cost the one behind it more than an election can wait: while there
 // is another, each is given a moment only, as Go does, and those that were silent are asked again with
-// patience.
+// timeout.
 asio::awaitable<Result<tcp::socket>> dial(Endpoints endpoints, Duration limit) {
     const auto until = now() + limit;
     error_code failure;

@@ -20,7 +20,7 @@ using consensus::Exchange;
 Inbound::Inbound(consensus::Connection id, tcp::socket socket)
     : id_{id},
       socket_{std::move(socket)},
-      patience_{socket_.get_executor()},
+      time_limit_{socket_.get_executor()},
       answers_{socket_.get_executor()},
       room_{socket_.get_executor()} {}
 
@@ -29,15 +29,15 @@ void Inbound::close(std::string why) {
     closed_ = true;
     why_ = std::move(why);
     error_code ignored;
-    patience_.cancel();
+    time_limit_.cancel();
     answers_.cancel();
     room_.cancel();
     socket_.close(ignored);
 }
 
-void Inbound::expect_octets_within(std::chrono::milliseconds limit) {
-    patience_.expires_after(limit);
-    patience_.async_wait([weak = weak_from_this()](const error_code& error) {
+void Inbound::expect_bytes_within(std::chrono::milliseconds limit) {
+    time_limit_.expires_after(limit);
+    time_limit_.async_wait([weak = weak_from_this()](const error_code& error) {
         if (error) return;
         if (const auto self = weak.lock()) self->close("silent inside a message");
     });
@@ -46,11 +46,11 @@ void Inbound::expect_octets_within(std::chrono::milliseconds limit) {
 asio::awaitable<bool> Inbound::read_more() {
     if (closed_) co_return false;
     const auto room = received.room();
-    const auto [error, octets] = co_await socket_.async_read_some(asio::buffer(room.data(), room.size()),
-                                                                  asio::as_tuple(asio::use_awaitable));
+    const auto [error, bytes] = co_await socket_.async_read_some(asio::buffer(room.data(), room.size()),
+                                                                 asio::as_tuple(asio::use_awaitable));
     if (closed_) co_return false;
     if (!error) {
-        received.grew(octets);
+        received.grew(bytes);
         co_return true;
     }
     ended = error == asio::error::eof;
@@ -68,8 +68,8 @@ asio::awaitable<void> Inbound::sleep(asio::steady_timer& timer) {
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
 }
 
-asio::awaitable<bool> Inbound::owes_less(std::size_t requests, std::size_t octets) {
-    const auto much = [&] { return owed_.size() >= requests || owed_octets_ >= octets; };
+asio::awaitable<bool> Inbound::owes_less(std::size_t requests, std::size_t bytes) {
+    const auto much = [&] { return owed_.size() >= requests || owed_bytes_ >= bytes; };
     while (!closed_ && !owed_.empty() && much()) co_await sleep(room_);
     co_return !closed_;
 }
@@ -82,7 +82,7 @@ asio::awaitable<void> Inbound::send_answers() {
         while (!owed_.empty() && owed_.front().answer) {
             due.push_back(std::move(*owed_.front().answer));
             buffers.emplace_back(due.back().data(), due.back().size());
-            owed_octets_ -= owed_.front().octets;
+            owed_bytes_ -= owed_.front().bytes;
             owed_.pop_front();
         }
         if (due.empty()) {
@@ -98,7 +98,7 @@ asio::awaitable<void> Inbound::send_answers() {
 }
 
 void Inbound::owe(Owed owed) {
-    owed_octets_ += owed.octets;
+    owed_bytes_ += owed.bytes;
     owed_.push_back(std::move(owed));
 }
 
@@ -107,10 +107,10 @@ const Inbound::Owed* Inbound::find(Exchange exchange) const {
     return place == owed_.end() ? nullptr : &*place;
 }
 
-void Inbound::answer(Exchange exchange, Bytes octets) {
+void Inbound::answer(Exchange exchange, Bytes bytes) {
     const auto place = std::ranges::find(owed_, exchange, &Owed::exchange);
     if (place == owed_.end() || place->answer) return;
-    place->answer = std::move(octets);
+    place->answer = std::move(bytes);
     answers_.cancel();
 }
 

@@ -29,8 +29,8 @@ namespace {
 
 // One that goes and one for a leader that was elected again meanwhile.
 constexpr std::size_t max_snapshots = 2;
-constexpr std::size_t snapshot_time_scale = 262144;  // octets for which Go grants one time-out (raft-wire 1.6)
-constexpr std::size_t max_answer_octets = 1 << 20;
+constexpr std::size_t snapshot_time_scale = 262144;  // bytes for which Go grants one time-out (raft-wire 1.6)
+constexpr std::size_t max_answer_bytes = 1 << 20;
 
 // Their times are the evidence that a peer lives, so one that is late must not keep the next from leaving; a Go
 // peer reads ahead and answers in order.
@@ -59,7 +59,7 @@ asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const Question& ques
                                        const LinkEvents& events) {
     Outcome outcome;
     std::vector<asio::const_buffer> buffers;
-    for (const auto& piece : question.octets) buffers.emplace_back(piece.data(), piece.size());
+    for (const auto& piece : question.bytes) buffers.emplace_back(piece.data(), piece.size());
     const auto [error, written] =
         co_await asio::async_write(socket, buffers, asio::as_tuple(asio::use_awaitable));
     static_cast<void>(written);
@@ -68,15 +68,15 @@ asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const Question& ques
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
     // A peer that refuses may answer and close before it has read everything.
-    while (received.size() <= max_answer_octets) {
+    while (received.size() <= max_answer_bytes) {
         const auto room = received.room();
-        const auto [failure, octets] = co_await socket.async_read_some(asio::buffer(room.data(), room.size()),
-                                                                       asio::as_tuple(asio::use_awaitable));
+        const auto [failure, bytes] = co_await socket.async_read_some(asio::buffer(room.data(), room.size()),
+                                                                      asio::as_tuple(asio::use_awaitable));
         if (failure) {
             if (outcome.why.empty()) outcome.why = failure.message();
             co_return outcome;
         }
-        received.grew(octets);
+        received.grew(bytes);
         const auto framed = decoder.advance(question.rpc, Bytes{nullptr, received.span()});
         if (!framed) {
             outcome.why = "answer: " + framed.error().text;
@@ -126,10 +126,10 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
     question.exchange = exchange;
     question.rpc = wire::rpc_of(fields);
     const auto* append = std::get_if<wire::AppendEntries>(&fields);
-    question.octets =
+    question.bytes =
         append != nullptr && !entries.empty() ? wire::encode(*append, entries) : wire::encode(fields);
-    if (!payload.empty()) question.octets.push_back(std::move(payload));
-    question.size = wire::size_of(question.octets);
+    if (!payload.empty()) question.bytes.push_back(std::move(payload));
+    question.size = wire::size_of(question.bytes);
 
     if (append != nullptr) return ask(append->entries_are_nil ? heartbeats_ : bulk_, std::move(question));
     if (question.rpc == wire::Rpc::timeout_now) {

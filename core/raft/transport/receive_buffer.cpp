@@ -36,17 +36,17 @@ std::span<std::uint8_t> ReceiveBuffer::room() {
     return {memory_.get() + size_, capacity_ - size_};
 }
 
-void ReceiveBuffer::grew(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= capacity_ - size_);
-    size_ += octets;
+void ReceiveBuffer::grew(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= capacity_ - size_);
+    size_ += bytes;
 }
 
-Bytes ReceiveBuffer::take(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= size_);
-    if (octets > first_capacity) large_ = octets + octets / 8;  // the next block is seldom of exactly that size
-    if (octets < capacity_ / 2) {
-        auto message = Bytes::copy_of(span().first(octets));
-        drop(octets);
+Bytes ReceiveBuffer::take(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= size_);
+    if (bytes > first_capacity) large_ = bytes + bytes / 8;  // the next block is seldom of exactly that size
+    if (bytes < capacity_ / 2) {
+        auto message = Bytes::copy_of(span().first(bytes));
+        drop(bytes);
         if (size_ == 0 && capacity_ > first_capacity) {
             memory_ = nullptr;
             capacity_ = 0;
@@ -54,22 +54,22 @@ Bytes ReceiveBuffer::take(std::size_t octets) {
         return message;
     }
     const std::shared_ptr<std::uint8_t[]> handed_over{std::move(memory_)};
-    const auto left = size_ - octets;
+    const auto left = size_ - bytes;
     size_ = 0;
     capacity_ = 0;
     memory_ = nullptr;
     if (left != 0) {
         reallocate(std::max(first_capacity, left));
-        std::memcpy(memory_.get(), handed_over.get() + octets, left);
+        std::memcpy(memory_.get(), handed_over.get() + bytes, left);
         size_ = left;
     }
-    return {handed_over, ByteSpan{handed_over.get(), octets}};
+    return {handed_over, ByteSpan{handed_over.get(), bytes}};
 }
 
-void ReceiveBuffer::drop(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= size_);
-    size_ -= octets;
-    if (size_ != 0) std::memmove(memory_.get(), memory_.get() + octets, size_);
+void ReceiveBuffer::drop(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= size_);
+    size_ -= bytes;
+    if (size_ != 0) std::memmove(memory_.get(), memory_.get() + bytes, size_);
 }
 
 }  // namespace conductor::transport

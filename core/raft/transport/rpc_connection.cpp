@@ -20,10 +20,10 @@ using boost::system::error_code;
 namespace {
 
 // No answer comes near this; who sends more speaks something else.
-constexpr std::size_t max_pipelined_answer_octets = 1 << 20;
+constexpr std::size_t max_pipelined_answer_bytes = 1 << 20;
 // The slowest link that we count on, 1 MB/s. A limit that knew nothing of the size would cut a large entry off
 // and send it again for ever.
-constexpr std::size_t octets_per_ms = 1000;
+constexpr std::size_t bytes_per_ms = 1000;
 
 }  // namespace
 
@@ -51,7 +51,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     // Closes the connection unless told otherwise in time, which is `limit` and what the oldest question needs
     // to travel.
     void expect_answer_within(std::chrono::milliseconds limit) {
-        deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / octets_per_ms});
+        deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms});
         deadline.async_wait([weak = weak_from_this()](const error_code& error) {
             if (error) return;
             if (const auto self = weak.lock()) self->time_out();
@@ -87,8 +87,8 @@ RpcConnection::RpcConnection(asio::any_io_executor executor, TaskGroup& tasks, c
 }
 
 bool RpcConnection::ask(Question question) {
-    if (!queue_.empty() && queued_octets_ + question.size > options_.queued_octets) return false;
-    queued_octets_ += question.size;
+    if (!queue_.empty() && queued_bytes_ + question.size > options_.queued_bytes) return false;
+    queued_bytes_ += question.size;
     queue_.push_back(std::move(question));
     wake_.cancel();
     return true;
@@ -120,7 +120,7 @@ asio::awaitable<void> RpcConnection::work() {
         auto socket = co_await dial(address, options_.dial_limit);
         if (!socket) {
             const auto why = failed_dial(address, socket.error());
-            queued_octets_ = 0;
+            queued_bytes_ = 0;
             for (const auto& question : std::exchange(queue_, {})) give_up(question, why);
             continue;
         }
@@ -144,15 +144,15 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         }
         auto& question = connection->in_flight.emplace_back(std::move(queue_.front()));
         queue_.pop_front();
-        queued_octets_ -= question.size;
+        queued_bytes_ -= question.size;
         question.sent = Sent::perhaps;  // and stays so when it is asked once more
         if (connection->in_flight.size() == 1) connection->expect_answer_within(options_.answer_limit);
 
         std::vector<asio::const_buffer> buffers;
-        buffers.reserve(question.octets.size());
-        for (const auto& piece : question.octets) buffers.emplace_back(piece.data(), piece.size());
+        buffers.reserve(question.bytes.size());
+        for (const auto& piece : question.bytes) buffers.emplace_back(piece.data(), piece.size());
         // An early answer may end the question while it is still being written.
-        const auto kept = question.octets;
+        const auto kept = question.bytes;
         const auto [error, written] =
             co_await asio::async_write(connection->socket, buffers, asio::as_tuple(asio::use_awaitable));
         static_cast<void>(written);
@@ -163,7 +163,7 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
 asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection) {
     while (!connection->closed) {
         const auto room = connection->received.room();
-        const auto [error, octets] = co_await connection->socket.async_read_some(
+        const auto [error, bytes] = co_await connection->socket.async_read_some(
             asio::buffer(room.data(), room.size()), asio::as_tuple(asio::use_awaitable));
         if (connection->closed) break;
         if (error) {
@@ -173,7 +173,7 @@ asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection
             if (broke_) broke_();
             break;
         }
-        connection->received.grew(octets);
+        connection->received.grew(bytes);
         if (!take_answers(*connection)) connection->worn = false;
     }
     wake_.cancel();
@@ -193,7 +193,7 @@ bool RpcConnection::take_answers(Connection& connection) {
             return false;
         }
         if (!*framed) {
-            if (connection.received.size() <= max_pipelined_answer_octets) return true;
+            if (connection.received.size() <= max_pipelined_answer_bytes) return true;
             connection.close("answer: longer than a mebibyte");
             return false;
         }
@@ -226,7 +226,7 @@ void RpcConnection::settle(Connection& connection) {
             continue;
         }
         question->repeatable = false;
-        queued_octets_ += question->size;
+        queued_bytes_ += question->size;
         queue_.push_front(std::move(*question));
     }
     for (auto& question : lost) {

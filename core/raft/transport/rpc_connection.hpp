@@ -25,7 +25,7 @@ namespace conductor::transport {
 
 /// What is known of a request without an answer.
 enum class Sent {
-    never,    ///< no octet of it can have reached the peer
+    never,    ///< no byte of it can have reached the peer
     perhaps,  ///< it may have been obeyed
     hung_up,  ///< the same, and the peer has closed the connection upon it
 };
@@ -52,14 +52,14 @@ struct RpcConnectionOptions {
     std::chrono::milliseconds dial_limit{5000};
     /// From sending, or from the answer before (raft-wire 1.6), and a second more for each MB of the question.
     std::chrono::milliseconds answer_limit{5000};
-    std::size_t in_flight{2};             ///< more appends turn into latency at a Go peer (raft #541)
-    std::size_t queued_octets{64 << 20};  ///< one request is always taken
+    std::size_t in_flight{2};            ///< more appends turn into latency at a Go peer (raft #541)
+    std::size_t queued_bytes{64 << 20};  ///< one request is always taken
 };
 
 struct Question {
     consensus::Exchange exchange;
     wire::Rpc rpc{};
-    wire::Pieces octets;
+    wire::Pieces bytes;
     std::size_t size{0};
     bool repeatable{true};
     Sent sent{Sent::never};
@@ -100,7 +100,7 @@ private:
     LinkEvents events_;
     std::function<void()> broke_;
     std::deque<Question> queue_;
-    std::size_t queued_octets_{0};
+    std::size_t queued_bytes_{0};
     std::shared_ptr<Connection> connection_;
     boost::asio::steady_timer wake_;
 };

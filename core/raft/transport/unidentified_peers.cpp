@@ -12,19 +12,19 @@ std::optional<Connection> UnidentifiedPeers::enter(Connection who) {
     return held_.begin()->first;
 }
 
-std::optional<Connection> UnidentifiedPeers::holds(Connection who, std::size_t octets) {
+std::optional<Connection> UnidentifiedPeers::holds(Connection who, std::size_t bytes) {
     const auto place = held_.find(who);
     if (place == held_.end()) return std::nullopt;
-    octets_ = octets_ - place->second + octets;
-    place->second = octets;
-    if (octets_ <= limits_.octets) return std::nullopt;
+    bytes_ = bytes_ - place->second + bytes;
+    place->second = bytes;
+    if (bytes_ <= limits_.bytes) return std::nullopt;
     return std::ranges::max_element(held_, {}, [](const auto& held) { return held.second; })->first;
 }
 
 void UnidentifiedPeers::leave(Connection who) {
     const auto place = held_.find(who);
     if (place == held_.end()) return;
-    octets_ -= place->second;
+    bytes_ -= place->second;
     held_.erase(place);
 }
 

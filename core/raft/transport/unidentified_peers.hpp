@@ -14,7 +14,7 @@ namespace conductor::transport {
 
 struct UnidentifiedPeerLimits {
     std::size_t sockets{256};
-    std::size_t octets{64 << 20};
+    std::size_t bytes{64 << 20};
 };
 
 class UnidentifiedPeers {
@@ -23,18 +23,18 @@ public:
 
     /// A new connection. Who must go for it: the oldest one.
     [[nodiscard]] std::optional<consensus::Connection> enter(consensus::Connection who);
-    /// `who` now holds that many octets. Who must go: the one with most, perhaps `who`.
-    [[nodiscard]] std::optional<consensus::Connection> holds(consensus::Connection who, std::size_t octets);
+    /// `who` now holds that many bytes. Who must go: the one with most, perhaps `who`.
+    [[nodiscard]] std::optional<consensus::Connection> holds(consensus::Connection who, std::size_t bytes);
     /// Closed, or known by now.
     void leave(consensus::Connection who);
 
     [[nodiscard]] std::size_t sockets() const noexcept { return held_.size(); }
-    [[nodiscard]] std::size_t octets() const noexcept { return octets_; }
+    [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
 private:
     UnidentifiedPeerLimits limits_;
     std::map<consensus::Connection, std::size_t> held_;  // numbered in the order of their coming
-    std::size_t octets_{0};
+    std::size_t bytes_{0};
 };
 
 }  // namespace conductor::transport

@@ -15,14 +15,14 @@ namespace {
 // Copying less than this is cheaper than one more piece in a gathered write.
 constexpr std::size_t worth_sharing = 4096;
 
-// Collects small octets and lets large ones pass by reference.
+// Collects small bytes and lets large ones pass by reference.
 class Gathering {
 public:
     [[nodiscard]] Writer& writer() noexcept { return writer_; }
-    void add(const Bytes& octets) {
-        if (octets.size() < worth_sharing) return writer_.verbatim(octets.span());
+    void add(const Bytes& bytes) {
+        if (bytes.size() < worth_sharing) return writer_.verbatim(bytes.span());
         flush();
-        pieces_.push_back(octets);
+        pieces_.push_back(bytes);
     }
     [[nodiscard]] Pieces take() {
         flush();
@@ -37,9 +37,9 @@ private:
     Pieces pieces_;
 };
 
-void field(Writer& writer, std::string_view key, const Bytes& octets) {
+void field(Writer& writer, std::string_view key, const Bytes& bytes) {
     writer.raw(key);
-    write_octets(writer, octets);
+    write_bytes(writer, bytes);
 }
 void field(Writer& writer, std::string_view key, bool value) {
     writer.raw(key);
@@ -56,7 +56,7 @@ void field(Writer& writer, std::string_view key, Ordinal<Tag> value) {
 }
 
 void begin(Writer& writer, Rpc rpc, std::size_t fields) {
-    writer.unsigned_number(static_cast<std::uint8_t>(rpc));  // a fixint is its own octet
+    writer.unsigned_number(static_cast<std::uint8_t>(rpc));  // a fixint is its own byte
     writer.map(fields);
 }
 

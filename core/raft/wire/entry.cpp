@@ -46,12 +46,12 @@ Stamp read_stamp(msgpack::Reader& reader) {
     const auto head = reader.peek();
     const auto object = reader.object();
     if (!reader.ok()) return stamp;
-    if (!is_time(*head, object.span()) || object.size() > stamp.octets.size()) {
+    if (!is_time(*head, object.span()) || object.size() > stamp.bytes.size()) {
         reader.fail("AppendedAt has no form of a time");
         return stamp;
     }
-    stamp.octets.fill(0);
-    std::copy(object.span().begin(), object.span().end(), stamp.octets.begin());
+    stamp.bytes.fill(0);
+    std::copy(object.span().begin(), object.span().end(), stamp.bytes.begin());
     stamp.size = static_cast<std::uint8_t>(object.size());
     return stamp;
 }
@@ -101,9 +101,9 @@ Result<Configuration, ErrorText> decode_peers(const Bytes& encoded) {
     return configuration;
 }
 
-void write_octets(msgpack::Writer& writer, const Bytes& octets) {
-    if (octets.data() == nullptr) return writer.nil();
-    writer.raw(octets.span());
+void write_bytes(msgpack::Writer& writer, const Bytes& bytes) {
+    if (bytes.data() == nullptr) return writer.nil();
+    writer.raw(bytes.span());
 }
 
 EncodedEntry encode_entry(const Entry& entry) {
@@ -114,7 +114,7 @@ EncodedEntry encode_entry(const Entry& entry) {
         CONDUCTOR_CHECK(entry.type == EntryType::configuration);
         CONDUCTOR_CHECK(entry.configuration != nullptr);
         encoded.data = encode_configuration(*entry.configuration);
-        encoded.facts.octets = encoded.data.size();
+        encoded.facts.bytes = encoded.data.size();
     }
 
     msgpack::Writer head;
@@ -131,7 +131,7 @@ EncodedEntry encode_entry(const Entry& entry) {
 
     msgpack::Writer tail;
     tail.raw("Extensions");
-    write_octets(tail, entry.extensions);
+    write_bytes(tail, entry.extensions);
     tail.raw("Index");
     tail.unsigned_number(entry.position.index.value());
     tail.raw("Term");
@@ -151,8 +151,8 @@ Entry read_entry(msgpack::Reader& reader) {
     std::uint64_t type = 0;
     reader.fields(entry_fields, [&](std::string_view key) {
         if (key == "AppendedAt") return entry.appended_at = read_stamp(reader), true;
-        if (key == "Data") return entry.data = reader.octets(), true;
-        if (key == "Extensions") return entry.extensions = reader.octets(), true;
+        if (key == "Data") return entry.data = reader.bytes(), true;
+        if (key == "Extensions") return entry.extensions = reader.bytes(), true;
         if (key == "Index") return entry.position.index = LogIndex{reader.unsigned_number()}, true;
         if (key == "Term") return entry.position.term = Term{reader.unsigned_number()}, true;
         if (key == "Type") return type = reader.unsigned_number(), true;
@@ -180,7 +180,7 @@ Entry read_entry(msgpack::Reader& reader) {
 Result<Entry, ErrorText> decode_entry(Bytes encoded) {
     msgpack::Reader reader{std::move(encoded)};
     auto entry = read_entry(reader);
-    if (reader.ok() && !reader.at_end()) reader.fail("octets behind the entry");
+    if (reader.ok() && !reader.at_end()) reader.fail("bytes behind the entry");
     if (!reader.ok()) return reader.failure();
     return entry;
 }
@@ -227,8 +227,8 @@ Stamp stamp_of(std::chrono::system_clock::time_point when) {
 
     Stamp stamp;
     for (std::size_t i = 0; i < 8; ++i)
-        stamp.octets[2 + i] = static_cast<std::uint8_t>(since_year_one >> (56 - 8 * i));
-    for (std::size_t i = 0; i < 4; ++i) stamp.octets[10 + i] = static_cast<std::uint8_t>(nanos >> (24 - 8 * i));
+        stamp.bytes[2 + i] = static_cast<std::uint8_t>(since_year_one >> (56 - 8 * i));
+    for (std::size_t i = 0; i < 4; ++i) stamp.bytes[10 + i] = static_cast<std::uint8_t>(nanos >> (24 - 8 * i));
     return stamp;
 }
 

@@ -24,7 +24,7 @@ struct EncodedEntry {
     [[nodiscard]] std::size_t size() const noexcept { return head.size() + data.size() + tail.size(); }
 };
 
-/// Data is nil (c0) for types that carry none; a configuration entry without octets is encoded here.
+/// Data is nil (c0) for types that carry none; a configuration entry without bytes is encoded here.
 [[nodiscard]] EncodedEntry encode_entry(const consensus::Entry& entry);
 
 /// One whole entry and nothing behind it.

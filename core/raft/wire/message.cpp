@@ -17,8 +17,8 @@ namespace {
 // ---- reading: one function a message, each naming its fields
 
 bool read_header_field(Reader& reader, std::string_view key, Header& header) {
-    if (key == "Addr") return header.address = reader.octets(), true;
-    if (key == "ID") return header.id = reader.octets(), true;
+    if (key == "Addr") return header.address = reader.bytes(), true;
+    if (key == "ID") return header.id = reader.bytes(), true;
     if (key == "ProtocolVersion") return header.version = reader.signed_number(), true;
     return false;
 }
@@ -40,7 +40,7 @@ void read_entries(Reader& reader, AppendEntries& message) {
 
 bool read_field(Reader& reader, std::string_view key, AppendEntries& message) {
     if (key == "Entries") return read_entries(reader, message), true;
-    if (key == "Leader") return message.leader = reader.octets(), true;
+    if (key == "Leader") return message.leader = reader.bytes(), true;
     if (key == "LeaderCommitIndex") return message.commit = read_index(reader), true;
     if (key == "PrevLogEntry") return message.prev_index = read_index(reader), true;
     if (key == "PrevLogTerm") return message.prev_term = read_term(reader), true;
@@ -57,7 +57,7 @@ bool read_field(Reader& reader, std::string_view key, AppendEntriesReply& messag
 }
 
 bool read_field(Reader& reader, std::string_view key, RequestVote& message) {
-    if (key == "Candidate") return message.candidate = reader.octets(), true;
+    if (key == "Candidate") return message.candidate = reader.bytes(), true;
     if (key == "LastLogIndex") return message.last_index = read_index(reader), true;
     if (key == "LastLogTerm") return message.last_term = read_term(reader), true;
     if (key == "LeadershipTransfer") return message.transfer = reader.boolean(), true;
@@ -67,7 +67,7 @@ bool read_field(Reader& reader, std::string_view key, RequestVote& message) {
 
 bool read_field(Reader& reader, std::string_view key, RequestVoteReply& message) {
     if (key == "Granted") return message.granted = reader.boolean(), true;
-    if (key == "Peers") return message.peers = reader.octets(), true;
+    if (key == "Peers") return message.peers = reader.bytes(), true;
     if (key == "Term") return message.term = read_term(reader), true;
     return false;
 }
@@ -86,12 +86,12 @@ bool read_field(Reader& reader, std::string_view key, RequestPreVoteReply& messa
 }
 
 bool read_field(Reader& reader, std::string_view key, InstallSnapshot& message) {
-    if (key == "Configuration") return message.configuration = reader.octets(), true;
+    if (key == "Configuration") return message.configuration = reader.bytes(), true;
     if (key == "ConfigurationIndex") return message.configuration_index = read_index(reader), true;
     if (key == "LastLogIndex") return message.last_index = read_index(reader), true;
     if (key == "LastLogTerm") return message.last_term = read_term(reader), true;
-    if (key == "Leader") return message.leader = reader.octets(), true;
-    if (key == "Peers") return message.peers = reader.octets(), true;
+    if (key == "Leader") return message.leader = reader.bytes(), true;
+    if (key == "Peers") return message.peers = reader.bytes(), true;
     if (key == "Size") return message.size = reader.signed_number(), true;
     if (key == "SnapshotVersion") return message.snapshot_version = reader.signed_number(), true;
     if (key == "Term") return message.term = read_term(reader), true;
@@ -133,9 +133,9 @@ Message read_message(Reader& reader, std::span<const std::string_view> declared 
     return message;
 }
 
-std::optional<Rpc> rpc_named(std::uint8_t octet) {
-    if (octet > static_cast<std::uint8_t>(Rpc::request_pre_vote)) return std::nullopt;
-    return static_cast<Rpc>(octet);
+std::optional<Rpc> rpc_named(std::uint8_t byte) {
+    if (byte > static_cast<std::uint8_t>(Rpc::request_pre_vote)) return std::nullopt;
+    return static_cast<Rpc>(byte);
 }
 
 Request read_request(Rpc rpc, Reader& reader) {

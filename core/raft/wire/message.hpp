@@ -1,5 +1,5 @@
 // The ten messages of hashicorp/raft v1.7.3 field by field (raft-wire 1, 3): what Go encoded decodes and
-// encodes to the same octets again, nil and empty kept apart. What the fields mean is wire_protocol.hpp's.
+// encodes to the same bytes again, nil and empty kept apart. What the fields mean is wire_protocol.hpp's.
 // Pure; one owner at a time.
 #pragma once
 
@@ -19,7 +19,7 @@ namespace conductor::wire {
 
 inline constexpr std::int64_t protocol_version = 3;
 
-/// The first octet of a request.
+/// The first byte of a request.
 enum class Rpc : std::uint8_t {
     append_entries = 0,
     request_vote = 1,
@@ -87,7 +87,7 @@ struct InstallSnapshot {
     Bytes peers;
     Bytes configuration;
     LogIndex configuration_index;
-    std::int64_t size{0};  ///< octets that follow the message, without a frame
+    std::int64_t size{0};  ///< bytes that follow the message, without a frame
 };
 struct InstallSnapshotReply {
     Header header;
@@ -114,11 +114,11 @@ struct Reply {
     ReplyBody body;
 };
 
-/// Octets to be sent one after the other; large bodies are shared, small ones gathered.
+/// Bytes to be sent one after the other; large bodies are shared, small ones gathered.
 using Pieces = std::vector<Bytes>;
 [[nodiscard]] std::size_t size_of(const Pieces& pieces);
 
-/// All fields, sorted, behind the type octet.
+/// All fields, sorted, behind the type byte.
 [[nodiscard]] Pieces encode(const Request& request);
 /// With these entries instead of `fields.entries`; never nil.
 [[nodiscard]] Pieces encode(const AppendEntries& fields, std::span<const EncodedEntry> entries);
@@ -127,17 +127,17 @@ using Pieces = std::vector<Bytes>;
 template <class Message>
 struct Framed {
     Message message;
-    std::size_t consumed{0};  ///< octets of the message; what follows is the next one's, or a snapshot's
+    std::size_t consumed{0};  ///< bytes of the message; what follows is the next one's, or a snapshot's
 };
 
-/// Takes one request from octets that arrive piece by piece.
+/// Takes one request from bytes that arrive piece by piece.
 class RequestDecoder {
 public:
-    /// Where the request ends that `received` begins with, type octet included; for who decodes it later, from
+    /// Where the request ends that `received` begins with, type byte included; for who decodes it later, from
     /// a buffer of the right size. Nothing, and errors, as advance().
     [[nodiscard]] Result<std::optional<std::size_t>, ErrorText> find_end(ByteSpan received);
-    /// `received` begins with the type octet and holds all that came since. Nothing: more is needed; call
-    /// again with the same octets and more. After a message the decoder expects the next one.
+    /// `received` begins with the type byte and holds all that came since. Nothing: more is needed; call
+    /// again with the same bytes and more. After a message the decoder expects the next one.
     ///   errors  why the connection must be closed; the decoder is of no more use
     [[nodiscard]] Result<std::optional<Framed<Request>>, ErrorText> advance(const Bytes& received);
 
@@ -159,7 +159,7 @@ private:
     msgpack::Extent body_;
 };
 
-/// Who sends, as far as the octets of an unfinished request tell: Go puts the address first. Empty texts
+/// Who sends, as far as the bytes of an unfinished request tell: Go puts the address first. Empty texts
 /// where nothing is known yet.
 struct SenderSoFar {
     std::string id;

@@ -8,21 +8,21 @@ namespace conductor::wire::msgpack {
 
 namespace {
 
-std::uint64_t big_endian(ByteSpan octets, std::size_t at, std::size_t count) {
+std::uint64_t big_endian(ByteSpan bytes, std::size_t at, std::size_t count) {
     std::uint64_t value = 0;
-    for (std::size_t i = 0; i < count; ++i) value = value << 8U | octets[at + i];
+    for (std::size_t i = 0; i < count; ++i) value = value << 8U | bytes[at + i];
     return value;
 }
 
-std::uint64_t sign_extend(std::uint64_t value, std::size_t octets) {
-    const auto unused = 64U - 8U * static_cast<unsigned>(octets);
+std::uint64_t sign_extend(std::uint64_t value, std::size_t bytes) {
+    const auto unused = 64U - 8U * static_cast<unsigned>(bytes);
     return static_cast<std::uint64_t>(static_cast<std::int64_t>(value << unused) >> unused);
 }
 
-// Markers whose number or length stands in the octets behind them.
+// Markers whose number or length stands in the bytes behind them.
 struct Shape {
     Kind kind{Kind::invalid};
-    std::size_t octets{0};  // of the number or length
+    std::size_t bytes{0};  // of the number or length
     bool is_signed{false};
     bool text{false};
 };
@@ -116,7 +116,7 @@ std::optional<Head> small_head(std::uint8_t marker) {
     }
 }
 
-// Octets of an object that stand behind its head and are no objects themselves.
+// Bytes of an object that stand behind its head and are no objects themselves.
 std::uint64_t body_of(const Head& head) {
     const auto has_body = head.kind == Kind::raw || head.kind == Kind::ext || head.kind == Kind::real;
     return has_body ? head.value : 0;
@@ -153,38 +153,38 @@ std::string_view name_of(Kind kind) {
 
 }  // namespace
 
-std::optional<Head> read_head(ByteSpan octets) {
-    if (octets.empty()) return std::nullopt;
-    const auto marker = octets.front();
+std::optional<Head> read_head(ByteSpan bytes) {
+    if (bytes.empty()) return std::nullopt;
+    const auto marker = bytes.front();
     if (const auto head = small_head(marker)) return head;
 
     if (marker >= 0xd4 && marker <= 0xd8) {
-        if (octets.size() < 2) return std::nullopt;
+        if (bytes.size() < 2) return std::nullopt;
         auto head = small(Kind::ext, std::uint64_t{1} << (marker - 0xd4U));
-        head.ext_type = static_cast<std::int8_t>(octets[1]);
+        head.ext_type = static_cast<std::int8_t>(bytes[1]);
         head.size = 2;
         return head;
     }
 
     const auto shape = shape_of(marker);
-    const auto type_octets = shape.kind == Kind::ext ? std::size_t{1} : std::size_t{0};
-    if (octets.size() < 1 + shape.octets + type_octets) return std::nullopt;
-    auto head = small(shape.kind, big_endian(octets, 1, shape.octets));
+    const auto type_bytes = shape.kind == Kind::ext ? std::size_t{1} : std::size_t{0};
+    if (bytes.size() < 1 + shape.bytes + type_bytes) return std::nullopt;
+    auto head = small(shape.kind, big_endian(bytes, 1, shape.bytes));
     head.text = shape.text;
-    head.size = 1 + shape.octets + type_octets;
+    head.size = 1 + shape.bytes + type_bytes;
     if (shape.is_signed) {
-        head.value = sign_extend(head.value, shape.octets);
+        head.value = sign_extend(head.value, shape.bytes);
         head.negative = static_cast<std::int64_t>(head.value) < 0;
     }
-    if (type_octets != 0) head.ext_type = static_cast<std::int8_t>(octets[1 + shape.octets]);
+    if (type_bytes != 0) head.ext_type = static_cast<std::int8_t>(bytes[1 + shape.bytes]);
     return head;
 }
 
 // ---- Writer
 
-void Writer::put_number(std::uint8_t marker, std::uint64_t value, std::size_t octets) {
+void Writer::put_number(std::uint8_t marker, std::uint64_t value, std::size_t bytes) {
     put(marker);
-    for (auto left = octets; left > 0; --left)
+    for (auto left = bytes; left > 0; --left)
         put(static_cast<std::uint8_t>(value >> (8U * (left - 1)) & 0xffU));
 }
 
@@ -221,16 +221,16 @@ void Writer::signed_number(std::int64_t value) {
     put_number(0xd3, bits, 8);
 }
 
-void Writer::raw_header(std::size_t octets) {
-    CONDUCTOR_CHECK(octets <= std::numeric_limits<std::uint32_t>::max());
-    if (octets <= 31) return put(static_cast<std::uint8_t>(0xa0U | octets));
-    if (octets <= 0xffff) return put_number(0xda, octets, 2);
-    put_number(0xdb, octets, 4);
+void Writer::raw_header(std::size_t bytes) {
+    CONDUCTOR_CHECK(bytes <= std::numeric_limits<std::uint32_t>::max());
+    if (bytes <= 31) return put(static_cast<std::uint8_t>(0xa0U | bytes));
+    if (bytes <= 0xffff) return put_number(0xda, bytes, 2);
+    put_number(0xdb, bytes, 4);
 }
 
-void Writer::raw(ByteSpan octets) {
-    raw_header(octets.size());
-    verbatim(octets);
+void Writer::raw(ByteSpan bytes) {
+    raw_header(bytes.size());
+    verbatim(bytes);
 }
 
 // ---- Extent
@@ -249,7 +249,7 @@ Result<std::optional<std::size_t>, ErrorText> Extent::find(ByteSpan received) {
         if (at_ >= received.size()) return more;
         const auto head = read_head(received.subspan(at_));
         if (!head) return more;
-        if (head->kind == Kind::invalid) return ErrorText{"octet c1 is no msgpack"};
+        if (head->kind == Kind::invalid) return ErrorText{"byte c1 is no msgpack"};
         at_ += head->size + body_of(*head);
         --open_.back();
         if (const auto children = children_of(*head); children != 0) {
@@ -267,9 +267,9 @@ void Reader::fail(std::string why) {
     if (!failure_) failure_ = ErrorText{std::move(why)};
 }
 
-void Reader::charge(std::size_t octets) {
-    if (octets > budget_) return fail("asks for more memory than its octets allow");
-    budget_ -= octets;
+void Reader::charge(std::size_t bytes) {
+    if (bytes > budget_) return fail("asks for more memory than its bytes allow");
+    budget_ -= bytes;
 }
 
 std::optional<Head> Reader::peek() const {
@@ -286,7 +286,7 @@ Head Reader::head(std::string_view expected) {
     return *found;
 }
 
-bool Reader::wants_octets(std::uint64_t count) {
+bool Reader::wants_bytes(std::uint64_t count) {
     if (count <= source_.size() - at_) return true;
     fail("length reaches beyond the message");
     return false;
@@ -327,11 +327,11 @@ bool Reader::boolean() {
     return fits && found.value == 1;
 }
 
-Bytes Reader::octets() {
+Bytes Reader::bytes() {
     const auto found = head("a string");
     if (found.kind == Kind::nil || !ok()) return {};
     if (found.kind == Kind::raw) {
-        if (!wants_octets(found.value)) return {};
+        if (!wants_bytes(found.value)) return {};
         const auto begin = std::exchange(at_, at_ + static_cast<std::size_t>(found.value));
         return source_.slice(begin, static_cast<std::size_t>(found.value));
     }
@@ -339,13 +339,13 @@ Bytes Reader::octets() {
         fail("expected a string, found " + std::string{name_of(found.kind)});
         return {};
     }
-    if (!wants_octets(found.value)) return {};
+    if (!wants_bytes(found.value)) return {};
     if (found.value == 0) return source_.slice(at_, 0);  // empty, and not nil
     std::vector<std::uint8_t> collected;
     collected.reserve(static_cast<std::size_t>(found.value));
     for (std::uint64_t i = 0; i < found.value && ok(); ++i) {
         const auto value = unsigned_number();
-        if (value > 0xff) fail("number above 255 among octets");
+        if (value > 0xff) fail("number above 255 among bytes");
         collected.push_back(static_cast<std::uint8_t>(value & 0xffU));
     }
     return ok() ? Bytes::adopt(std::move(collected)) : Bytes{};
@@ -359,8 +359,8 @@ std::size_t Reader::array(bool* nil) {
         fail("expected an array, found " + std::string{name_of(found.kind)});
         return 0;
     }
-    // Every element takes an octet at least, so a declared length beyond that cannot be true.
-    if (!wants_octets(found.value)) return 0;
+    // Every element takes a byte at least, so a declared length beyond that cannot be true.
+    if (!wants_bytes(found.value)) return 0;
     return static_cast<std::size_t>(found.value);
 }
 
@@ -381,7 +381,7 @@ std::string_view Reader::key() {
         fail("empty key");
         return {};
     }
-    if (!wants_octets(found.value)) return {};
+    if (!wants_bytes(found.value)) return {};
     const auto begin = std::exchange(at_, at_ + static_cast<std::size_t>(found.value));
     return as_text(source_.span().subspan(begin, static_cast<std::size_t>(found.value)));
 }

@@ -27,38 +27,38 @@ public:
     void unsigned_number(std::uint64_t value);
     /// Beyond a fixint Go writes signed fields in the signed family, positive ones too.
     void signed_number(std::int64_t value);
-    void raw(ByteSpan octets);
-    void raw(std::string_view text) { raw(as_octets(text)); }
-    /// The beginning of raw(); the octets themselves follow from elsewhere.
-    void raw_header(std::size_t octets);
+    void raw(ByteSpan bytes);
+    void raw(std::string_view text) { raw(byte_view(text)); }
+    /// The beginning of raw(); the bytes themselves follow from elsewhere.
+    void raw_header(std::size_t bytes);
     /// An object that is encoded already.
-    void verbatim(ByteSpan object) { octets_.insert(octets_.end(), object.begin(), object.end()); }
+    void verbatim(ByteSpan object) { bytes_.insert(bytes_.end(), object.begin(), object.end()); }
 
-    [[nodiscard]] std::size_t size() const noexcept { return octets_.size(); }
-    [[nodiscard]] Bytes take() { return Bytes::adopt(std::exchange(octets_, {})); }
+    [[nodiscard]] std::size_t size() const noexcept { return bytes_.size(); }
+    [[nodiscard]] Bytes take() { return Bytes::adopt(std::exchange(bytes_, {})); }
 
 private:
-    void put(std::uint8_t octet) { octets_.push_back(octet); }
-    void put_number(std::uint8_t marker, std::uint64_t value, std::size_t octets);
+    void put(std::uint8_t byte) { bytes_.push_back(byte); }
+    void put_number(std::uint8_t marker, std::uint64_t value, std::size_t bytes);
 
-    std::vector<std::uint8_t> octets_;
+    std::vector<std::uint8_t> bytes_;
 };
 
-/// What the first octets of an object say.
+/// What the first bytes of an object say.
 enum class Kind : std::uint8_t { nil, boolean, number, real, raw, ext, array, map, invalid };
 struct Head {
     Kind kind{Kind::invalid};
     bool negative{false};  ///< number: `value` is two's complement
     bool text{false};      ///< raw: of the string family, not bin
     std::int8_t ext_type{0};
-    std::uint64_t value{0};  ///< boolean, number; octets of raw, ext and real; elements; pairs
+    std::uint64_t value{0};  ///< boolean, number; bytes of raw, ext and real; elements; pairs
     std::size_t size{0};     ///< of the head itself
 };
 /// Nothing while the head is incomplete.
-[[nodiscard]] std::optional<Head> read_head(ByteSpan octets);
+[[nodiscard]] std::optional<Head> read_head(ByteSpan bytes);
 
-/// Finds the end of one object in octets that arrive piece by piece; looks at every head once, skips over
-/// every string, and holds a few octets per level of nesting.
+/// Finds the end of one object in bytes that arrive piece by piece; looks at every head once, skips over
+/// every string, and holds a few bytes per level of nesting.
 class Extent {
 public:
     /// `received` begins with the object and is never shorter than in the call before. Nothing: more is
@@ -74,7 +74,7 @@ private:
 };
 
 /// Reads objects one after the other. The first failure sticks: what is read after it is zero, and loops end.
-/// What is built from the octets may take three times their number: small objects that would cost more are
+/// What is built from the bytes may take three times their number: small objects that would cost more are
 /// nobody's honest message.
 class Reader {
 public:
@@ -84,7 +84,7 @@ public:
     [[nodiscard]] ErrorText failure() const { return failure_.value_or(ErrorText{}); }
     void fail(std::string why);
     /// Announces memory about to be taken; fails when there is none left, so ask ok() before taking it.
-    void charge(std::size_t octets);
+    void charge(std::size_t bytes);
     [[nodiscard]] bool at_end() const noexcept { return at_ == source_.size(); }
     [[nodiscard]] std::size_t at() const noexcept { return at_; }
 
@@ -92,10 +92,10 @@ public:
     [[nodiscard]] std::uint64_t unsigned_number();
     [[nodiscard]] std::int64_t signed_number();
     [[nodiscard]] bool boolean();
-    /// A slice of the source without a copy, except for an array of small numbers, which Go takes for octets.
+    /// A slice of the source without a copy, except for an array of small numbers, which Go takes for bytes.
     /// nil has a null data(), an empty string has not.
-    [[nodiscard]] Bytes octets();
-    [[nodiscard]] std::string text() { return std::string{as_text(octets().span())}; }
+    [[nodiscard]] Bytes bytes();
+    [[nodiscard]] std::string text() { return std::string{as_text(bytes().span())}; }
     /// Elements that follow; 0 for nil, which also sets `nil`.
     [[nodiscard]] std::size_t array(bool* nil = nullptr);
     /// One whole object as it lies there.
@@ -123,7 +123,7 @@ private:
     [[nodiscard]] std::uint64_t map();
     [[nodiscard]] std::string_view key();
     [[nodiscard]] Head head(std::string_view expected);
-    [[nodiscard]] bool wants_octets(std::uint64_t count);
+    [[nodiscard]] bool wants_bytes(std::uint64_t count);
 
     Bytes source_;
     std::size_t at_{0};

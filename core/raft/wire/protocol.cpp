@@ -205,7 +205,7 @@ Result<DecodedRequest, ErrorText> understand(Request request) {
     asked.refusal = header_check(request);
 
     if (const auto* snapshot = std::get_if<InstallSnapshot>(&request)) {
-        if (snapshot->size > 0) asked.snapshot_octets = static_cast<std::uint64_t>(snapshot->size);
+        if (snapshot->size > 0) asked.snapshot_bytes = static_cast<std::uint64_t>(snapshot->size);
         const auto known = snapshot->snapshot_version == 0 || snapshot->snapshot_version == 1;
         if (!asked.refusal && !known) {
             auto why = "unsupported snapshot version " + std::to_string(snapshot->snapshot_version);
@@ -239,7 +239,7 @@ std::string_view answerer(const Reply& reply) {
         reply.body);
 }
 
-Request request_of(const Sender& self, const Message& message, std::uint64_t snapshot_octets) {
+Request request_of(const Sender& self, const Message& message, std::uint64_t snapshot_bytes) {
     const auto header = header_of(self);
     return std::visit(
         [&](const auto& ask) -> Request {
@@ -248,7 +248,7 @@ Request request_of(const Sender& self, const Message& message, std::uint64_t sna
             if constexpr (is_request<Kind>) {
                 auto request = request_for(header, ask);
                 if (auto* snapshot = std::get_if<InstallSnapshot>(&request))
-                    snapshot->size = static_cast<std::int64_t>(snapshot_octets);
+                    snapshot->size = static_cast<std::int64_t>(snapshot_bytes);
                 return request;
             }
             check_failed("message is a request", __FILE__, __LINE__);

@@ -20,12 +20,12 @@ namespace conductor::wire {
 /// A request as the protocol sees it.
 struct DecodedRequest {
     consensus::Sender from;
-    consensus::Message message;        ///< a SnapshotRequest still without its payload
-    std::uint64_t snapshot_octets{0};  ///< that follow on the connection and must be read before any answer
-    std::optional<Reply> refusal;      ///< the answer is this, and the protocol is not asked
+    consensus::Message message;       ///< a SnapshotRequest still without its payload
+    std::uint64_t snapshot_bytes{0};  ///< that follow on the connection and must be read before any answer
+    std::optional<Reply> refusal;     ///< the answer is this, and the protocol is not asked
 };
 
-/// Says what a request asks. Entries keep sharing the octets they arrived in.
+/// Says what a request asks. Entries keep sharing the bytes they arrived in.
 ///   errors  why the connection must be closed: entries not contiguous or not behind their predecessor, an
 ///           undecodable configuration, a negative size
 [[nodiscard]] Result<DecodedRequest, ErrorText> understand(Request request);
@@ -39,7 +39,7 @@ struct DecodedRequest {
 /// A request of ours without bodies: an append's entries and a snapshot's payload are added by the caller.
 ///   before  `message` is a request
 [[nodiscard]] Request request_of(const consensus::Sender& self, const consensus::Message& message,
-                                 std::uint64_t snapshot_octets = 0);
+                                 std::uint64_t snapshot_bytes = 0);
 /// An answer of ours to a request of that type. An ErrorReply gets an ordinary body, all zero, as Go's
 /// handlers give it.
 ///   before  `message` is a reply that fits

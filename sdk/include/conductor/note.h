@@ -12,11 +12,11 @@
 
 /* One for each id of the library, at file scope; `kind`, `id` and `version` are string literals, equal to those
  * of the descriptor. */
-#define CONDUCTOR_NOTE(variable, kind, id, version)                                                      \
-    _Static_assert(sizeof(CONDUCTOR_NOTE_LINES(kind, id, version)) <= 244, "the note holds 243 octets"); \
-    __attribute__((used, section(".note.conductord"), aligned(4))) static const struct {                 \
-        uint32_t name_size, text_size, type;                                                             \
-        char name[12], text[244];                                                                        \
+#define CONDUCTOR_NOTE(variable, kind, id, version)                                                     \
+    _Static_assert(sizeof(CONDUCTOR_NOTE_LINES(kind, id, version)) <= 244, "the note holds 243 bytes"); \
+    __attribute__((used, section(".note.conductord"), aligned(4))) static const struct {                \
+        uint32_t name_size, text_size, type;                                                            \
+        char name[12], text[244];                                                                       \
     } variable = {11, 244, 1, "conductord", CONDUCTOR_NOTE_LINES(kind, id, version)}
 
 /* Before the definition of conductor_plugin_v1. */

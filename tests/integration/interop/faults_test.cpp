@@ -18,8 +18,8 @@ namespace {
 const Tuning beside_node{false, {}, {}, {}, true};
 
 /// Under Go's load, one of its appends after the other is lost on the way; every time all must have caught up
-/// within `patience`. A wedge lasts for ever; a starved machine is late now and then.
-void lose_appends(int rounds, std::chrono::seconds patience) {
+/// within `timeout`. A wedge lasts for ever; a starved machine is late now and then.
+void lose_appends(int rounds, std::chrono::seconds time_limit) {
     Mixed group{{Kind::go, Kind::ours}, beside_node};
     REQUIRE(group.form() == "");
     auto& go = group.go(0);
@@ -30,7 +30,7 @@ void lose_appends(int rounds, std::chrono::seconds patience) {
         // One after the other fills the pipeline with a gap in its middle.
         REQUIRE(go.load(small_block(height), height, 40) == "");
         height += 40;
-        REQUIRE(eventually(patience, [&] { return group.at(1).head_number() == height - 1; }));
+        REQUIRE(eventually(time_limit, [&] { return group.at(1).head_number() == height - 1; }));
         REQUIRE(go.figure("drops-left") == 0);
         REQUIRE(group.leader() == 0);
     }
@@ -78,7 +78,7 @@ void die_under_load(std::chrono::milliseconds span) {
         REQUIRE(said == "");
         height += 300;
         for (const std::size_t i : {1U, 2U})
-            REQUIRE(eventually(patience, [&] { return group.at(i).head_number() == height - 1; }));
+            REQUIRE(eventually(time_limit, [&] { return group.at(i).head_number() == height - 1; }));
     }
     // Snapshots have cut each log at another place.
     const auto theirs = go.log();
@@ -188,7 +188,7 @@ TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fa
     for (int i = 0; i < 20; ++i) {
         REQUIRE(group.commit() == "");
         if (eventually(150ms, both_have_it)) ++soon;
-        REQUIRE(eventually(patience, both_have_it));
+        REQUIRE(eventually(time_limit, both_have_it));
     }
     CHECK(soon >= 10);
 }

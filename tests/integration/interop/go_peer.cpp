@@ -74,8 +74,8 @@ bool GoPeer::start() {
     once_.clear();
     process_.reset();
     process_.emplace(Launch{CONDUCTOR_GO_PEER_PROGRAM, arguments, {}, work_ / "gopeer.log"});
-    const auto control = process_->line_with("control 127.0.0.1:", patience);
-    const auto raft = process_->line_with("raft 127.0.0.1:", patience);
+    const auto control = process_->line_with("control 127.0.0.1:", time_limit);
+    const auto raft = process_->line_with("raft 127.0.0.1:", time_limit);
     runs_ = control && raft;
     if (!runs_) return false;
     address_ = raft->substr(raft->find("127.0.0.1:"));
@@ -142,7 +142,7 @@ std::vector<LogLine> GoPeer::log() {
     std::vector<LogLine> lines;
     std::istringstream text{answer->body};
     for (LogLine line;
-         text >> line.index >> line.term >> line.type >> line.unix_ns >> line.octets >> line.sha256;)
+         text >> line.index >> line.term >> line.type >> line.unix_ns >> line.bytes >> line.sha256;)
         lines.push_back(line);
     return lines;
 }

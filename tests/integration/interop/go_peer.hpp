@@ -50,7 +50,7 @@ public:
     [[nodiscard]] std::string command(const std::string& path, std::string_view body = {});
     /// `count` payloads from height `first` on, one behind the other, without waiting in between.
     [[nodiscard]] std::string load(const RecordedBlock& like, std::uint64_t first, std::uint64_t count);
-    /// The SSZ octets of its head.
+    /// The SSZ bytes of its head.
     [[nodiscard]] std::string head();
     /// At its next start only: a tail that another leader left.
     void plant(std::uint64_t term, std::uint64_t count);

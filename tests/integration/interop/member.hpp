@@ -23,7 +23,7 @@ struct LogLine {
     std::uint64_t index{0}, term{0};
     int type{0};
     std::int64_t unix_ns{0};  ///< when a leader appended it; 0: Go's zero time
-    std::uint64_t octets{0};
+    std::uint64_t bytes{0};
     std::string sha256;
     friend bool operator==(const LogLine&, const LogLine&) = default;
 };

@@ -16,7 +16,7 @@ std::string row(const char* suffrage, const Place& who) {
 
 /// Whether all who are asked soon have this configuration.
 bool all_have(const std::vector<Member*>& members, const std::string& configuration) {
-    return eventually(patience, [&] {
+    return eventually(time_limit, [&] {
         for (auto* member : members)
             if (member->configuration() != configuration) return false;
         return true;
@@ -27,7 +27,7 @@ bool all_have(const std::vector<Member*>& members, const std::string& configurat
 void a_member_comes_and_goes(Member& leader, Member& subject) {
     REQUIRE(leader.start());
     REQUIRE(subject.start());
-    REQUIRE(eventually(patience, [&] { return leader.leads(); }));
+    REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
     std::uint64_t number = 1'000'000;
     const auto commit = [&] { return leader.commit(small_block(++number)); };
     for (int i = 0; i < 100; ++i) REQUIRE(commit() == "");  // more than fit into one request
@@ -35,7 +35,7 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     const auto first = row("Voter", leader.place());
     REQUIRE(leader.add_nonvoter(subject.place()) == "");
     CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.place())));
-    REQUIRE(eventually(patience, [&] { return subject.head_number() == number; }));
+    REQUIRE(eventually(time_limit, [&] { return subject.head_number() == number; }));
     REQUIRE(leader.add_voter(subject.place()) == "");
     CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
     CHECK(leader.add_nonvoter(subject.place()) == "");
@@ -58,7 +58,7 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     REQUIRE(leader.add_voter(subject.place()) == "");
     REQUIRE(commit() == "");
     CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
-    CHECK(eventually(patience, [&] { return subject.head_number() == number; }));
+    CHECK(eventually(time_limit, [&] { return subject.head_number() == number; }));
 
     auto& go = leader.is_go() ? leader : subject;
     auto& ours = leader.is_go() ? subject : leader;
@@ -68,12 +68,12 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
 
 }  // namespace
 
-TEST_CASE("a member of ours with an ID of 33 octets is added, promoted, demoted, removed and added again by Go",
+TEST_CASE("a member of ours with an ID of 33 bytes is added, promoted, demoted, removed and added again by Go",
           "[integration][interop][membership][C-22][C-36][C-67][C-72][C-73]") {
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
-    Ours subject{"cpp-of-thirty-three-octets-by-now", work.path() / "cpp", {}};
+    Ours subject{"cpp-of-thirty-three-bytes-by-now", work.path() / "cpp", {}};
     REQUIRE(subject.id().size() == 33);
     a_member_comes_and_goes(leader, subject);
 }
@@ -83,7 +83,7 @@ TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and a
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     Ours leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
-    GoPeer subject{"go-of-thirty-three-octets-by-then", work.path() / "go", {}};
+    GoPeer subject{"go-of-thirty-three-bytes-by-then", work.path() / "go", {}};
     a_member_comes_and_goes(leader, subject);
 }
 
@@ -98,7 +98,7 @@ TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][i
     REQUIRE(group.commit_many(3) == "");
     CHECK(group.at(0).configuration() == row("Voter", group.at(0).place()) + row("Voter", named));
     REQUIRE(group.at(0).transfer_to(named) == "");
-    REQUIRE(eventually(patience, [&] { return group.at(1).leads(); }));
+    REQUIRE(eventually(time_limit, [&] { return group.at(1).leads(); }));
     REQUIRE(group.commit_many(3) == "");
     CHECK(group.compare() == "");
 }
@@ -134,7 +134,7 @@ TEST_CASE("the last voter stays in its group, in the words of hashicorp/raft",
     Ours ours{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
     for (Member* sole : std::initializer_list<Member*>{&theirs, &ours}) {
         REQUIRE(sole->start());
-        REQUIRE(eventually(patience, [&] { return sole->leads(); }));
+        REQUIRE(eventually(time_limit, [&] { return sole->leads(); }));
     }
     const auto refused = theirs.remove(theirs.id());
     CHECK(refused == "need at least one voter in configuration: {[]}");

@@ -31,12 +31,12 @@ std::map<std::string, std::string> environment_of(const Tuning& tuning,
 
 /// Go's legacy binary time (raft-wire 2.3).
 std::int64_t unix_ns(const consensus::Stamp& stamp) {
-    const auto octets = stamp.span();
-    if (octets.size() < 16 || octets[0] < 0xaf) throw std::runtime_error("a stamp of another form");
+    const auto bytes = stamp.span();
+    if (bytes.size() < 16 || bytes[0] < 0xaf) throw std::runtime_error("a stamp of another form");
     std::uint64_t seconds = 0;
     std::uint64_t nanoseconds = 0;
-    for (std::size_t i = 2; i < 10; ++i) seconds = seconds << 8U | octets[i];
-    for (std::size_t i = 10; i < 14; ++i) nanoseconds = nanoseconds << 8U | octets[i];
+    for (std::size_t i = 2; i < 10; ++i) seconds = seconds << 8U | bytes[i];
+    for (std::size_t i = 10; i < 14; ++i) nanoseconds = nanoseconds << 8U | bytes[i];
     if (seconds == 0) return 0;
     constexpr std::int64_t year_one = 62'135'596'800;
     return (static_cast<std::int64_t>(seconds) - year_one) * 1'000'000'000 +
@@ -66,26 +66,26 @@ std::vector<std::string> values_of(const std::string& text, const std::string& k
 std::string describe(const LogLine& line) {
     return std::to_string(line.index) + ": term " + std::to_string(line.term) + " type " +
            std::to_string(line.type) + " at " + std::to_string(line.unix_ns) + " of " +
-           std::to_string(line.octets) + " " + line.sha256;
+           std::to_string(line.bytes) + " " + line.sha256;
 }
 
 }  // namespace
 
-std::string sha256_of(ByteSpan octets) {
+std::string sha256_of(ByteSpan bytes) {
     std::array<std::uint8_t, SHA256_DIGEST_LENGTH> digest{};
-    ::SHA256(octets.data(), octets.size(), digest.data());
+    ::SHA256(bytes.data(), bytes.size(), digest.data());
     return hex(digest);
 }
 
-RecordedBlock large_block(std::uint64_t number, std::size_t octets) {
+RecordedBlock large_block(std::uint64_t number, std::size_t bytes) {
     constexpr std::size_t withdrawals_offset_at = 540;
     constexpr std::size_t payload_at = 32;
     auto block = small_block(number);
     std::vector<std::uint8_t> ssz{block.envelope.ssz.span().begin(), block.envelope.ssz.span().end()};
-    if (ssz.size() < octets) {
-        ssz.resize(octets, static_cast<std::uint8_t>(number));
+    if (ssz.size() < bytes) {
+        ssz.resize(bytes, static_cast<std::uint8_t>(number));
         for (std::size_t i = 0; i < 4; ++i)
-            ssz[withdrawals_offset_at + i] = static_cast<std::uint8_t>((octets - payload_at) >> (8 * i));
+            ssz[withdrawals_offset_at + i] = static_cast<std::uint8_t>((bytes - payload_at) >> (8 * i));
     }
     auto envelope = payload::envelope_from_ssz(Bytes::adopt(std::move(ssz)));
     if (!envelope) throw std::runtime_error("no block of that size: " + envelope.error().precise);
@@ -106,7 +106,7 @@ bool Ours::start() {
     daemon_.start();
     if (!daemon_.serves()) return false;
     address_ = daemon_.raft_address();
-    const auto line = daemon_.process().line_with("started metrics server", patience);
+    const auto line = daemon_.process().line_with("started metrics server", time_limit);
     if (address_.empty() || !line) return false;
     metrics_ = static_cast<std::uint16_t>(std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10));
     runs_ = true;
@@ -128,7 +128,7 @@ bool Ours::leads() {
 
 std::uint64_t Ours::term() {
     std::uint64_t term = 0;
-    (void)eventually(patience, [&] { return (term = figure("op_conductor_raft_term")) != 0; });
+    (void)eventually(time_limit, [&] { return (term = figure("op_conductor_raft_term")) != 0; });
     return term;
 }
 
@@ -226,14 +226,14 @@ std::string Mixed::form() {
         if (auto refusal = at(0).add_voter(at(i).place()); !refusal.empty()) return at(i).id() + ": " + refusal;
     // Ours came up empty, and hold their votes for some 100 ms, until they have all that the leader has.
     for (std::size_t i = 1; i < size(); ++i)
-        if (!at(i).is_go() && !ours(i).daemon().process().line_with("this node votes again", patience))
+        if (!at(i).is_go() && !ours(i).daemon().process().line_with("this node votes again", time_limit))
             return at(i).id() + " holds its vote";
     return {};
 }
 
 std::size_t Mixed::leader() {
     std::size_t found = size();
-    (void)eventually(patience, [&] {
+    (void)eventually(time_limit, [&] {
         for (std::size_t i = 0; i < size() && found == size(); ++i)
             if (at(i).runs() && at(i).leads()) found = i;
         return found < size();
@@ -245,7 +245,7 @@ std::size_t Mixed::leader() {
 // A follower that has just come back is refused as a target until it has caught up.
 std::string Mixed::make_leader(std::size_t successor) {
     std::string said{"nothing tried"};
-    const auto done = eventually(patience, [&] {
+    const auto done = eventually(time_limit, [&] {
         const auto now = leader();
         if (now == successor) return true;
         said = at(now).transfer_to(at(successor).place());
@@ -254,13 +254,13 @@ std::string Mixed::make_leader(std::size_t successor) {
     return done ? std::string{} : said;
 }
 
-RecordedBlock Mixed::next_block(std::size_t octets) {
+RecordedBlock Mixed::next_block(std::size_t bytes) {
     ++number_;
-    return octets == 0 ? small_block(number_) : large_block(number_, octets);
+    return bytes == 0 ? small_block(number_) : large_block(number_, bytes);
 }
 
-std::string Mixed::commit(std::size_t octets) {
-    const auto block = next_block(octets);
+std::string Mixed::commit(std::size_t bytes) {
+    const auto block = next_block(bytes);
     std::string said;
     // On a starved machine ten mebibytes can cost a leader its lease more than once.
     const auto done = eventually(60s, [&] {
@@ -272,9 +272,9 @@ std::string Mixed::commit(std::size_t octets) {
     return {};
 }
 
-std::string Mixed::commit_many(int count, std::size_t octets) {
+std::string Mixed::commit_many(int count, std::size_t bytes) {
     for (int i = 0; i < count; ++i)
-        if (auto said = commit(octets); !said.empty()) return said;
+        if (auto said = commit(bytes); !said.empty()) return said;
     return {};
 }
 

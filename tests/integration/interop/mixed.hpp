@@ -76,10 +76,10 @@ public:
     [[nodiscard]] std::string make_leader(std::size_t successor);
     /// A block of some size above all former ones through whoever leads, again until it is acknowledged. Empty,
     /// or the last answer.
-    [[nodiscard]] std::string commit(std::size_t octets = 0);
-    [[nodiscard]] std::string commit_many(int count, std::size_t octets = 0);
+    [[nodiscard]] std::string commit(std::size_t bytes = 0);
+    [[nodiscard]] std::string commit_many(int count, std::size_t bytes = 0);
     [[nodiscard]] std::uint64_t newest() const noexcept { return number_; }
-    [[nodiscard]] RecordedBlock next_block(std::size_t octets = 0);
+    [[nodiscard]] RecordedBlock next_block(std::size_t bytes = 0);
 
     /// Whether all who run have the newest block as their head soon.
     [[nodiscard]] bool agree(std::chrono::milliseconds limit = std::chrono::seconds{20});
@@ -97,8 +97,8 @@ private:
     std::map<std::string, std::uint64_t> acknowledged_;  // SHA-256 to height
 };
 
-/// A recorded block whose last transaction is longer, so that its SSZ has that many octets.
-[[nodiscard]] RecordedBlock large_block(std::uint64_t number, std::size_t octets);
-[[nodiscard]] std::string sha256_of(ByteSpan octets);
+/// A recorded block whose last transaction is longer, so that its SSZ has that many bytes.
+[[nodiscard]] RecordedBlock large_block(std::uint64_t number, std::size_t bytes);
+[[nodiscard]] std::string sha256_of(ByteSpan bytes);
 
 }  // namespace conductor::test

@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::size_t kib = 1024;
-constexpr std::array<std::size_t, 6> payload_octets{1 * kib,    20 * kib,       200 * kib,
-                                                    1024 * kib, 3 * 1024 * kib, 10 * 1024 * kib};
+constexpr std::array<std::size_t, 6> payload_bytes{1 * kib,    20 * kib,       200 * kib,
+                                                   1024 * kib, 3 * 1024 * kib, 10 * 1024 * kib};
 
 /// Every member leads and takes payloads of 1 KB to 10 MB, hands over to every other, and is killed.
 void all_that_a_group_does(const std::vector<Kind>& kinds) {
@@ -25,8 +25,8 @@ void all_that_a_group_does(const std::vector<Kind>& kinds) {
     for (const std::size_t successor : {1U, 2U, 0U, 2U, 1U, 0U}) {
         REQUIRE(group.make_leader(successor) == "");
         INFO(group.at(successor).id() << " leads");
-        for (const auto octets : payload_octets)
-            if (octets <= 200 * kib || successor != 0) REQUIRE(group.commit(octets) == "");
+        for (const auto bytes : payload_bytes)
+            if (bytes <= 200 * kib || successor != 0) REQUIRE(group.commit(bytes) == "");
         REQUIRE(group.agree());
     }
     for (std::size_t victim = 0; victim < group.size(); ++victim) {

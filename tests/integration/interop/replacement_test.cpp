@@ -24,13 +24,13 @@ public:
             REQUIRE(held_.back()->start());
             addresses_.push_back(held_.back()->address());
         }
-        REQUIRE(eventually(patience, [&] { return held_[0]->leads(); }));
+        REQUIRE(eventually(time_limit, [&] { return held_[0]->leads(); }));
         for (std::size_t i = 1; i < seats; ++i) REQUIRE(held_[0]->add_voter(held_[i]->place()) == "");
     }
 
     Member& leader() {
         Member* found = nullptr;
-        REQUIRE(eventually(patience, [&] {
+        REQUIRE(eventually(time_limit, [&] {
             for (const auto& member : held_)
                 if (found == nullptr && member->runs() && member->leads()) found = member.get();
             return found != nullptr;
@@ -41,7 +41,7 @@ public:
     void commit(int blocks) {
         for (int i = 0; i < blocks; ++i) {
             const auto block = small_block(++number_);
-            REQUIRE(eventually(patience, [&] { return leader().commit(block) == ""; }));
+            REQUIRE(eventually(time_limit, [&] { return leader().commit(block) == ""; }));
         }
     }
 
@@ -49,7 +49,7 @@ public:
         const auto place = held_[seat]->place();
         INFO(place.id << " becomes " << (by == Kind::go ? "op-conductor" : "conductord"));
         if (held_[seat]->leads()) REQUIRE(held_[seat]->transfer() == "");
-        REQUIRE(eventually(patience, [&] { return &leader() != held_[seat].get(); }));
+        REQUIRE(eventually(time_limit, [&] { return &leader() != held_[seat].get(); }));
         REQUIRE(leader().remove(place.id) == "");
         held_[seat]->kill();
         commit(3);
@@ -58,14 +58,14 @@ public:
         REQUIRE(held_[seat]->address() == place.address);
         REQUIRE(leader().add_nonvoter(place) == "");
         commit(3);
-        REQUIRE(eventually(patience, [&] { return held_[seat]->head_number() == number_; }));
+        REQUIRE(eventually(time_limit, [&] { return held_[seat]->head_number() == number_; }));
         REQUIRE(leader().add_voter(place) == "");
         commit(3);
     }
 
     /// Where all members are op-conductor's: whether each has each block once, in one order.
     void compare() {
-        REQUIRE(eventually(patience, [&] {
+        REQUIRE(eventually(time_limit, [&] {
             return std::ranges::all_of(held_, [&](const auto& one) { return one->head_number() == number_; });
         }));
         const auto log = held_[0]->log();

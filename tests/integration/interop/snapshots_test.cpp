@@ -143,7 +143,7 @@ TEST_CASE("our heartbeats are answered by a hashicorp/raft that is busy with a s
     compact(group);
     group.go(1).delay_restore(2500ms);
     REQUIRE(group.at(1).start());
-    REQUIRE(eventually(patience, [&] { return group.go(1).figure("restoring") == 1; }));
+    REQUIRE(eventually(time_limit, [&] { return group.go(1).figure("restoring") == 1; }));
     group.at(2).signal(SIGSTOP);  // from now on a quorum needs the one that restores
     const auto term = group.at(0).term();
     bool always = true;

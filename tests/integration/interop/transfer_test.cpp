@@ -10,7 +10,7 @@ using namespace conductor;
 using namespace conductor::test;
 using namespace std::chrono_literals;
 
-TEST_CASE("handed over, each kind of member leads in the next term, with and without a named heir",
+TEST_CASE("handed over, each kind of member leads in the next term, with and without a named successor",
           "[integration][interop][transfer][C-77][C-78]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go}};
@@ -31,7 +31,7 @@ TEST_CASE("handed over, each kind of member leads in the next term, with and wit
     CHECK(group.compare() == "");
 }
 
-TEST_CASE("an impossible heir is refused and the lead kept, whichever kind leads",
+TEST_CASE("an impossible successor is refused and the lead kept, whichever kind leads",
           "[integration][interop][transfer][C-79][C-81]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go, Kind::go, Kind::ours}};
@@ -58,7 +58,7 @@ TEST_CASE("an impossible heir is refused and the lead kept, whichever kind leads
     CHECK(group.leader() == 1);
     CHECK(group.commit_many(3) == "");
     CHECK(group.at(1).term() == under_go);
-    CHECK(eventually(patience, [&] { return group.at(3).term() == under_go; }));
+    CHECK(eventually(time_limit, [&] { return group.at(3).term() == under_go; }));
     CHECK(group.compare() == "");
 }
 

@@ -25,16 +25,16 @@ std::optional<wire::Reply> ask_once(const Member& member, wire::Rpc rpc, const w
     there.sin_port = htons(static_cast<std::uint16_t>(std::stoul(address.substr(address.rfind(':') + 1))));
     there.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    const timeval patience{10, 0};
-    ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    const timeval time_limit{10, 0};
+    ::setsockopt(socket, SOL_SOCKET, SO_RCVTIMEO, &time_limit, sizeof time_limit);
     std::optional<wire::Reply> reply;
     if (::connect(socket, reinterpret_cast<const sockaddr*>(&there), sizeof there) == 0) {
         for (const auto& piece : request) (void)::send(socket, piece.data(), piece.size(), MSG_NOSIGNAL);
         std::vector<std::uint8_t> answer;
         wire::ReplyDecoder decoder;
-        std::uint8_t octets[512];
-        for (ssize_t got = 0; !reply && (got = ::recv(socket, octets, sizeof octets, 0)) > 0;) {
-            answer.insert(answer.end(), octets, octets + got);
+        std::uint8_t bytes[512];
+        for (ssize_t got = 0; !reply && (got = ::recv(socket, bytes, sizeof bytes, 0)) > 0;) {
+            answer.insert(answer.end(), bytes, bytes + got);
             const auto framed = decoder.advance(rpc, Bytes::adopt(answer));
             if (framed && *framed) reply = (*framed)->message;
         }
@@ -52,7 +52,7 @@ bool votes_for(const Member& voter, const Place& candidate, std::uint64_t term) 
     ask.transfer = true;
     const auto request = wire::encode(wire::request_of({ServerId{candidate.id}, candidate.address}, ask));
     std::optional<wire::Reply> reply;
-    REQUIRE(eventually(patience, [&] {
+    REQUIRE(eventually(time_limit, [&] {
         reply = ask_once(voter, wire::Rpc::request_vote, request);
         return reply.has_value();
     }));
@@ -106,10 +106,10 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
     paused.daemon().set("OP_CONDUCTOR_PEERS_RPC",
                         "cpp-2=http://127.0.0.1:" + std::to_string(able.daemon().port()));
     REQUIRE(paused.start());
-    REQUIRE(eventually(patience, [&] { return leader.leads(); }));
+    REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
     for (const auto* member : {&able, &paused}) REQUIRE(leader.add_voter(member->place()) == "");
-    // Nothing is committed yet, or its node would lack it and be no heir.
-    REQUIRE(eventually(patience, [&] {
+    // Nothing is committed yet, or its node would lack it and be no successor.
+    REQUIRE(eventually(time_limit, [&] {
         const auto table = paused.call("conductor_peers");
         const auto row = table.find("\"id\":\"cpp-2\"");
         if (row == std::string::npos) return false;
@@ -117,7 +117,7 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
         return cells.find("\"health\":\"healthy\"") != std::string::npos &&
                cells.find("\"ready\":true") != std::string::npos;
     }));
-    REQUIRE(paused.daemon().process().line_with("this node votes again", patience));  // it came up empty
+    REQUIRE(paused.daemon().process().line_with("this node votes again", time_limit));  // it came up empty
 
     const auto term = leader.term();
     const auto said = leader.transfer_to(paused.place());
@@ -126,6 +126,6 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
     CHECK(leader.term() == term);
     CHECK(leader.transfer_to(paused.place()) == "");
     // It takes the lead, and being paused hands it on.
-    CHECK(paused.daemon().process().line_with("transferring leadership to target", patience).has_value());
-    CHECK(eventually(patience, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));
+    CHECK(paused.daemon().process().line_with("transferring leadership to target", time_limit).has_value());
+    CHECK(eventually(time_limit, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));
 }

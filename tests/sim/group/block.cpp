@@ -12,27 +12,27 @@ namespace conductor::sim {
 
 namespace layout = payload::layout;
 
-std::uint64_t digest(ByteSpan octets) noexcept {
-    std::uint64_t sum = 0xcbf29ce484222325ULL ^ octets.size();
+std::uint64_t digest(ByteSpan bytes) noexcept {
+    std::uint64_t sum = 0xcbf29ce484222325ULL ^ bytes.size();
     std::size_t at = 0;
-    for (; at + 8 <= octets.size(); at += 8) {
-        sum = (sum ^ layout::u64_at(octets.data() + at)) * 0x100000001b3ULL;
+    for (; at + 8 <= bytes.size(); at += 8) {
+        sum = (sum ^ layout::u64_at(bytes.data() + at)) * 0x100000001b3ULL;
         sum ^= sum >> 29U;
     }
-    for (; at < octets.size(); ++at) sum = (sum ^ octets[at]) * 0x100000001b3ULL;
+    for (; at < bytes.size(); ++at) sum = (sum ^ bytes[at]) * 0x100000001b3ULL;
     return sum;
 }
 
-std::uint64_t digest(const Bytes& octets) {
+std::uint64_t digest(const Bytes& bytes) {
     struct Known {
-        Bytes octets;  // kept, so that nothing else comes to stand where they are
+        Bytes bytes;  // kept, so that nothing else comes to stand where they are
         std::uint64_t digest;
     };
     static std::array<Known, 64> last;
-    if (octets.empty()) return digest(octets.span());
-    auto& known = last[reinterpret_cast<std::uintptr_t>(octets.data()) / 16 % last.size()];
-    if (known.octets.data() != octets.data() || known.octets.size() != octets.size())
-        known = {octets, digest(octets.span())};
+    if (bytes.empty()) return digest(bytes.span());
+    auto& known = last[reinterpret_cast<std::uintptr_t>(bytes.data()) / 16 % last.size()];
+    if (known.bytes.data() != bytes.data() || known.bytes.size() != bytes.size())
+        known = {bytes, digest(bytes.span())};
     return known.digest;
 }
 

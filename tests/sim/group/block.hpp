@@ -7,10 +7,10 @@
 
 namespace conductor::sim {
 
-/// Equal arguments give equal octets; any difference, another hash.
+/// Equal arguments give equal bytes; any difference, another hash.
 [[nodiscard]] Bytes make_block(BlockNumber number, const BlockHash& parent, std::uint64_t salt);
-[[nodiscard]] std::uint64_t digest(ByteSpan octets) noexcept;
-/// The same, and remembers the last few: everybody who writes or applies a block asks about the same octets.
-[[nodiscard]] std::uint64_t digest(const Bytes& octets);
+[[nodiscard]] std::uint64_t digest(ByteSpan bytes) noexcept;
+/// The same, and remembers the last few: everybody who writes or applies a block asks about the same bytes.
+[[nodiscard]] std::uint64_t digest(const Bytes& bytes);
 
 }  // namespace conductor::sim

@@ -20,8 +20,8 @@ std::string at(consensus::Position position) {
 
 std::uint64_t content_of(const consensus::Entry& entry) {
     const auto type = static_cast<std::uint64_t>(entry.type);
-    // Whoever made it has no octets of it yet.
-    if (entry.configuration) return digest(as_octets(consensus::go_text(*entry.configuration))) + type;
+    // Whoever made it has no bytes of it yet.
+    if (entry.configuration) return digest(byte_view(consensus::go_text(*entry.configuration))) + type;
     return digest(entry.data) + type;
 }
 

@@ -30,8 +30,8 @@ std::size_t& kind_of(void* block) noexcept {
     return static_cast<std::size_t*>(block)[-1];
 }
 
-std::byte* from_system(std::size_t octets) {
-    auto* found = static_cast<std::byte*>(std::malloc(octets));
+std::byte* from_system(std::size_t bytes) {
+    auto* found = static_cast<std::byte*>(std::malloc(bytes));
     if (found == nullptr) throw std::bad_alloc{};
     return found + unit;
 }
@@ -51,10 +51,10 @@ void* make(std::size_t kind) {
 
 }  // namespace
 
-void* operator new(std::size_t octets) {
-    const auto kind = (octets + sizeof(std::size_t) + unit - 1) / unit;
+void* operator new(std::size_t bytes) {
+    const auto kind = (bytes + sizeof(std::size_t) + unit - 1) / unit;
     if (kind >= kinds) {
-        void* block = from_system(octets + unit);
+        void* block = from_system(bytes + unit);
         kind_of(block) = 0;
         return block;
     }

@@ -37,8 +37,8 @@ void World::draw_weather(consensus::Random& dice) {
     if (has(Trouble::duplicates)) next.twice_per_mille = static_cast<unsigned>(dice.next() % 100);
     if (has(Trouble::reordering)) next.overtaken_per_mille = static_cast<unsigned>(dice.next() % 200);
     if (has(Trouble::slow_links)) {
-        const auto block = 560 * plan_.octets_declared + 200;
-        next.octets_per_s = block / 4 + 1000 + dice.next() % (block * 8);
+        const auto block = 560 * plan_.bytes_declared + 200;
+        next.bytes_per_s = block / 4 + 1000 + dice.next() % (block * 8);
     }
     network_.weather = next;
 }

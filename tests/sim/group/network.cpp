@@ -28,7 +28,7 @@ Network::Lane Network::lane_of(const consensus::Message& message) {
     return std::holds_alternative<consensus::SnapshotRequest>(message) ? snapshots : elections;
 }
 
-void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t octets) {
+void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes) {
     const auto client = ports_.life(from);
     const auto server = ports_.life(to);
     const auto lane = lane_of(envelope.message);
@@ -45,8 +45,8 @@ void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::
         line->server_life = server.value_or(0);
         line->lane = lane;
     }
-    const auto patience = answer_limits[lane] + std::chrono::seconds{octets / 1'000'000};
-    line->pending.push_back({envelope.exchange, {}, schedule_.now() + patience, std::nullopt, false});
+    const auto time_limit = answer_limits[lane] + std::chrono::seconds{bytes / 1'000'000};
+    line->pending.push_back({envelope.exchange, {}, schedule_.now() + time_limit, std::nullopt, false});
     watch(line);
 
     const auto message = std::make_shared<consensus::Message>(std::move(envelope.message));
@@ -56,15 +56,15 @@ void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::
     // not.
     const bool in_order = std::holds_alternative<consensus::TimeoutNowRequest>(*message);
     for (int copy = twice ? 2 : 1; copy > 0; --copy)
-        travel(line, true, octets, [this, line, asked, message] { serve(line, asked, message); }, in_order);
+        travel(line, true, bytes, [this, line, asked, message] { serve(line, asked, message); }, in_order);
 }
 
-void Network::travel(const Handle& line, bool forth, std::uint64_t octets, Schedule::Run arriving,
+void Network::travel(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run arriving,
                      bool in_order) {
     auto& way = forth ? line->forth : line->back;
     const auto start = std::max(schedule_.now(), way.free_at);
-    const auto passing = std::chrono::nanoseconds{static_cast<std::int64_t>(octets) * 1'000'000'000 /
-                                                  static_cast<std::int64_t>(weather.octets_per_s)};
+    const auto passing = std::chrono::nanoseconds{static_cast<std::int64_t>(bytes) * 1'000'000'000 /
+                                                  static_cast<std::int64_t>(weather.bytes_per_s)};
     way.free_at = start + passing;
     auto when = way.free_at + random_.between(50us, std::max<Duration>(weather.delay, 51us));
     if (below(1000) < weather.loss_per_mille) {
@@ -74,15 +74,15 @@ void Network::travel(const Handle& line, bool forth, std::uint64_t octets, Sched
     const bool overtaken = below(1000) < weather.overtaken_per_mille && !in_order;
     if (!overtaken) way.free_at = std::max(way.free_at, when - passing);
     if (overtaken) when += random_.between(1ms, 400ms);
-    schedule_.at(when, [this, line, forth, octets, run = std::move(arriving)]() mutable {
-        arrive(line, forth, octets, std::move(run));
+    schedule_.at(when, [this, line, forth, bytes, run = std::move(arriving)]() mutable {
+        arrive(line, forth, bytes, std::move(run));
     });
 }
 
 // What cannot pass is tried again, and what is behind it waits.
-void Network::arrive(const Handle& line, bool forth, std::uint64_t octets, Schedule::Run then) {
+void Network::arrive(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run then) {
     auto& stuck = (forth ? line->forth : line->back).stuck;
-    stuck.emplace_back(octets, std::move(then));
+    stuck.emplace_back(bytes, std::move(then));
     if (stuck.size() == 1) push_on(line, forth);
 }
 

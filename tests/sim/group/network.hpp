@@ -25,7 +25,7 @@ struct Weather {
     Duration delay{std::chrono::microseconds{500}};  ///< of a message, at most
     unsigned twice_per_mille{0};
     unsigned overtaken_per_mille{0};
-    std::uint64_t octets_per_s{1'000'000'000};
+    std::uint64_t bytes_per_s{1'000'000'000};
 };
 
 class Network {
@@ -41,8 +41,8 @@ public:
 
     Network(Schedule& schedule, std::size_t members, std::uint64_t seed, Members ports);
 
-    /// A request with its freight; `octets` is what it weighs.
-    void ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t octets);
+    /// A request with its freight; `bytes` is what it weighs.
+    void ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes);
     void answer(Who from, consensus::OutgoingMessage&& envelope);
     void close_connection(consensus::Exchange exchange);
     void reopen_bulk(Who from, Who to);
@@ -71,7 +71,7 @@ private:
     };
     struct Way {
         Instant free_at{};                                          ///< what was sent before has passed by then
-        std::deque<std::pair<std::uint64_t, Schedule::Run>> stuck;  ///< octets, and what happens on arrival
+        std::deque<std::pair<std::uint64_t, Schedule::Run>> stuck;  ///< bytes, and what happens on arrival
     };
     struct Connection {
         consensus::Connection id;
@@ -93,9 +93,9 @@ private:
         return table_[(from * size_ + to) * lanes + lane];
     }
     /// `in_order`: nothing that leaves later arrives before it.
-    void travel(const Handle& line, bool forth, std::uint64_t octets, Schedule::Run arrive,
+    void travel(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run arrive,
                 bool in_order = false);
-    void arrive(const Handle& line, bool forth, std::uint64_t octets, Schedule::Run then);
+    void arrive(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run then);
     void push_on(const Handle& line, bool forth);
     void serve(const Handle& line, consensus::Exchange asked,
                const std::shared_ptr<consensus::Message>& message);

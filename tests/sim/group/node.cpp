@@ -248,7 +248,7 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
 
 void Node::post(consensus::OutgoingMessage&& envelope) {
     const auto to = letter_of(envelope.to);
-    std::uint64_t octets = 200;
+    std::uint64_t bytes = 200;
     check_said(envelope.message);
     note_request(envelope);
     if (auto* append = std::get_if<consensus::AppendRequest>(&envelope.message)) {
@@ -259,16 +259,16 @@ void Node::post(consensus::OutgoingMessage&& envelope) {
                 return world_.network.lose(who_, to, envelope.exchange);
             if (found == memory_.end()) throw Violation{"an append names what the log does not hold"};
             append->entries.push_back(found->second);
-            octets += found->second.data.size() * world_.plan.octets_declared;
+            bytes += found->second.data.size() * world_.plan.bytes_declared;
         }
     }
     if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&envelope.message)) {
         if (snapshot->last != staged_snapshot_) return world_.network.lose(who_, to, envelope.exchange);
         snapshot->payload = staged_payload_;
-        octets += staged_payload_.size() * world_.plan.octets_declared;
+        bytes += staged_payload_.size() * world_.plan.bytes_declared;
         ++snapshots_sent_;
     }
-    world_.network.ask(who_, to, std::move(envelope), octets);
+    world_.network.ask(who_, to, std::move(envelope), bytes);
 }
 
 void Node::reply(consensus::OutgoingMessage&& envelope) {
@@ -389,12 +389,12 @@ void Node::produce(std::uint64_t salt) {
     Checker::Block block;
     block.number = head ? head->number.next() : BlockNumber{1};
     block.parent = head ? head->hash : BlockHash{};
-    const auto octets = make_block(block.number, block.parent, salt);
-    block.hash = payload::envelope_from_ssz(octets)->hash;
-    world_.checker.proposes(digest(octets));
+    const auto bytes = make_block(block.number, block.parent, salt);
+    block.hash = payload::envelope_from_ssz(bytes)->hash;
+    world_.checker.proposes(digest(bytes));
     const auto ask = next_ask();
     proposals_.emplace(ask, Commit{block, [](bool) {}});
-    step(consensus::Proposed{ask, octets});
+    step(consensus::Proposed{ask, bytes});
 }
 
 void Node::repeat() {

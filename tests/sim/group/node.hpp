@@ -96,7 +96,7 @@ public:
 
     // What the control loop asks of the group. `done` comes from inside a step, once, or with the process
     // never.
-    void commit(const Checker::Block& block, const Bytes& octets, std::function<void(bool)> done);
+    void commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done);
     void confirm(std::function<void(std::optional<control::Confirmed>)> done);
     void transfer(const ServerId& target, std::function<void(bool)> done);
     /// What the log still holds of this height.

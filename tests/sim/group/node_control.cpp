@@ -27,12 +27,12 @@ bool Node::contradicts(const Checker::Block& block) const {
     return newest && beside(*newest);
 }
 
-void Node::commit(const Checker::Block& block, const Bytes& octets, std::function<void(bool)> done) {
+void Node::commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done) {
     if (!awake() || stalled_ || !raft_->holds_lease(local()) || contradicts(block)) return done(false);
-    world_.checker.proposes(digest(octets));
+    world_.checker.proposes(digest(bytes));
     const auto ask = next_ask();
     proposals_.emplace(ask, Commit{block, std::move(done)});
-    step(consensus::Proposed{ask, octets});
+    step(consensus::Proposed{ask, bytes});
 }
 
 void Node::confirm(std::function<void(std::optional<control::Confirmed>)> done) {

@@ -76,7 +76,7 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     plan.span = cut.span;
     plan.pace = draw.between(2s, 20s);
     plan.block_time = below(4) == 0 ? 200ms : draw.between(1s, 2s);
-    plan.octets_declared = below(2) == 0 ? 1 : 1 + below(4000);
+    plan.bytes_declared = below(2) == 0 ? 1 : 1 + below(4000);
     plan.announces_as_go = below(2) == 0;
 
     plan.raft.snapshot_interval = draw.between(5s, 40s);
@@ -84,8 +84,7 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     plan.raft.trailing_logs = 2 + below(60);
     plan.raft.trailing_payloads = 1 + below(8);
     // What a batch weighs on the wire is bounded as in the program, or one entry.
-    plan.raft.max_append_octets =
-        std::min<std::uint64_t>(1000 << below(6), (4ULL << 20U) / plan.octets_declared);
+    plan.raft.max_append_bytes = std::min<std::uint64_t>(1000 << below(6), (4ULL << 20U) / plan.bytes_declared);
     plan.raft.max_append_entries = 1 + below(64);
 
     constexpr auto later = static_cast<std::size_t>(Trouble::replacing);

@@ -80,9 +80,9 @@ struct Plan {
     Duration span{};     ///< of the part with troubles; a calm one follows
     Duration pace{};     ///< between two troubles of one kind, about
     Duration block_time{};
-    bool announces_as_go{false};       ///< appends carry the whole commit index, also beyond what they prove
-    std::uint64_t octets_declared{1};  ///< what network and disk charge for one octet
-    consensus::Settings raft;          ///< without who and seed
+    bool announces_as_go{false};      ///< appends carry the whole commit index, also beyond what they prove
+    std::uint64_t bytes_declared{1};  ///< what network and disk charge for one byte
+    consensus::Settings raft;         ///< without who and seed
     std::bitset<trouble_count> troubles;
     std::set<Event> skipped;
 

@@ -15,8 +15,8 @@ namespace {
 storage::StoreOptions options() {
     storage::StoreOptions options;
     options.directory = "/data/member";
-    options.segment_octets = 64U << 10U;
-    options.retain_octets = 256U << 10U;
+    options.segment_bytes = 64U << 10U;
+    options.retain_bytes = 256U << 10U;
     options.background_spares = false;
     return options;
 }
@@ -208,10 +208,10 @@ bool RealDisk::rot(consensus::Random& draw) {
     if (draw.next() % 4 == 0)
         for (const auto& path : paths)
             if (path.ends_with("/vote")) chosen = path;
-    auto& octets = *image_.find(chosen);
+    auto& bytes = *image_.find(chosen);
     // Near the front, where the records are, as often as anywhere.
-    const auto within = draw.next() % 2 == 0 ? octets.size() : std::min<std::size_t>(octets.size(), 16384);
-    octets[draw.next() % within] ^= static_cast<std::uint8_t>(1U << (draw.next() % 8));
+    const auto within = draw.next() % 2 == 0 ? bytes.size() : std::min<std::size_t>(bytes.size(), 16384);
+    bytes[draw.next() % within] ^= static_cast<std::uint8_t>(1U << (draw.next() % 8));
     rotten_ = true;
     return true;
 }

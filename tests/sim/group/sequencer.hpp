@@ -15,7 +15,7 @@ class Sequencer {
 public:
     struct Known {
         Checker::Block block;
-        Bytes octets;
+        Bytes bytes;
     };
 
     /// Whatever order blocks come in, the chain grows as far as they connect.

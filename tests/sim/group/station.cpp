@@ -229,7 +229,7 @@ void Station::group_call(const control::Action& action, std::function<void(contr
         });
     }
     if (!shelf_) return answer(failed(control::FailureKind::other, "the payload is gone"));
-    node_.commit(shelf_->block, shelf_->octets, [answer](bool stored) {
+    node_.commit(shelf_->block, shelf_->bytes, [answer](bool stored) {
         if (stored) return answer(control::Done{});
         answer(failed(control::FailureKind::other, "not committed"));
     });
@@ -243,9 +243,9 @@ void Station::produce() {
     const bool again = drawn_ && drawn_->block.parent == sequencer.head.hash && world_.random.next() % 4 != 0;
     if (!again) {
         Checker::Block block{sequencer.head.number.next(), {}, sequencer.head.hash};
-        const auto octets = make_block(block.number, block.parent, world_.random.next());
-        block.hash = payload::envelope_from_ssz(octets)->hash;
-        drawn_ = Sequencer::Known{block, octets};
+        const auto bytes = make_block(block.number, block.parent, world_.random.next());
+        block.hash = payload::envelope_from_ssz(bytes)->hash;
+        drawn_ = Sequencer::Known{block, bytes};
     }
     if (!node_.awake()) return;
     committing_ = true;
@@ -253,7 +253,7 @@ void Station::produce() {
     world_.schedule.after(commit_limit, [this, asked] {
         if (asked == commits_) committing_ = false;
     });
-    node_.commit(drawn_->block, drawn_->octets,
+    node_.commit(drawn_->block, drawn_->bytes,
                  [this, block = *drawn_, asked](bool stored) { committed(block, asked, stored); });
 }
 

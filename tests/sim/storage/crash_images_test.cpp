@@ -23,7 +23,7 @@ std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
     return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
 }
 
-void flip_octet(std::vector<std::uint8_t>& file, std::mt19937_64& draw) {
+void flip_byte(std::vector<std::uint8_t>& file, std::mt19937_64& draw) {
     if (file.empty()) return;
     const auto at = std::uniform_int_distribution<std::size_t>{0, file.size() - 1}(draw);
     file[at] = static_cast<std::uint8_t>(file[at] ^ (1U << (draw() % 8U)));
@@ -40,7 +40,7 @@ void damage(DiskImage& image, bool voting, std::mt19937_64& draw) {
             for (const auto& path : index) image.remove(path);
             break;
         case 1:
-            if (!index.empty()) flip_octet(some_file(), draw);
+            if (!index.empty()) flip_byte(some_file(), draw);
             break;
         case 2:
             if (!index.empty()) {

@@ -10,15 +10,15 @@ using storage::StoreWrite;
 
 namespace {
 
-constexpr std::uint64_t segment_octets = 32UL << 10U;
+constexpr std::uint64_t segment_bytes = 32UL << 10U;
 
 }  // namespace
 
 storage::StoreOptions CrashRun::options() {
     storage::StoreOptions options;
     options.directory = "/data/a";
-    options.segment_octets = segment_octets;
-    options.retain_octets = 2 * segment_octets;
+    options.segment_bytes = segment_bytes;
+    options.retain_bytes = 2 * segment_bytes;
     options.background_spares = false;
     return options;
 }
@@ -33,9 +33,9 @@ CrashRun::CrashRun(std::uint64_t seed, DiskImage disk, ModelLog log, consensus::
     votes_.push_back({0, 0, std::move(hard_state)});
 }
 
-Bytes CrashRun::octets(std::size_t count) {
+Bytes CrashRun::bytes(std::size_t count) {
     std::vector<std::uint8_t> out(count);
-    for (auto& octet : out) octet = static_cast<std::uint8_t>(draw_());
+    for (auto& byte : out) byte = static_cast<std::uint8_t>(draw_());
     return Bytes::adopt(std::move(out));
 }
 
@@ -51,9 +51,9 @@ void CrashRun::add_entries(StoreWrite& write, std::size_t count) {
                                            "host" + std::to_string(id) + ":50050", consensus::Suffrage::voter});
             entry = configuration_entry(term_, index, members);
         } else {
-            const auto size = kind == 1 ? pick(segment_octets, segment_octets + 5000)
+            const auto size = kind == 1 ? pick(segment_bytes, segment_bytes + 5000)
                                         : (kind < 10 ? pick(1, 300) : pick(300, 6000));
-            entry = command(term_, index, octets(size));
+            entry = command(term_, index, bytes(size));
         }
         write.entries.push_back(wire::encode_entry(entry));
         log_.append(entry);
@@ -84,7 +84,7 @@ StoreWrite CrashRun::invent() {
         mark.configuration_index = LogIndex{1};
         mark.first_kept = LogIndex{pick(log_.first().value(), covered + 1)};
         write.snapshot = mark;
-        write.snapshot_payload = pick(0, 3) == 0 ? Bytes{} : octets(pick(1, 5000));
+        write.snapshot_payload = pick(0, 3) == 0 ? Bytes{} : bytes(pick(1, 5000));
         log_.take_snapshot(mark, write.snapshot_payload, false);
         became(log_);
     } else if (what == 1) {  // a received one
@@ -93,7 +93,7 @@ StoreWrite CrashRun::invent() {
         mark.last = {Term{term_}, LogIndex{log_.last().index.value() + pick(1, 50)}};
         mark.first_kept = mark.last.index.next();
         write.snapshot = mark;
-        write.snapshot_payload = octets(pick(1, 3000));
+        write.snapshot_payload = bytes(pick(1, 3000));
         write.discard_log = true;
         log_.take_snapshot(mark, write.snapshot_payload, true);
         became(log_);

@@ -50,7 +50,7 @@ private:
     [[nodiscard]] std::uint64_t pick(std::uint64_t low, std::uint64_t high) {
         return std::uniform_int_distribution<std::uint64_t>{low, high}(draw_);
     }
-    [[nodiscard]] Bytes octets(std::size_t count);
+    [[nodiscard]] Bytes bytes(std::size_t count);
     [[nodiscard]] storage::StoreWrite invent();
     void add_entries(storage::StoreWrite& write, std::size_t count);
     void became(ModelLog log) { moments_.push_back({begun_, unacknowledged, std::move(log)}); }

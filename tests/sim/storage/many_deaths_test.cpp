@@ -1,4 +1,4 @@
-// One store that dies again and again: its process alone, so that the next one finds octets and names that were
+// One store that dies again and again: its process alone, so that the next one finds bytes and names that were
 // never flushed, or the machine with it, at any operation, those of the start that cleans up included. Between
 // two lives something may rot that was durable. Whatever was acknowledged, or reported by a start, is there at
 // the next one, or is said to be lost if it has rotted; what a leader puts back stays.
@@ -78,7 +78,7 @@ private:
             const auto* wrote = std::get_if<Wrote>(&*at);
             if (!flushed || wrote == nullptr || wrote->inode != tail) continue;
             const auto offset = std::max<std::uint64_t>(wrote->offset, 4096);
-            const auto end = wrote->offset + wrote->octets.size();
+            const auto end = wrote->offset + wrote->bytes.size();
             const auto records = records_of(disk, paths.back());
             const auto needed = std::ranges::any_of(records, [&](const storage::LocatedRecord& record) {
                 return record.header.kind == storage::RecordKind::snapshot && offset <= record.offset &&
@@ -103,7 +103,7 @@ private:
         const auto& path = paths[paths.size() - 2];
         auto records = records_of(disk, path);
         if (records.empty()) return std::nullopt;
-        const auto batch = records.back().header.durable_octets;
+        const auto batch = records.back().header.durable_bytes;
         std::erase_if(records, [&](const auto& record) { return record.offset < batch; });
         if (std::ranges::any_of(records, is(storage::RecordKind::snapshot))) return std::nullopt;
         return std::pair{disk.names[path], batch};
@@ -259,10 +259,10 @@ private:
     void append(StoreWrite& write, ModelLog& log) {
         const auto size = pick(0, 9);
         const auto entry = command(term_, log.last().index.value() + 1,
-                                   octets(size == 0   ? 0
-                                          : size == 1 ? pick(25'000, 40'000)
-                                          : size < 6  ? pick(1, 300)
-                                                      : pick(300, 6000)));
+                                   bytes(size == 0   ? 0
+                                         : size == 1 ? pick(25'000, 40'000)
+                                         : size < 6  ? pick(1, 300)
+                                                     : pick(300, 6000)));
         write.entries.push_back(wire::encode_entry(entry));
         log.append(entry);
         logs_.push_back(log);
@@ -294,7 +294,7 @@ private:
 
     void take(StoreWrite& write, ModelLog& log, const consensus::SnapshotMark& mark, bool discard) {
         write.snapshot = mark;
-        write.snapshot_payload = octets(pick(1, 3000));
+        write.snapshot_payload = bytes(pick(1, 3000));
         write.discard_log = discard;
         log.take_snapshot(mark, write.snapshot_payload, discard);
         logs_.push_back(log);
@@ -327,9 +327,9 @@ private:
         for (auto* set : {&lost_, &guessed_}) set->erase(set->begin(), set->upper_bound(index));
     }
 
-    Bytes octets(std::size_t count) {
+    Bytes bytes(std::size_t count) {
         std::vector<std::uint8_t> out(count);
-        for (auto& octet : out) octet = static_cast<std::uint8_t>(draw_());
+        for (auto& byte : out) byte = static_cast<std::uint8_t>(draw_());
         return Bytes::adopt(std::move(out));
     }
 

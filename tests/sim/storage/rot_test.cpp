@@ -26,15 +26,15 @@ std::string rot(DiskImage& image, std::mt19937_64& draw) {
     // Most of a segment is zeros that nobody misses.
     auto at = draw() % file.size();
     for (int tries = 0; tries < 100 && file[at] == 0; ++tries) at = draw() % file.size();
-    const std::size_t octets = std::array<std::size_t, 3>{0, 512, 4096}[draw() % 3];
-    if (octets == 0) {
+    const std::size_t bytes = std::array<std::size_t, 3>{0, 512, 4096}[draw() % 3];
+    if (bytes == 0) {
         file[at] = static_cast<std::uint8_t>(file[at] ^ (1U << (draw() % 8U)));
     } else {
-        at = at / octets * octets;
-        std::fill_n(file.begin() + static_cast<std::ptrdiff_t>(at), std::min(octets, file.size() - at),
+        at = at / bytes * bytes;
+        std::fill_n(file.begin() + static_cast<std::ptrdiff_t>(at), std::min(bytes, file.size() - at),
                     std::uint8_t{0});
     }
-    return path + " at " + std::to_string(at) + ", octets: " + std::to_string(octets);
+    return path + " at " + std::to_string(at) + ", bytes: " + std::to_string(bytes);
 }
 
 std::string fault_of(LogStore& store, const CrashRun::Judgement& before) {

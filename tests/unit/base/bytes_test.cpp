@@ -7,7 +7,7 @@
 
 using namespace conductor;
 
-TEST_CASE("a slice outlives the octets it was cut from", "[base][bytes]") {
+TEST_CASE("a slice outlives the bytes it was cut from", "[base][bytes]") {
     Bytes tail;
     {
         const auto whole = Bytes::copy_of("abcdef");
@@ -16,17 +16,17 @@ TEST_CASE("a slice outlives the octets it was cut from", "[base][bytes]") {
     CHECK(as_text(tail.span()) == "ef");
 }
 
-TEST_CASE("octets are equal by content, whoever owns them", "[base][bytes]") {
+TEST_CASE("bytes are equal by content, whoever owns them", "[base][bytes]") {
     CHECK(Bytes::copy_of("ab") == Bytes::copy_of("xab").slice(1, 2));
     CHECK_FALSE(Bytes::copy_of("ab") == Bytes::copy_of("ac"));
     CHECK(Bytes{} == Bytes::copy_of(""));
 }
 
 TEST_CASE("hex reads back what it wrote, and nothing else", "[base][hex]") {
-    const std::vector<std::uint8_t> octets{0x00, 0x7f, 0x80, 0xff};
-    CHECK(hex_with_prefix(octets) == "0x007f80ff");
-    CHECK(from_hex("0x007F80ff") == octets);
-    CHECK(from_hex("007f80ff") == octets);
+    const std::vector<std::uint8_t> bytes{0x00, 0x7f, 0x80, 0xff};
+    CHECK(hex_with_prefix(bytes) == "0x007f80ff");
+    CHECK(from_hex("0x007F80ff") == bytes);
+    CHECK(from_hex("007f80ff") == bytes);
     CHECK_FALSE(from_hex("0x0").has_value());
     CHECK_FALSE(from_hex("zz").has_value());
     CHECK(from_hex("")->empty());
@@ -39,7 +39,7 @@ TEST_CASE("numbers of different meaning are different types", "[base][ordinal]")
     CHECK(Term{1} < Term{2});
 }
 
-TEST_CASE("text in a JsonBuffer always ends in a zero octet with slack behind it", "[base][json_buffer]") {
+TEST_CASE("text in a JsonBuffer always ends in a zero byte with slack behind it", "[base][json_buffer]") {
     JsonBuffer buffer;
     CHECK(buffer.data()[0] == '\0');
 

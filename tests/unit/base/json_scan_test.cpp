@@ -73,7 +73,7 @@ TEST_CASE("blank text, cut-off text and broken text are three answers", "[base][
     }
 }
 
-TEST_CASE("an error names the octet that cannot stand there", "[base][json_scan]") {
+TEST_CASE("an error names the byte that cannot stand there", "[base][json_scan]") {
     CHECK(first_value("[1, x]").error() == json::ScanError{ScanErrc::syntax, 4});
     CHECK(first_value("[1, ").error() == json::ScanError{ScanErrc::cut_off, 4});
 }
@@ -95,7 +95,7 @@ TEST_CASE("control characters inside strings are refused at every place of a wor
     }
 }
 
-TEST_CASE("a zero octet is no escape and no blank", "[base][json_scan]") {
+TEST_CASE("a zero byte is no escape and no blank", "[base][json_scan]") {
     using namespace std::string_view_literals;
     CHECK(refusal_of("\"\\\0\""sv) == ScanErrc::syntax);
     CHECK(refusal_of("[\0]"sv) == ScanErrc::syntax);

@@ -149,7 +149,7 @@ TEST_CASE("validate finds what a plugin does wrong, and survives it", "[ctl]") {
         Case{"leaves-descriptor", "a thousand lives leave nothing", "open"},
         Case{"leaves-handler", "a thousand lives leave nothing", "the handler of signal 12 was changed"},
         Case{"leaves-thread", "a thousand lives leave nothing", "threads run on"},
-        Case{"leaves-memory", "a thousand lives leave nothing", "octets a life"});
+        Case{"leaves-memory", "a thousand lives leave nothing", "bytes a life"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     // What is allocated is asked of glibc, and a sanitizer allocates in its place.
     if (std::string{fault.mode} == "leaves-memory") return;
@@ -179,11 +179,11 @@ TEST_CASE("validate tells a call that comes back late from one that obeys", "[ct
 
 TEST_CASE("validate names the option that there is not, and the one that is malformed", "[ctl]") {
     const auto said = conductorctl(
-        {"-o", "json", "plugin", "validate", library("sample"), "--set", "mod=x", "--set", "patience=soon"});
+        {"-o", "json", "plugin", "validate", library("sample"), "--set", "mod=x", "--set", "time_limit=soon"});
     CHECK(said.code == 1);
     CHECK(said.has(R"("valid":false)"));
     CHECK(said.has(R"(did you mean \"mode\"?)"));
-    CHECK(said.has("patience"));
+    CHECK(said.has("time_limit"));
 }
 
 TEST_CASE("a library that cannot be mapped is a problem with the reason", "[ctl]") {

@@ -69,7 +69,7 @@ TEST_CASE("flag beats variable beats file beats profile beats default", "[config
     CHECK(contains(start.load().effective, R"("rpc.port":{"value":"8545","from":"default"})"));
 }
 
-TEST_CASE("files of conf.d follow in the order of their octets", "[config][load]") {
+TEST_CASE("files of conf.d follow in the order of their bytes", "[config][load]") {
     Start start;
     start.required().file(main_file, "[rpc]\naddr = \"main\"\n");
     start.file("/etc/conductord/conf.d/B.toml", "[rpc]\naddr = \"B\"\nport = 2\n");

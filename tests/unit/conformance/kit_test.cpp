@@ -209,7 +209,7 @@ TEST_CASE("a table is looked at before anybody calls through it", "[sdk][kit][ab
 }
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
-// Sanitizers report the leak themselves, and count no octets.
+// Sanitizers report the leak themselves, and count no bytes.
 TEST_CASE("memory that grows is seen", "[sdk][kit][conformance]") {
     CHECK(seen("a thousand lives", "memory").find("the heap grows by ") == 0);
 }

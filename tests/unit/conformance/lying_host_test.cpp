@@ -13,11 +13,11 @@ namespace testing = conductor::testing;
 
 namespace {
 
-/// A table whose last octet is the last that may be read: behind it lies a page that nobody may touch.
+/// A table whose last byte is the last that may be read: behind it lies a page that nobody may touch.
 template <class T>
 class AtEdge {
 public:
-    /// Beyond what `T` has come octets that mean nothing yet.
+    /// Beyond what `T` has come bytes that mean nothing yet.
     AtEdge(const T& table, std::size_t size) : page_{static_cast<std::size_t>(::sysconf(_SC_PAGESIZE))} {
         base_ = static_cast<unsigned char*>(
             ::mmap(nullptr, 2 * page_, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));

@@ -100,7 +100,7 @@ TEST_CASE("a leader elected while paused stays where nobody is known to be able 
     CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_b);
 }
 
-TEST_CASE("an heir is chosen by health, then by head", "[control][policy][P-2]") {
+TEST_CASE("a successor is chosen by health, then by head", "[control][policy][P-2]") {
     auto high = peer(peer_c);
     high.status.head = block(11);
     Loop loop{paused_settings(), {peer(peer_b), high}};

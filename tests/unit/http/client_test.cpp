@@ -86,7 +86,7 @@ TEST_CASE("a silent peer costs the limit and no more", "[runtime][http]") {
     CHECK(world.client.kept() == 0);
 }
 
-TEST_CASE("a peer that drips octets costs the limit and no more", "[runtime][http]") {
+TEST_CASE("a peer that drips bytes costs the limit and no more", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say("HTTP/1.1 200 OK\r\n");
@@ -157,14 +157,14 @@ TEST_CASE("an answer beyond the limit is refused and its connection given up", "
     const auto answer = world.ask(call);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::too_large);
-    CHECK(answer.error().text == "answer of more than 100 octets");
+    CHECK(answer.error().text == "answer of more than 100 bytes");
     CHECK(world.client.kept() == 0);
 }
 
 TEST_CASE("a peer that speaks something else gives a bad response", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.say("SSH-2.0-OpenSSH\r\n");
-        line.wait_for_close();  // or unread octets would turn the end into a reset
+        line.wait_for_close();  // or unread bytes would turn the end into a reset
     }}};
     World world;
     const auto answer = world.ask(call_to(peer.port()));
@@ -228,7 +228,7 @@ TEST_CASE("a request that never left whole is asked again, because nobody can ha
         Peer peer{{[](Line& line) {
                        line.read_request();
                        line.say(ok("{}"));
-                       line.wait_for_octets();
+                       line.wait_for_bytes();
                        line.reset();
                    },
                    [&](Line& line) {

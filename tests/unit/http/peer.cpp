@@ -14,7 +14,7 @@ namespace conductor::test {
 
 namespace {
 
-constexpr int patience_ms = 5000;
+constexpr int time_limit_ms = 5000;
 
 struct Listening {
     int socket{-1};
@@ -69,24 +69,24 @@ std::string Line::read_request() {
                 return request;
             }
         }
-        if (!readable(socket_, patience_ms)) return {};
+        if (!readable(socket_, time_limit_ms)) return {};
         const auto got = recv(socket_, buffer.data(), buffer.size(), 0);
         if (got <= 0) return {};
         unread_.append(buffer.data(), static_cast<std::size_t>(got));
     }
 }
 
-bool Line::say(std::string_view octets) const {
-    while (!octets.empty()) {
-        const auto sent = send(socket_, octets.data(), octets.size(), MSG_NOSIGNAL);
+bool Line::say(std::string_view bytes) const {
+    while (!bytes.empty()) {
+        const auto sent = send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;
-        octets.remove_prefix(static_cast<std::size_t>(sent));
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
     return true;
 }
 
-void Line::wait_for_octets() const {
-    readable(socket_, patience_ms);
+void Line::wait_for_bytes() const {
+    readable(socket_, time_limit_ms);
 }
 
 void Line::wait_for_close() {

@@ -23,9 +23,9 @@ public:
     /// The next request, head and body by its Content-Length; empty when the client closed.
     std::string read_request();
     /// False once the client has gone.
-    bool say(std::string_view octets) const;
+    bool say(std::string_view bytes) const;
     /// Until the client has begun another request; takes nothing of it.
-    void wait_for_octets() const;
+    void wait_for_bytes() const;
     /// Until the client closes.
     void wait_for_close();
     /// Closes so that the client sees a reset.

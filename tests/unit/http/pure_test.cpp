@@ -1,4 +1,4 @@
-// What needs no socket: URLs, answers octet by octet, JSON-RPC answers.
+// What needs no socket: URLs, answers byte by byte, JSON-RPC answers.
 #include <catch2/catch.hpp>
 
 #include "core/http/answer.hpp"
@@ -28,7 +28,7 @@ Progress read_all(AnswerReader& reader, std::string_view text, std::size_t step)
 
 }  // namespace
 
-TEST_CASE("an answer reads the same in one piece and octet by octet", "[runtime][http]") {
+TEST_CASE("an answer reads the same in one piece and byte by byte", "[runtime][http]") {
     const std::size_t step = GENERATE(1U, 2U, 7U, 4096U);
     AnswerReader reader{100};
     CHECK(read_all(reader, chunked, step) == Progress::done);

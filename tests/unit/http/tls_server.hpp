@@ -158,12 +158,12 @@ private:
         SSL_free(ssl);
     }
     bool take_request(SSL* ssl, int fd) {
-        char octets[4096];
+        char bytes[4096];
         if (!readable(fd)) return false;
-        const auto got = SSL_read(ssl, octets, sizeof octets);
+        const auto got = SSL_read(ssl, bytes, sizeof bytes);
         if (got <= 0) return false;
         const std::lock_guard lock{mutex_};
-        request.assign(octets, static_cast<std::size_t>(got));
+        request.assign(bytes, static_cast<std::size_t>(got));
         ++requests;
         return true;
     }

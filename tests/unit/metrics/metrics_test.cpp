@@ -312,7 +312,7 @@ TEST_CASE("what the RPC server reports is counted and handed on", "[metrics][rpc
     rpc::CallFacts facts;
     facts.method = "conductor_leader";
     facts.error_code = -32000;
-    facts.params_octets = 2;
+    facts.params_bytes = 2;
     observer.call_answered(facts);
     observer.payload_transcoded(1ms);
     observer.commit_begins(BlockNumber{7}, BlockHash{});

@@ -120,10 +120,10 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         const auto method = as_ours(labels.at("method"));
         RpcCall call;
         call.method = method;
-        call.params_octets =
+        call.params_bytes =
             static_cast<std::size_t>(family_of(scrape, "rpc_server_params_size_total").value(labels));
         const auto& results = family_of(scrape, "rpc_server_results_size_total");
-        if (results.has(labels)) call.result_octets = static_cast<std::size_t>(results.value(labels));
+        if (results.has(labels)) call.result_bytes = static_cast<std::size_t>(results.value(labels));
         for (const auto& response : responses.samples) {
             if (response.labels.at("method") != labels.at("method")) continue;
             const auto& error = response.labels.at("error");
@@ -132,9 +132,9 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
             times(response, [&] {
                 call.took = seconds_of(*duration++);
                 metrics.rpc_answered(call);
-                call.params_octets =
+                call.params_bytes =
                     0;  // all of them came with the first call, the results' with the first success
-                if (!call.error_code) call.result_octets = 0;
+                if (!call.error_code) call.result_bytes = 0;
             });
         }
         CHECK(duration == durations.end());
@@ -150,14 +150,14 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
 
 void play_commits(const Scrape& scrape, Metrics& metrics) {
     const auto& binary = family_of(scrape, "binary_commit_request_duration_seconds");
-    const auto octets = observations(family_of(scrape, "commit_payload_size_bytes"), {});
-    auto next = octets.begin();
+    const auto bytes = observations(family_of(scrape, "commit_payload_size_bytes"), {});
+    auto next = bytes.begin();
     for (const double took : observations(binary, {{"success", "false"}}))
         metrics.commit_answered(CommitRoute::binary, Outcome::failure, seconds_of(took), 1);
     for (const double took : observations(binary, {{"success", "true"}}))
         metrics.commit_answered(CommitRoute::binary, Outcome::success, seconds_of(took),
                                 static_cast<std::size_t>(*next++));
-    while (next != octets.end())
+    while (next != bytes.end())
         metrics.commit_answered(CommitRoute::json, Outcome::success, Duration{},
                                 static_cast<std::size_t>(*next++));
     for (const double took : observations(family_of(scrape, "commit_marshal_duration_seconds"), {}))

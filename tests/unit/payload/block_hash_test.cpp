@@ -15,7 +15,7 @@ using namespace conductor::payload;
 namespace {
 
 std::string keccak_of(std::string_view text) {
-    return hex(keccak256(as_octets(text)));
+    return hex(keccak256(byte_view(text)));
 }
 
 }  // namespace
@@ -25,15 +25,15 @@ TEST_CASE("Keccak-256 pads as Ethereum does", "[payload][hash]") {
     CHECK(keccak_of("abc") == "4e03657aea45a94fc7d47ba826c8d667c0d1e6e33a64a036ec44f58fa12d6c45");
 }
 
-TEST_CASE("the digest does not depend on how the octets are handed over", "[payload][hash]") {
+TEST_CASE("the digest does not depend on how the bytes are handed over", "[payload][hash]") {
     std::string text(500, 'x');
     for (std::size_t i = 0; i < text.size(); ++i) text[i] = static_cast<char>(i * 7);
     for (const std::size_t size : {135U, 136U, 137U, 271U, 272U, 500U}) {
-        const auto whole = keccak256(as_octets(text).first(size));
+        const auto whole = keccak256(byte_view(text).first(size));
         for (const std::size_t step : {1U, 7U, 136U, 137U}) {
             Keccak256 hash;
             for (std::size_t at = 0; at < size; at += step) {
-                hash.update(as_octets(text).subspan(at, std::min(step, size - at)));
+                hash.update(byte_view(text).subspan(at, std::min(step, size - at)));
             }
             CHECK(hash.finish() == whole);
         }

@@ -16,7 +16,7 @@ namespace {
 // §8.1.
 std::vector<std::uint8_t> example() {
     for (const auto& one : test::recorded("pairs")) {
-        if (one.need("kind") == "spec" && one.need("version") == "V4") return test::octets_of(one.need("ssz"));
+        if (one.need("kind") == "spec" && one.need("version") == "V4") return test::bytes_of(one.need("ssz"));
     }
     FAIL("the example of the specification is not among the recordings");
     return {};
@@ -85,7 +85,7 @@ TEST_CASE("what decodes prints as the JSON that Go prints", "[payload][ssz][json
 TEST_CASE("the facts of an envelope are those that Go reads", "[payload][ssz]") {
     for (const auto& one : test::recorded("pairs")) {
         INFO(one.need("name"));
-        const auto envelope = envelope_from_ssz(Bytes::adopt(test::octets_of(one.need("ssz"))));
+        const auto envelope = envelope_from_ssz(Bytes::adopt(test::bytes_of(one.need("ssz"))));
         REQUIRE(envelope.has_value() == !one.text("fsm_error").has_value());
         if (!envelope) {
             CHECK(envelope.error().text == one.need("fsm_error"));
@@ -150,7 +150,7 @@ TEST_CASE("2^20 transactions and 16 withdrawals are the most that an envelope ho
           "failed to unmarshal withdrawals list: too many withdrawals: 17 > 16");
 }
 
-TEST_CASE("an envelope's transactions and withdrawals are views of its octets", "[payload][ssz]") {
+TEST_CASE("an envelope's transactions and withdrawals are views of its bytes", "[payload][ssz]") {
     const auto envelope = *envelope_from_ssz(Bytes::adopt(example()));
     const auto fields = fields_of(envelope);
     REQUIRE(fields.transactions.size() == 2);

@@ -74,7 +74,7 @@ TEST_CASE("every broken or odd envelope text gets Go's answer when Go's is asked
     }
 }
 
-TEST_CASE("every well-formed envelope text becomes the octets that Go writes", "[payload][json]") {
+TEST_CASE("every well-formed envelope text becomes the bytes that Go writes", "[payload][json]") {
     for (const auto& one : test::recorded("pairs")) {
         INFO(one.need("name"));
         const auto answer = envelope_from_json(one.need("json"), as_go);

@@ -189,7 +189,7 @@ TEST_CASE("mutated calls never make the two ways disagree", "[payload][fast]") {
     CHECK(accepted > 300);  // digits turned into other digits
 }
 
-TEST_CASE("payloads of megabytes become the octets that Go's digest names", "[payload][big]") {
+TEST_CASE("payloads of megabytes become the bytes that Go's digest names", "[payload][big]") {
     SszPool pool;
     for (const auto& one : test::recorded("big")) {
         INFO(one.need("name"));
@@ -242,7 +242,7 @@ TEST_CASE("every hex kernel decodes what the portable one decodes, and refuses w
         for (const auto kernel : kernels) {
             std::vector<std::uint8_t> out(digits / 2 + 1, 0xee);
             REQUIRE(decode_hex_with(kernel, text.data(), digits, out.data()));
-            REQUIRE(out == expected);  // the octet behind the end included
+            REQUIRE(out == expected);  // the byte behind the end included
         }
         if (digits == 0) continue;
         const auto at = random() % digits;
@@ -259,23 +259,23 @@ TEST_CASE("every hex kernel decodes what the portable one decodes, and refuses w
 }
 
 TEST_CASE("a pooled buffer comes back when its last owner goes, up to the limits", "[payload][pool]") {
-    SszPool pool{{.idle_buffers = 2, .idle_octets = 3U << 20U}};
-    const auto* first = pool.take(1000)->octets.get();
+    SszPool pool{{.idle_buffers = 2, .idle_bytes = 3U << 20U}};
+    const auto* first = pool.take(1000)->bytes.get();
     CHECK(pool.idle_buffers() == 1);
-    CHECK(pool.idle_octets() == 1U << 20U);
+    CHECK(pool.idle_bytes() == 1U << 20U);
     {
         const auto again = pool.take(1U << 20U);
-        CHECK(again->octets.get() == first);
+        CHECK(again->bytes.get() == first);
         const auto second = pool.take(1);
         const auto third = pool.take(1);
         CHECK(pool.idle_buffers() == 0);
     }
     CHECK(pool.idle_buffers() == 2);
     (void)pool.take(5U << 20U);  // alone above the limit
-    CHECK(pool.idle_octets() == 2U << 20U);
+    CHECK(pool.idle_bytes() == 2U << 20U);
 }
 
-TEST_CASE("octets outlive their pool and may be released on another thread", "[payload][pool]") {
+TEST_CASE("bytes outlive their pool and may be released on another thread", "[payload][pool]") {
     std::optional<CommitCall> call;
     auto body = std::make_unique<JsonBuffer>(
         test::commit_call(test::generated_json({.seed = 3, .version = 4, .size = 200'000})));

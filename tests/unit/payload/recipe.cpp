@@ -27,7 +27,7 @@ public:
         z = (z ^ z >> 27U) * 0x94D049BB133111EB;
         return z ^ z >> 31U;
     }
-    std::string octets(std::size_t count) {
+    std::string bytes(std::size_t count) {
         std::vector<std::uint8_t> out;
         while (out.size() < count) {
             for (auto w = word(), i = std::uint64_t{0}; i < 8; ++i, w >>= 8U) {
@@ -60,25 +60,25 @@ std::string generated_json(const Recipe& recipe) {
     const auto put = [&out](std::string_view key, const std::string& value) {
         out += (out.back() == '{' ? "\"" : ",\"") + std::string{key} + "\":\"" + value + "\"";
     };
-    put("parentBeaconBlockRoot", source.octets(32));
+    put("parentBeaconBlockRoot", source.bytes(32));
     out += R"(,"executionPayload":{)";
-    put("parentHash", source.octets(32));
-    put("feeRecipient", source.octets(20));
-    put("stateRoot", source.octets(32));
-    put("receiptsRoot", source.octets(32));
-    put("logsBloom", source.octets(256));
-    put("prevRandao", source.octets(32));
+    put("parentHash", source.bytes(32));
+    put("feeRecipient", source.bytes(20));
+    put("stateRoot", source.bytes(32));
+    put("receiptsRoot", source.bytes(32));
+    put("logsBloom", source.bytes(256));
+    put("prevRandao", source.bytes(32));
     for (const auto* name : {"blockNumber", "gasLimit", "gasUsed", "timestamp"})
         put(name, quantity(source.word() >> 32U));
-    put("extraData", source.octets(extra_size));
+    put("extraData", source.bytes(extra_size));
     put("baseFeePerGas", quantity(source.word() >> 16U));
-    put("blockHash", source.octets(32));
+    put("blockHash", source.bytes(32));
     const auto blob_gas = recipe.version >= 3 ? quantity(source.word() >> 40U) : "";
-    const auto root = recipe.version == 4 ? source.octets(32) : "";
+    const auto root = recipe.version == 4 ? source.bytes(32) : "";
 
     out += R"(,"transactions":[)";
     const auto transaction = [&](std::size_t size) {
-        out += (out.back() == '[' ? "\"" : ",\"") + source.octets(size) + "\"";
+        out += (out.back() == '[' ? "\"" : ",\"") + source.bytes(size) + "\"";
     };
     for (const auto size : recipe.lengths) transaction(size);
     auto left = recipe.lengths.empty() ? recipe.size - 32 - fixed[recipe.version] - extra_size : 0;

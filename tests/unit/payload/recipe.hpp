@@ -16,7 +16,7 @@ namespace conductor::payload::test {
 struct Recipe {
     std::uint64_t seed{0};
     unsigned version{4};
-    std::size_t size{0};                 ///< octets of SSZ; used if `lengths` is empty
+    std::size_t size{0};                 ///< bytes of SSZ; used if `lengths` is empty
     std::vector<std::size_t> lengths{};  ///< of the transactions
 };
 [[nodiscard]] std::string generated_json(const Recipe& recipe);

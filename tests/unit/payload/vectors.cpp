@@ -88,8 +88,8 @@ std::string Case::json_input() const {
 }
 
 std::optional<std::vector<std::uint8_t>> Case::ssz_input() const {
-    if (const auto plain = text("ssz")) return octets_of(*plain);
-    if (raw("ssz_parts")) return octets_of(parts("ssz_parts"));
+    if (const auto plain = text("ssz")) return bytes_of(*plain);
+    if (raw("ssz_parts")) return bytes_of(parts("ssz_parts"));
     return std::nullopt;
 }
 
@@ -122,16 +122,16 @@ std::vector<Case> recorded(const std::string& file) {
     return cases;
 }
 
-std::string sha256(std::string_view octets) {
+std::string sha256(std::string_view bytes) {
     std::array<unsigned char, 32> digest{};
-    REQUIRE(EVP_Digest(octets.data(), octets.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1);
+    REQUIRE(EVP_Digest(bytes.data(), bytes.size(), digest.data(), nullptr, EVP_sha256(), nullptr) == 1);
     return hex(digest);
 }
 
-std::vector<std::uint8_t> octets_of(std::string_view hex_text) {
-    auto octets = from_hex(hex_text);
-    REQUIRE(octets.has_value());
-    return *std::move(octets);
+std::vector<std::uint8_t> bytes_of(std::string_view hex_text) {
+    auto bytes = from_hex(hex_text);
+    REQUIRE(bytes.has_value());
+    return *std::move(bytes);
 }
 
 std::vector<json::RawValue> arguments_of(const json::RawValue& call) {

@@ -37,8 +37,8 @@ private:
 [[nodiscard]] std::vector<Case> recorded(
     const std::string& file);                               ///< of tests/data/payload, without `.jsonl.gz`
 [[nodiscard]] std::string gunzip(const std::string& file);  ///< of tests/data/payload
-[[nodiscard]] std::string sha256(std::string_view octets);  ///< lower-case hex
-[[nodiscard]] std::vector<std::uint8_t> octets_of(std::string_view hex_text);
+[[nodiscard]] std::string sha256(std::string_view bytes);   ///< lower-case hex
+[[nodiscard]] std::vector<std::uint8_t> bytes_of(std::string_view hex_text);
 
 /// The elements of the `params` of a call.
 [[nodiscard]] std::vector<json::RawValue> arguments_of(const json::RawValue& call);

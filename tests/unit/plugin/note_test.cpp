@@ -43,33 +43,32 @@ TEST_CASE("what is no plugin library is refused with its path and the reason", "
 
 TEST_CASE("a library for another machine is refused unmapped", "[plugin][note]") {
     const TemporaryDirectory directory;
-    auto octets = content(library("sample"));
+    auto bytes = content(library("sample"));
     Elf64_Ehdr elf;
-    std::memcpy(&elf, octets.data(), sizeof elf);
+    std::memcpy(&elf, bytes.data(), sizeof elf);
     elf.e_machine = elf.e_machine == EM_RISCV ? EM_S390 : EM_RISCV;
-    std::memcpy(octets.data(), &elf, sizeof elf);
-    CHECK(refusal(directory.write("other.so", octets)).find("built for another machine") != std::string::npos);
+    std::memcpy(bytes.data(), &elf, sizeof elf);
+    CHECK(refusal(directory.write("other.so", bytes)).find("built for another machine") != std::string::npos);
 }
 
 TEST_CASE("a library that was cut off or stripped of its note is refused", "[plugin][note]") {
     const TemporaryDirectory directory;
-    auto octets = content(library("sample"));
-    CHECK(refusal(directory.write("cut.so", octets.substr(0, octets.size() / 2))).find("section table") !=
+    auto bytes = content(library("sample"));
+    CHECK(refusal(directory.write("cut.so", bytes.substr(0, bytes.size() / 2))).find("section table") !=
           std::string::npos);
 
-    const auto name = octets.find(".note.conductord");
+    const auto name = bytes.find(".note.conductord");
     REQUIRE(name != std::string::npos);
-    octets[name + 1] = 'X';
-    CHECK(refusal(directory.write("stripped.so", octets)).find("no conductord note") != std::string::npos);
+    bytes[name + 1] = 'X';
+    CHECK(refusal(directory.write("stripped.so", bytes)).find("no conductord note") != std::string::npos);
 }
 
 TEST_CASE("a note without its lines is refused", "[plugin][note]") {
     const TemporaryDirectory directory;
     for (const std::string key : {"abi=0.1", "kind=", "id=", "version="}) {
-        auto octets = content(library("memory"));
-        for (auto at = octets.find(key); at != std::string::npos; at = octets.find(key, at + 1))
-            octets[at] = 'X';
-        CHECK(refusal(directory.write("odd.so", octets)).find("note cannot be read") != std::string::npos);
+        auto bytes = content(library("memory"));
+        for (auto at = bytes.find(key); at != std::string::npos; at = bytes.find(key, at + 1)) bytes[at] = 'X';
+        CHECK(refusal(directory.write("odd.so", bytes)).find("note cannot be read") != std::string::npos);
     }
 }
 

@@ -45,7 +45,7 @@ TEST_CASE("what the configuration leaves out takes the declared fallback", "[plu
     const auto checked = check({});
     REQUIRE(checked);
     CHECK(integer(*checked, "min") == 1);
-    CHECK(integer(*checked, "patience") == 5'000'000'000);
+    CHECK(integer(*checked, "time_limit") == 5'000'000'000);
     CHECK(integer(*checked, "min_free") == 53'687'091'200);
     CHECK(integer(*checked, "strict") == 0);
     CHECK(std::get<double>(checked->values.at("share").at(0)) == Approx(0.5));
@@ -57,12 +57,12 @@ TEST_CASE("what the configuration leaves out takes the declared fallback", "[plu
 TEST_CASE("values of every type reach the instance in its unit", "[plugin][options]") {
     const RawOption list{"paths", spot, true, {{std::string{"/a"}, spot}, {std::string{"/b"}, spot}}};
     const auto checked =
-        check({option("min", std::int64_t{7}), option("patience", std::string{"90s"}),
+        check({option("min", std::int64_t{7}), option("time_limit", std::string{"90s"}),
                option("min_free", std::int64_t{4096}), option("share", std::int64_t{2}), option("strict", true),
                option("colour", std::string{"blue"}), option("node", std::string{"execution"}), list});
     REQUIRE(checked);
     CHECK(integer(*checked, "min") == 7);
-    CHECK(integer(*checked, "patience") == 90'000'000'000);
+    CHECK(integer(*checked, "time_limit") == 90'000'000'000);
     CHECK(integer(*checked, "min_free") == 4096);
     CHECK(integer(*checked, "strict") == 1);
     CHECK(std::get<double>(checked->values.at("share").at(0)) == Approx(2));
@@ -78,9 +78,9 @@ TEST_CASE("a wrong value is named with file, line, column, instance, option and 
     CHECK(complaint("min", std::int64_t{5000})
               .ends_with("min: 5000 is out of range; it must lie between 0 and 1000"));
     CHECK(complaint("min", std::string{"x"}).ends_with("min: \"x\" is not a whole number"));
-    CHECK(complaint("patience", std::int64_t{5}).find("patience: 5 is not a duration; write") !=
+    CHECK(complaint("time_limit", std::int64_t{5}).find("time_limit: 5 is not a duration; write") !=
           std::string::npos);
-    CHECK(complaint("patience", std::string{"2h"}).ends_with("it must lie between 0s and 3600s"));
+    CHECK(complaint("time_limit", std::string{"2h"}).ends_with("it must lie between 0s and 3600s"));
     CHECK(complaint("strict", std::string{"yes"}).ends_with("strict: \"yes\" is neither true nor false"));
     CHECK(complaint("share", std::string{"half"}).ends_with("share: \"half\" is not a number"));
     CHECK(complaint("colour", std::string{"gren"})

@@ -26,7 +26,7 @@ TEST_CASE("a bounded text says from the first cut on that it is not whole", "[pl
 
 TEST_CASE("a bounded text is cut between characters, never inside one", "[plugin][text]") {
     BoundedText text{4};
-    CHECK(append(text.sink(), "ab€") == 0);  // the sign has three octets
+    CHECK(append(text.sink(), "ab€") == 0);  // the sign has three bytes
     CHECK(text.text() == "ab");
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("the beginning of a secret is struck out where a bound has cut the res
     const std::vector<std::string> secrets{"hunter2-hunter2"};
     CHECK(mended("token hunter2-hun", secrets) == "token ***");
     CHECK(mended("token hunter2-hunter", secrets) == "token ***");
-    CHECK(mended("a hun", secrets) == "a hun");  // three octets tell nothing
+    CHECK(mended("a hun", secrets) == "a hun");  // three bytes tell nothing
     CHECK(mended("hunter2-hunt goes on", secrets) == "hunter2-hunt goes on");
 }
 
@@ -97,9 +97,9 @@ TEST_CASE("durations are read as Go writes them", "[plugin][units]") {
 }
 
 TEST_CASE("sizes carry a binary unit", "[plugin][units]") {
-    CHECK(size_octets("50GiB") == 53'687'091'200);
-    CHECK(size_octets("4096 B") == 4096);
-    CHECK(size_octets("2TiB") == 2'199'023'255'552);
+    CHECK(size_bytes("50GiB") == 53'687'091'200);
+    CHECK(size_bytes("4096 B") == 4096);
+    CHECK(size_bytes("2TiB") == 2'199'023'255'552);
     for (const auto* bad : {"", "50", "50 gigs", "50GB", "-1KiB", "9999999999TiB"})
-        CHECK(size_octets(bad) == std::nullopt);
+        CHECK(size_bytes(bad) == std::nullopt);
 }

@@ -60,9 +60,9 @@ public:
     }
 };
 
-inline BlockHash filled(std::uint8_t octet) {
+inline BlockHash filled(std::uint8_t byte) {
     BlockHash hash;
-    hash.bytes.fill(octet);
+    hash.bytes.fill(byte);
     return hash;
 }
 

@@ -48,7 +48,7 @@ std::map<std::string, Story> recorded_stories() {
         asked.method = string_at(body, "/method");
         asked.params = json_slice(body, "/params").value_or("-");
         asked.text = (link.starts_with("cl-") ? "node " : "execution ") + asked.method + " " + asked.params;
-        asked.reply = {static_cast<int>(response->number("status")), response->octets("body")};
+        asked.reply = {static_cast<int>(response->number("status")), response->bytes("body")};
         stories[line.need("flow") + ", node " + link.substr(3)].push_back(std::move(asked));
     }
     for (auto& [name, story] : stories)
@@ -57,11 +57,11 @@ std::map<std::string, Story> recorded_stories() {
 }
 
 BlockHash hash_in(const std::string& text) {
-    const auto octets = conductor::from_hex(text);
-    REQUIRE(octets.has_value());
+    const auto bytes = conductor::from_hex(text);
+    REQUIRE(bytes.has_value());
     BlockHash hash;
-    REQUIRE(octets->size() == hash.bytes.size());
-    std::ranges::copy(*octets, hash.bytes.begin());
+    REQUIRE(bytes->size() == hash.bytes.size());
+    std::ranges::copy(*bytes, hash.bytes.begin());
     return hash;
 }
 std::uint64_t number_in(const std::string& quantity) {

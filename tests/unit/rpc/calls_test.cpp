@@ -16,9 +16,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-RawAnswer ask(Node& node, std::string_view octets) {
+RawAnswer ask(Node& node, std::string_view bytes) {
     RawClient client{node.port()};
-    REQUIRE(client.send(octets));
+    REQUIRE(client.send(bytes));
     auto answer = client.receive();
     REQUIRE(answer);
     return *answer;
@@ -64,7 +64,7 @@ TEST_CASE("a commit that the backend refuses says why in Go's words", "[rpc][com
     CHECK(node.observer.commits_failed == 3);
 }
 
-TEST_CASE("the fast and the exact decoder hand on the same octets", "[rpc][commit]") {
+TEST_CASE("the fast and the exact decoder hand on the same bytes", "[rpc][commit]") {
     Node node;
     CHECK(ask(node, json_post(json_block())).body == "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
     // In a batch only the exact one is asked.
@@ -199,7 +199,7 @@ TEST_CASE("whoever counts calls meets a bounded set of names", "[rpc][metrics]")
     CHECK(calls[1].error_code == -32601);
     CHECK(calls[2].method.empty());
     CHECK(calls[3].method == "conductor_commitUnsafePayload");
-    CHECK(calls[3].result_octets == 4);
+    CHECK(calls[3].result_bytes == 4);
 }
 
 TEST_CASE("unsubscribing finds no subscription", "[rpc]") {

@@ -187,7 +187,7 @@ TEST_CASE("ten thousand connections stay within the limit", "[rpc][http][limits]
 
 TEST_CASE("bodies beyond the budget of all are refused, others are served", "[rpc][http][limits]") {
     auto options = as_go();
-    options.http.bodies.total_octets = std::size_t{6} << 20U;
+    options.http.bodies.total_bytes = std::size_t{6} << 20U;
     Node node{options};
     const std::string head{
         "POST / HTTP/1.1\r\nHost: t\r\nContent-Type: application/json\r\nContent-Length: 4500000\r\n\r\n"};
@@ -205,7 +205,7 @@ TEST_CASE("bodies beyond the budget of all are refused, others are served", "[rp
 
 TEST_CASE("what is no HTTP is refused and ended", "[rpc][http]") {
     Node node;
-    const auto [octets, status] = GENERATE(table<std::string, int>({
+    const auto [bytes, status] = GENERATE(table<std::string, int>({
         {"nonsense\r\n\r\n", 400},
         {"GET  HTTP/1.1\r\nHost: t\r\n\r\n", 400},
         {"GET / HTTP/2.0\r\nHost: t\r\n\r\n", 505},
@@ -217,9 +217,9 @@ TEST_CASE("what is no HTTP is refused and ended", "[rpc][http]") {
         {"POST / HTTP/1.1\r\nHost: t\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n", 400},
         {"POST / HTTP/1.1\r\nHost: t\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n", 400},
     }));
-    INFO(octets);
+    INFO(bytes);
     RawClient client{node.port()};
-    REQUIRE(client.send(octets));
+    REQUIRE(client.send(bytes));
     const auto answer = client.receive();
     REQUIRE(answer);
     CHECK(answer->status == status);

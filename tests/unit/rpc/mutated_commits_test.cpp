@@ -1,6 +1,6 @@
 // Commits that nobody sends, answered as go-ethereum's RPC server and the types of op-conductor v1.19.6
 // answered them: changed member by member, given several times over, cut and spliced; and lists of every shape
-// that a trie of their elements has. Each payload that came out must be the same octets, with the same block
+// that a trie of their elements has. Each payload that came out must be the same bytes, with the same block
 // hash.
 #include <catch2/catch.hpp>
 
@@ -21,7 +21,7 @@ TEST_CASE("odd commits get the answer, the payload and the block hash that Go gi
     for (const auto& line : recorded_lines("rpc/mutated-commits.jsonl.gz")) {
         INFO(line.need("name"));
         RawClient client{node.port()};
-        REQUIRE(client.send(json_post(line.octets("body"))));
+        REQUIRE(client.send(json_post(line.bytes("body"))));
         const auto answer = client.receive();
         REQUIRE(answer);
         CHECK(answer->body == line.need("answer"));

@@ -118,7 +118,7 @@ std::vector<std::string> FakeOperator::taken() const {
 
 void RecordingObserver::call_answered(const CallFacts& facts) {
     const std::lock_guard lock{mutex_};
-    calls_.push_back({std::string{facts.method}, facts.error_code, facts.notification, facts.result_octets});
+    calls_.push_back({std::string{facts.method}, facts.error_code, facts.notification, facts.result_bytes});
 }
 
 void RecordingObserver::commit_answered(const CommitFacts& facts) {

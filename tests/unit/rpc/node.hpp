@@ -113,7 +113,7 @@ public:
         std::string method;
         std::optional<int> error_code;
         bool notification{false};
-        std::size_t result_octets{0};
+        std::size_t result_bytes{0};
     };
     void call_answered(const CallFacts& facts) override;
     void payload_transcoded(Duration) override { ++transcoded; }

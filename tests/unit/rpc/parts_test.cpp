@@ -22,17 +22,17 @@ struct Unchunked {
     http::ChunkDecoder::Status status;
 };
 
-// Fed `step` octets at a time.
-Unchunked unchunk(std::string_view octets, std::size_t step) {
+// Fed `step` bytes at a time.
+Unchunked unchunk(std::string_view bytes, std::size_t step) {
     http::ChunkDecoder decoder;
     Unchunked out{{}, {}, http::ChunkDecoder::Status::more};
-    while (!octets.empty() && decoder.status() == http::ChunkDecoder::Status::more) {
-        auto piece = octets.substr(0, step);
+    while (!bytes.empty() && decoder.status() == http::ChunkDecoder::Status::more) {
+        auto piece = bytes.substr(0, step);
         const auto given = piece.size();
         for (auto data = decoder.take(piece); !data.empty(); data = decoder.take(piece)) out.body += data;
-        octets.remove_prefix(given - piece.size());
+        bytes.remove_prefix(given - piece.size());
     }
-    out.rest = octets;
+    out.rest = bytes;
     out.status = decoder.status();
     return out;
 }
@@ -48,16 +48,16 @@ TEST_CASE("chunks come off however they were cut by the network", "[rpc][chunked
 }
 
 TEST_CASE("broken chunk framing is seen", "[rpc][chunked]") {
-    const auto octets = GENERATE(as<std::string>{}, "\r\n", "g\r\n", "1\nx", "1\r\nxy\r\n", "1\r\nx\n",
-                                 "11111111111111111\r\n", "1;" + std::string(5000, 'x') + "\r\n");
-    INFO(octets.substr(0, 30));
-    CHECK(unchunk(octets, 1000).status == http::ChunkDecoder::Status::malformed);
+    const auto bytes = GENERATE(as<std::string>{}, "\r\n", "g\r\n", "1\nx", "1\r\nxy\r\n", "1\r\nx\n",
+                                "11111111111111111\r\n", "1;" + std::string(5000, 'x') + "\r\n");
+    INFO(bytes.substr(0, 30));
+    CHECK(unchunk(bytes, 1000).status == http::ChunkDecoder::Status::malformed);
 }
 
 TEST_CASE("framing out of proportion to its data is refused", "[rpc][chunked]") {
-    std::string octets;
-    for (int i = 0; i < 100; ++i) octets += "1;" + std::string(3000, 'x') + "\r\nx\r\n";
-    CHECK(unchunk(octets, 4096).status == http::ChunkDecoder::Status::malformed);
+    std::string bytes;
+    for (int i = 0; i < 100; ++i) bytes += "1;" + std::string(3000, 'x') + "\r\nx\r\n";
+    CHECK(unchunk(bytes, 4096).status == http::ChunkDecoder::Status::malformed);
 }
 
 TEST_CASE("paths clean as Go cleans them", "[rpc][paths]") {
@@ -150,17 +150,17 @@ TEST_CASE("a host has the characters of names, addresses and ports", "[rpc][requ
     }
 }
 
-TEST_CASE("a body's memory is charged while it lives, and lives on as octets", "[rpc][body_pool]") {
+TEST_CASE("a body's memory is charged while it lives, and lives on as bytes", "[rpc][body_pool]") {
     http::BodyPool pool{{1000, 2, 1000}};
     Bytes kept;
     {
         auto body = pool.take();
         REQUIRE(body.reserve(600));
         CHECK_FALSE(pool.take().reserve(600));
-        CHECK(pool.octets_in_use() == 600);
+        CHECK(pool.bytes_in_use() == 600);
         body.buffer().append(std::string(500, 'x'));
         kept = body.into_bytes();
-        CHECK(pool.octets_in_use() == 0);
+        CHECK(pool.bytes_in_use() == 0);
     }
     CHECK(as_text(kept.span()) == std::string(500, 'x'));
     const auto* const memory = kept.data();
@@ -170,7 +170,7 @@ TEST_CASE("a body's memory is charged while it lives, and lives on as octets", "
     CHECK(again.buffer().size() == 0);
 }
 
-TEST_CASE("a few octets in a large buffer are copied out of it", "[rpc][body_pool]") {
+TEST_CASE("a few bytes in a large buffer are copied out of it", "[rpc][body_pool]") {
     http::BodyPool pool{{}};
     auto body = pool.take();
     REQUIRE(body.reserve(1U << 20U));

@@ -37,11 +37,11 @@ RawClient::~RawClient() {
     if (socket_ >= 0) ::close(socket_);
 }
 
-bool RawClient::send(std::string_view octets) const {
-    while (!octets.empty()) {
-        const auto sent = ::send(socket_, octets.data(), octets.size(), MSG_NOSIGNAL);
+bool RawClient::send(std::string_view bytes) const {
+    while (!bytes.empty()) {
+        const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;
-        octets.remove_prefix(static_cast<std::size_t>(sent));
+        bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
     return true;
 }
@@ -67,8 +67,8 @@ bool RawClient::receive_more(std::chrono::milliseconds limit) {
     return true;
 }
 
-bool RawClient::have(std::size_t octets) {
-    while (unread_.size() < octets)
+bool RawClient::have(std::size_t bytes) {
+    while (unread_.size() < bytes)
         if (!receive_more(limit_)) return false;
     return true;
 }

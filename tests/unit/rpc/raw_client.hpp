@@ -1,4 +1,4 @@
-// A blocking HTTP client that sends octets as they are given and shows answers as they came: for what no
+// A blocking HTTP client that sends bytes as they are given and shows answers as they came: for what no
 // decent client would send. One thread; never waits longer than its limit.
 #pragma once
 
@@ -29,7 +29,7 @@ public:
     RawClient& operator=(const RawClient&) = delete;
 
     /// False once the server has closed.
-    bool send(std::string_view octets) const;
+    bool send(std::string_view bytes) const;
     void end_sending() const;
     /// With a reset instead of a good-bye.
     void abort();
@@ -41,7 +41,7 @@ public:
 
 private:
     [[nodiscard]] bool receive_more(std::chrono::milliseconds limit);
-    [[nodiscard]] bool have(std::size_t octets);
+    [[nodiscard]] bool have(std::size_t bytes);
     [[nodiscard]] std::optional<std::string> take_line();
 
     int socket_{-1};

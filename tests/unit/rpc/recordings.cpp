@@ -59,7 +59,7 @@ long Line::number(std::string_view name) const {
     return std::stol(std::string{value->raw});
 }
 
-std::string Line::octets(std::string_view name) const {
+std::string Line::bytes(std::string_view name) const {
     if (const auto packed = object(name)) return from_base64(packed->need("base64"));
     return text(name).value_or("");
 }
@@ -155,8 +155,8 @@ std::string chunked_in_one(const std::string& body) {
 
 }  // namespace
 
-std::string request_octets(const Line& request) {
-    if (request.raw("raw")) return request.octets("raw");
+std::string request_bytes(const Line& request) {
+    if (request.raw("raw")) return request.bytes("raw");
     std::string out =
         request.need("method") + " " + request.need("path") + " " + request.need("version") + "\r\n";
     bool chunked = false;
@@ -169,7 +169,7 @@ std::string request_octets(const Line& request) {
         const auto body = long_body(*recipe);
         return out + (chunked ? chunked_in_one(body) : body);
     }
-    return out + request.octets("body");
+    return out + request.bytes("body");
 }
 
 bool AdmittedDifference::covers(std::string_view name) const {

@@ -1,4 +1,4 @@
-// Exchanges with real op-conductors, as octets: what was sent, what came back, and the differences that
+// Exchanges with real op-conductors, as bytes: what was sent, what came back, and the differences that
 // docs/divergence.md admits.
 #pragma once
 
@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::vector<Line> objects(std::string_view name) const;
     [[nodiscard]] long number(std::string_view name) const;
     /// A text, or `{"base64":…}`.
-    [[nodiscard]] std::string octets(std::string_view name) const;
+    [[nodiscard]] std::string bytes(std::string_view name) const;
     [[nodiscard]] std::vector<std::pair<std::string, std::string>> headers() const;
 
 private:
@@ -33,8 +33,8 @@ private:
 [[nodiscard]] std::string file_text(const std::string& file);  ///< under tests/data; `.gz` is unpacked
 [[nodiscard]] std::vector<Line> recorded_lines(const std::string& file);
 [[nodiscard]] std::string from_base64(std::string_view text);
-/// The request of an exchange of vectors/rpc, as octets.
-[[nodiscard]] std::string request_octets(const Line& request);
+/// The request of an exchange of vectors/rpc, as bytes.
+[[nodiscard]] std::string request_bytes(const Line& request);
 /// Pieces and counts, joined.
 [[nodiscard]] std::string joined_parts(const json::RawValue& parts);
 

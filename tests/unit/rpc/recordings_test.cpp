@@ -1,4 +1,4 @@
-// What real op-conductors answered, asked of ours: status, header in order, body, octet for octet, as far as
+// What real op-conductors answered, asked of ours: status, header in order, body, byte for byte, as far as
 // one node alone can answer. Each other answer is admitted in docs/divergence.md, or a failure.
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -49,7 +49,7 @@ Got ours(const RawAnswer& answer) {
 }
 
 Got theirs(const Line& response) {
-    Got got{static_cast<int>(response.number("status")), response.headers(), response.octets("body")};
+    Got got{static_cast<int>(response.number("status")), response.headers(), response.bytes("body")};
     forget_what_varies(got);
     return got;
 }
@@ -110,7 +110,7 @@ void play(FakeNode& node, const Line& line) {
     node.healthy_ = true;
     const auto response = line.object("response");
     if (!response) return;
-    const auto body = response->octets("body");
+    const auto body = response->bytes("body");
     const auto frame = read_frame(body);
     if (!frame || frame->value.kind != json::Kind::object) return;
     const Line answer{std::string{frame->value.raw}};
@@ -132,7 +132,7 @@ void play(FakeNode& node, const Line& line) {
 
 void play(FakeUpstream& upstream, const Line& line) {
     const auto response = line.object("response");
-    const auto body = response ? response->octets("body") : std::string{};
+    const auto body = response ? response->bytes("body") : std::string{};
     const auto frame = read_frame(body);
     if (!frame || frame->value.kind != json::Kind::object) return;
     const Line answer{std::string{frame->value.raw}};
@@ -141,7 +141,7 @@ void play(FakeUpstream& upstream, const Line& line) {
 
 std::optional<control::CommitError> as_recorded(const Line& line) {
     const auto response = line.object("response");
-    const auto body = response ? response->octets("body") : std::string{};
+    const auto body = response ? response->bytes("body") : std::string{};
     for (const std::string text :
          {"node is not the leader", "leadership lost while committing log", "leadership transfer in progress"})
         if (body.find("failed to apply payload envelope: " + text) != std::string::npos)
@@ -159,7 +159,7 @@ std::optional<control::CommitError> as_recorded(const Line& line) {
 std::string refusal_in(const Line& line) {
     const auto response = line.object("response");
     if (!response) return {};
-    const auto body = response->octets("body");
+    const auto body = response->bytes("body");
     const auto frame = read_frame(body);
     if (!frame || frame->value.kind != json::Kind::object) return {};
     const auto error = Line{std::string{frame->value.raw}}.object("error");
@@ -224,7 +224,7 @@ TEST_CASE("our answers are those that op-conductors were recorded with", "[rpc][
             node.operators.answer_with(refusal_in(line));
             RawClient client{node.port()};
             std::string sent;
-            for (const auto& request : requests_of(line)) sent += request_octets(request);
+            for (const auto& request : requests_of(line)) sent += request_bytes(request);
             (void)client.send(sent);  // some are answered, and closed upon, before they are all sent
             if (name.find("end of stream") != std::string::npos) client.end_sending();
 
@@ -326,7 +326,7 @@ TEST_CASE("frames are answered as both op-conductors answer them", "[rpc][record
 
         const bool binary = line.need("path").starts_with("/commit-unsafe-payload");
         const auto expected = *line.object(binary ? "base" : "v119");
-        Got want{static_cast<int>(expected.number("status")), {}, expected.octets("body")};
+        Got want{static_cast<int>(expected.number("status")), {}, expected.bytes("body")};
         if (const auto type = expected.text("content_type")) want.fields.emplace_back("Content-Type", *type);
         auto got = ours(*answer);
         std::erase_if(got.fields, [](const auto& field) { return field.first != "Content-Type"; });

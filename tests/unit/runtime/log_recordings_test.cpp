@@ -1,4 +1,4 @@
-// Lines of the real programs, taken apart and written again by ours: not one octet may differ.
+// Lines of the real programs, taken apart and written again by ours: not one byte may differ.
 #include <zlib.h>
 
 #include <catch2/catch.hpp>
@@ -140,7 +140,7 @@ void parse_json(Parsed& out, std::string_view rest) {
 
 }  // namespace
 
-TEST_CASE("lines recorded from op-conductor are written octet for octet", "[logging][recordings]") {
+TEST_CASE("lines recorded from op-conductor are written byte for byte", "[logging][recordings]") {
     setenv("TZ", "UTC", 1);
     tzset();
     std::set<Format> formats;

@@ -113,22 +113,22 @@ TEST_CASE("a fork choice moves the head to another branch and back", "[simnode][
     CHECK(chain.head().hash == line[0].hash);
 }
 
-TEST_CASE("old blocks go once there are too many octets of them, genesis stays", "[simnode][chain]") {
+TEST_CASE("old blocks go once there are too many bytes of them, genesis stays", "[simnode][chain]") {
     ChainLimits limits;
-    limits.octets = 50'000;
+    limits.bytes = 50'000;
     limits.blocks = 4;
     Chain chain{genesis(), limits};
     const auto first = child_of(chain.head(), 0, 10'000);
     REQUIRE(chain.import(first) == Imported::new_head);
     for (int i = 0; i < 3; ++i) REQUIRE(chain.import(child_of(chain.head(), 0, 10'000)) == Imported::new_head);
-    CHECK(chain.at(1) != nullptr);  // few octets yet
+    CHECK(chain.at(1) != nullptr);  // few bytes yet
     for (int i = 0; i < 3; ++i) REQUIRE(chain.import(child_of(chain.head(), 0, 10'000)) == Imported::new_head);
     CHECK(chain.at(1) == nullptr);
     CHECK(chain.find(first.hash) == nullptr);
     CHECK(chain.at(chain.head().number.value() - 1) != nullptr);
     CHECK(chain.genesis().number.value() == 0);
     for (int i = 0; i < 4; ++i) REQUIRE(chain.import(child_of(chain.head(), 0, 40'000)) == Imported::new_head);
-    CHECK(chain.at(chain.head().number.value() - 2) != nullptr);  // too many octets, but too few blocks
+    CHECK(chain.at(chain.head().number.value() - 2) != nullptr);  // too many bytes, but too few blocks
 }
 
 TEST_CASE("a fault meets its method as often as it was told to, and an exact one replaces its like",

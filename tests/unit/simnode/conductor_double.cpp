@@ -27,7 +27,7 @@ ConductorDouble::ConductorDouble(Role role) : surface_{net_, 0, habits()} {
         "conductor_commitUnsafePayload", rpc::Access::write,
         [this](const json::RawValue& envelope) -> rpc::Answer { return commit(envelope.raw); });
     surface_.posts.emplace("/commit-unsafe-payload",
-                           [this](std::string_view octets) { return commit_ssz(octets); });
+                           [this](std::string_view bytes) { return commit_ssz(bytes); });
     if (const auto opened = surface_.open(); !opened) throw std::runtime_error(opened.error().text);
     url_ = surface_.url();
     thread_ = std::thread{[this] { net_.run(); }};
@@ -55,8 +55,8 @@ rpc::Answer ConductorDouble::commit(std::string_view envelope_json) {
     return std::string{"null"};
 }
 
-http::HttpResponse ConductorDouble::commit_ssz(std::string_view octets) {
-    const auto block = payload::envelope_from_ssz(Bytes::copy_of(as_octets(octets)));
+http::HttpResponse ConductorDouble::commit_ssz(std::string_view bytes) {
+    const auto block = payload::envelope_from_ssz(Bytes::copy_of(byte_view(bytes)));
     if (!block) return http::text_response(500, block.error().text);
     if (!accept(*block)) return http::text_response(500, refusal_);
     return {};

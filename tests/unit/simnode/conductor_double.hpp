@@ -45,7 +45,7 @@ private:
         return done.get();
     }
     rpc::Answer commit(std::string_view envelope_json);
-    http::HttpResponse commit_ssz(std::string_view octets);
+    http::HttpResponse commit_ssz(std::string_view bytes);
     [[nodiscard]] bool accept(const payload::Envelope& block);
 
     boost::asio::io_context net_{1};

@@ -1,4 +1,4 @@
-// What op-node and op-geth really answered, asked of simnode: the same octets go in, and what comes out has the
+// What op-node and op-geth really answered, asked of simnode: the same bytes go in, and what comes out has the
 // same status, header fields and body. Hashes, heights and times belong to a run: where an answer holds them it
 // is compared by the shape of its JSON. And what simnode asks of its conductor, against what op-node asked.
 
@@ -94,7 +94,7 @@ std::string shape(const json::RawValue& value) {
         case json::Kind::string:
             if (!value.raw.starts_with("\"0x")) return "text";
             if (value.raw.size() == 68) return "hash";
-            return value.raw.size() > 20 ? "octets" : "quantity";
+            return value.raw.size() > 20 ? "bytes" : "quantity";
         case json::Kind::number:
             return "number";
         default:
@@ -150,7 +150,7 @@ struct Pair {
         }
         leader.sim("sim_peers", "[[\"" + follower.control_url() + "\"]]");
         REQUIRE(result_of(leader.cl("admin_startSequencer", "[\"" + leader.head_hash() + "\"]")) == "null");
-        REQUIRE(eventually(patience, [&] { return follower.head_number() >= 2; }));
+        REQUIRE(eventually(time_limit, [&] { return follower.head_number() >= 2; }));
     }
 };
 
@@ -239,7 +239,7 @@ struct Lone {
         REQUIRE(node.serves());
         node.sim("sim_peerCount", "[2]");
         by_hand(true);
-        REQUIRE(eventually(patience, [&] { return node.head_number() >= 2; }));
+        REQUIRE(eventually(time_limit, [&] { return node.head_number() >= 2; }));
     }
     /// What an operator did there, whose calls no proxy has seen.
     void by_hand(bool produces) {
@@ -296,15 +296,14 @@ Request read_request(asio::ip::tcp::socket& socket) {
                     asio::buffers_begin(buffer.data()) + static_cast<std::ptrdiff_t>(length)}};
     buffer.consume(length);
     Request request;
-    std::size_t octets = 0;
+    std::size_t bytes = 0;
     std::getline(head, request.line, '\r');
     for (std::string line; std::getline(head, line, '\r') && line.size() > 1;) {
         const auto colon = line.find(": ");
         request.headers.emplace_back(line.substr(1, colon - 1), line.substr(colon + 2));
-        if (request.headers.back().first == "Content-Length")
-            octets = std::stoul(request.headers.back().second);
+        if (request.headers.back().first == "Content-Length") bytes = std::stoul(request.headers.back().second);
     }
-    if (buffer.size() < octets) asio::read(socket, buffer, asio::transfer_exactly(octets - buffer.size()));
+    if (buffer.size() < bytes) asio::read(socket, buffer, asio::transfer_exactly(bytes - buffer.size()));
     request.body.assign(asio::buffers_begin(buffer.data()), asio::buffers_end(buffer.data()));
     return request;
 }

@@ -43,7 +43,7 @@ struct Running : SimnodeProcess {
         return cl("admin_startSequencer", "[\"" + head_hash() + "\"]");
     }
     [[nodiscard]] bool reaches(std::uint64_t number) const {
-        return eventually(patience, [&] { return head_number() >= number; });
+        return eventually(time_limit, [&] { return head_number() >= number; });
     }
 };
 
@@ -105,14 +105,15 @@ TEST_CASE("a block that its conductor refuses is nobody's head, and the same blo
     node.use(conductor);
     conductor.refuse_commits("node is not the leader");
     CHECK(result_of(node.sequence()) == "null");
-    REQUIRE(eventually(patience, [&] { return node.count("commits_failed") >= 1; }));
+    REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") >= 1; }));
     CHECK(has(node.sim("sim_status"),
               "failed to commit unsafe payload to conductor: operation failed permanently after 2 attempts: "
               "node is not the leader"));
     CHECK(node.head_number() == 0);
     CHECK(peer.head_number() == 0);
     node.sim("sim_stopSequencing");  // each failure was two tries
-    CHECK(eventually(patience, [&] { return conductor.refused().size() == 2 * node.count("commits_failed"); }));
+    CHECK(
+        eventually(time_limit, [&] { return conductor.refused().size() == 2 * node.count("commits_failed"); }));
 
     conductor.refuse_commits({});
     CHECK(result_of(node.sequence()) == "null");
@@ -128,7 +129,7 @@ TEST_CASE("a conductor that does not answer costs a commit its second, both trie
     node.use(conductor);
     conductor.set_fault(hanging("conductor_commitUnsafePayload", 20s));
     CHECK(result_of(node.sequence()) == "null");
-    REQUIRE(eventually(patience, [&] { return node.count("commits_failed") >= 1; }));
+    REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") >= 1; }));
     CHECK(has(node.sim("sim_status"), "context deadline exceeded"));
     CHECK(conductor.calls("conductor_commitUnsafePayload") == 1);
     CHECK(node.head_number() == 0);
@@ -173,7 +174,8 @@ TEST_CASE("a stop waits for the block in flight and answers with the head", "[si
     conductor.set_fault(slow);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(1));
-    REQUIRE(eventually(patience, [&] { return conductor.committed().size() >= 2; }));  // and its answer is due
+    REQUIRE(
+        eventually(time_limit, [&] { return conductor.committed().size() >= 2; }));  // and its answer is due
     const auto head = result_of(node.cl("admin_stopSequencer"));
     CHECK(head == '"' + to_hex(conductor.committed().back().hash) + '"');
     CHECK(node.head_hash() == head.substr(1, 66));
@@ -190,7 +192,7 @@ TEST_CASE("a stop does not wait for a block that could not be committed", "[simn
     REQUIRE(node.reaches(1));
     conductor.refuse_commits("conflicting payload at head");
     const auto failed = node.count("commits_failed");
-    REQUIRE(eventually(patience, [&] { return node.count("commits_failed") > failed; }));
+    REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") > failed; }));
     CHECK(result_of(node.cl("admin_stopSequencer")) == '"' + node.head_hash() + '"');
     CHECK_FALSE(node.flag("active"));
 }
@@ -239,12 +241,12 @@ TEST_CASE("a node that lags takes no gossip, and asks for what it missed afterwa
 
     SECTION("by itself") {
         peer.sim("sim_lag", "[false]");
-        CHECK(eventually(patience, [&] { return peer.head_number() + 1 >= node.head_number(); }));
+        CHECK(eventually(time_limit, [&] { return peer.head_number() + 1 >= node.head_number(); }));
     }
     SECTION("unless it may not") {
         peer.sim("sim_sync", "[false]");
         peer.sim("sim_lag", "[false]");
-        REQUIRE(eventually(patience, [&] { return peer.count("queued") >= 2; }));
+        REQUIRE(eventually(time_limit, [&] { return peer.count("queued") >= 2; }));
         CHECK(peer.head_number() == 0);
     }
 }

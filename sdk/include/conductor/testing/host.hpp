@@ -156,7 +156,7 @@ public:
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
 
-    /// One more value of an option, as the plugin will see it: durations in nanoseconds, sizes in octets,
+    /// One more value of an option, as the plugin will see it: durations in nanoseconds, sizes in bytes,
     /// booleans as 0 and 1. Before the plugin is created.
     Host& option(const std::string& key, Value value) {
         options_[key].push_back(std::move(value));

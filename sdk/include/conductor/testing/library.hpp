@@ -124,9 +124,9 @@ inline Host::Value fallback_of(const conductor_option& option) {
 /// Gives `host` the fallback of every option that it does not hold.
 inline void fill_in(Host& host, const conductor_descriptor& plugin) {
     for (std::uint32_t i = 0; i < plugin.option_count; ++i) {
-        const auto* octets = reinterpret_cast<const unsigned char*>(plugin.options);
+        const auto* bytes = reinterpret_cast<const unsigned char*>(plugin.options);
         const auto& option =
-            *reinterpret_cast<const conductor_option*>(octets + std::size_t{i} * plugin.option_stride);
+            *reinterpret_cast<const conductor_option*>(bytes + std::size_t{i} * plugin.option_stride);
         if (option.fallback != nullptr && !host.has_option(option.key))
             host.option(option.key, fallback_of(option));
     }

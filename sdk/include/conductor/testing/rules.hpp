@@ -47,8 +47,8 @@ inline constexpr const char* can_be_made = "it can be made";
 namespace detail {
 
 inline const conductor_option& option_at(const conductor_descriptor& plugin, std::uint32_t index) {
-    const auto* octets = reinterpret_cast<const unsigned char*>(plugin.options);
-    return *reinterpret_cast<const conductor_option*>(octets + std::size_t{index} * plugin.option_stride);
+    const auto* bytes = reinterpret_cast<const unsigned char*>(plugin.options);
+    return *reinterpret_cast<const conductor_option*>(bytes + std::size_t{index} * plugin.option_stride);
 }
 
 inline Host::Value plausible(const conductor_option& option) {
@@ -312,7 +312,7 @@ inline std::string whole_life(const Subject& subject) {
 inline Seen thousand_lives(const Subject& subject) {
     constexpr int wanted = 1000;
     constexpr int first = 100;                   // caches fill
-    constexpr std::size_t growth_per_life = 64;  // octets
+    constexpr std::size_t growth_per_life = 64;  // bytes
     const auto until = std::chrono::steady_clock::now() + std::chrono::seconds{15};
     Seen seen;
     std::size_t heap = 0;
@@ -332,7 +332,7 @@ inline Seen thousand_lives(const Subject& subject) {
     const auto counted = static_cast<std::size_t>(std::max(lived - first, 1));
     if (heap != 0 && held > heap + counted * growth_per_life)
         seen.problem += (seen.problem.empty() ? "" : "; ") + std::string{"the heap grows by "} +
-                        std::to_string((held - heap) / counted) + " octets a life";
+                        std::to_string((held - heap) / counted) + " bytes a life";
     return seen;
 }
 

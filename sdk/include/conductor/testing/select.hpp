@@ -52,21 +52,19 @@ private:
         return digits.size() == 4 && read.ptr == digits.data() + 4;
     }
     static void put(std::string& to, unsigned point) {
-        const auto octet = [&to](unsigned value) {
-            to += static_cast<char>(static_cast<unsigned char>(value));
-        };
-        if (point < 0x80) return octet(point);
+        const auto byte = [&to](unsigned value) { to += static_cast<char>(static_cast<unsigned char>(value)); };
+        if (point < 0x80) return byte(point);
         if (point < 0x800) {
-            octet(0xc0 | point >> 6);
+            byte(0xc0 | point >> 6);
         } else if (point < 0x10000) {
-            octet(0xe0 | point >> 12);
-            octet(0x80 | (point >> 6 & 63));
+            byte(0xe0 | point >> 12);
+            byte(0x80 | (point >> 6 & 63));
         } else {
-            octet(0xf0 | point >> 18);
-            octet(0x80 | (point >> 12 & 63));
-            octet(0x80 | (point >> 6 & 63));
+            byte(0xf0 | point >> 18);
+            byte(0x80 | (point >> 12 & 63));
+            byte(0x80 | (point >> 6 & 63));
         }
-        octet(0x80 | (point & 63));
+        byte(0x80 | (point & 63));
     }
     bool escaped(std::string& to) {
         const char letter = at_ < text_.size() ? text_[at_++] : '\0';

@@ -85,7 +85,7 @@ private:
     }
 };
 
-/// Octets in use on the heap; 0 where a sanitizer keeps its own.
+/// Bytes in use on the heap; 0 where a sanitizer keeps its own.
 [[nodiscard]] inline std::size_t heap_in_use() {
     return ::mallinfo2().uordblks;
 }

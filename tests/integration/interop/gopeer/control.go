@@ -101,7 +101,7 @@ func (m *member) state() string {
 }
 
 // dump has a line for each entry: index, term, type, instant (Unix nanoseconds; 0: Go's zero time), length and
-// SHA-256 of its octets.
+// SHA-256 of its bytes.
 func (m *member) dump() (string, error) {
 	first, err := m.log.FirstIndex()
 	if err != nil {

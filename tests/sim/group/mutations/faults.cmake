@@ -134,13 +134,13 @@ plant(marks_a_snapshot_too_far raft/consensus/snapshot.cpp
 plant(vote_without_a_flush raft/storage/vote_file.cpp
   [[    return file_->sync();]] [[    return PLANTED ? FileResult<void>{} : file_->sync();]])
 plant(first_vote_slot_is_skipped raft/storage/vote_file.cpp
-  [[    const auto octets = encode_slot(state_, sequence_, segment_);]]
+  [[    const auto bytes = encode_slot(state_, sequence_, segment_);]]
   [[    if (PLANTED && slot == 0 && sequence_ > 1) return {};
-    const auto octets = encode_slot(state_, sequence_, segment_);]])
+    const auto bytes = encode_slot(state_, sequence_, segment_);]])
 plant(second_vote_slot_is_skipped raft/storage/vote_file.cpp
-  [[    const auto offset = static_cast<std::uint64_t>(slot) * slot_octets;]]
+  [[    const auto offset = static_cast<std::uint64_t>(slot) * slot_bytes;]]
   [[    if (PLANTED && slot == 1 && sequence_ > 1) return {};
-    const auto offset = static_cast<std::uint64_t>(slot) * slot_octets;]])
+    const auto offset = static_cast<std::uint64_t>(slot) * slot_bytes;]])
 plant(believes_any_checksum raft/storage/record_reader.cpp
   [[    if (crc32c(record->body.span()) != record->header.body_crc)]]
   [[    if (!PLANTED && crc32c(record->body.span()) != record->header.body_crc)]])

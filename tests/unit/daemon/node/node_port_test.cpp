@@ -13,9 +13,9 @@ using control::FailureKind;
 
 namespace {
 
-BlockHash filled(std::uint8_t octet) {
+BlockHash filled(std::uint8_t byte) {
     BlockHash hash;
-    hash.bytes.fill(octet);
+    hash.bytes.fill(byte);
     return hash;
 }
 

@@ -308,13 +308,13 @@ TEST_CASE("a disk that hangs delays no order: each is in force at once, and ackn
     const logging::Capture capture;
     const auto overridden = home.answered([&](auto done) { orders.override_leader({true}, done); });
     REQUIRE(overridden.has_value());
-    CHECK(*overridden >= PersistentOverrides::override_patience);
+    CHECK(*overridden >= PersistentOverrides::override_time_limit);
     CHECK(home.loop.told.back() == "on");
 
     // Behind the one that hangs.
     const auto paused = home.answered([&](auto done) { orders.pause({}, done); });
     REQUIRE(paused.has_value());
-    CHECK(*paused >= PersistentOverrides::pause_patience);
+    CHECK(*paused >= PersistentOverrides::pause_time_limit);
     CHECK(home.loop.told.back() == "pause");
     CHECK(capture.contains("the disk hangs, order of an operator is in force and not yet kept"));
     CHECK_FALSE(home.orders().paused.has_value());
@@ -345,7 +345,7 @@ TEST_CASE("while the disk hangs only the newest order of each kind waits for it"
     orders.override_leader({true}, count);
     CHECK(home.loop.told.size() == 2 * many + 2);  // each is in force, the disk notwithstanding
 
-    // Who was overruled is answered with the order that overruled it, or when its patience ends.
+    // Who was overruled is answered with the order that overruled it, or when its timeout ends.
     faulty.release_syncs();
     const auto work = boost::asio::make_work_guard(home.core);
     for (const auto began = now(); answered < 2 * many + 2 && now() - began < 5s;) home.core.run_one_for(10ms);

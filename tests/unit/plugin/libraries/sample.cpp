@@ -25,7 +25,7 @@ public:
         conductor::option_string("release", "", "a file that ends every wait"),
         conductor::option_endpoint("node", "node", "somebody to ask"),
         conductor::option_integer("min", "1", 0, 1000, "a number"),
-        conductor::option_duration("patience", "5s", 0, 3'600'000'000'000, "a duration"),
+        conductor::option_duration("time_limit", "5s", 0, 3'600'000'000'000, "a duration"),
         conductor::option_bytes("min_free", "50GiB", "a size"),
         conductor::option_real("share", "0.5", "a real number"),
         conductor::option_bool("strict", "false", "a switch"),

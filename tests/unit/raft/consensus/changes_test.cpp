@@ -528,7 +528,7 @@ TEST_CASE("an order of a leader that was deposed is declined however long its su
     node.after(1s);
     SECTION("who was heard") {
         node.receive('c', beat(3));
-        node.wake();  // patience with it is at an end, and others may hear it still
+        node.wake();  // timeout with it is at an end, and others may hear it still
         CHECK(node.raft.leader().id.empty());
     }
     SECTION("or may have been elected by this very vote") {

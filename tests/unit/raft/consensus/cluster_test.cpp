@@ -21,7 +21,7 @@ consensus::Settings settings() {
     settings.snapshot_threshold = 16;
     settings.trailing_logs = 8;
     settings.trailing_payloads = 3;
-    settings.max_append_octets = 12;
+    settings.max_append_bytes = 12;
     return settings;
 }
 

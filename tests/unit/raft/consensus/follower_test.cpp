@@ -518,7 +518,7 @@ TEST_CASE("entries that contradict a snapshot behind which the log is gone close
     CHECK(node.raft.last() == at(3, 5));
 }
 
-TEST_CASE("a snapshot of no octets means no head, and none is taken of it", "[consensus][snapshot][C-60]") {
+TEST_CASE("a snapshot of no bytes means no head, and none is taken of it", "[consensus][snapshot][C-60]") {
     Node node{'a', stored("abc")};
     auto empty = snapshot(2, at(2, 9));
     empty.payload = {};

@@ -154,11 +154,11 @@ TEST_CASE("a new commit index is announced at once, and an idle leader then anno
     CHECK(to(commit, 'b', false).second.count == 0);
 }
 
-TEST_CASE("at most two requests are on their way to one member, and a batch is bounded by octets and count",
+TEST_CASE("at most two requests are on their way to one member, and a batch is bounded by bytes and count",
           "[consensus][leader][batch]") {
     auto settings = settings_of('a');
     settings.max_append_entries = 4;
-    settings.max_append_octets = 100;
+    settings.max_append_bytes = 100;
     Node node{settings, stored("abc")};
     settle(node, win(node), "bc");
     auto first = node.step(command(1, std::string(300, 'x')));  // larger than the bound: alone

@@ -12,8 +12,8 @@ using namespace conductor::consensus::test;
 
 namespace {
 
-EntryFacts facts(std::uint64_t term, std::uint64_t index, std::uint64_t octets = 1) {
-    return {{Term{term}, LogIndex{index}}, EntryType::command, octets, nullptr};
+EntryFacts facts(std::uint64_t term, std::uint64_t index, std::uint64_t bytes = 1) {
+    return {{Term{term}, LogIndex{index}}, EntryType::command, bytes, nullptr};
 }
 
 }  // namespace
@@ -47,7 +47,7 @@ TEST_CASE("a log knows the term at its snapshot's end and nothing before what it
     CHECK(log.first() == LogIndex{4});
     CHECK(log.term_at(LogIndex{4}) == Term{2});
     CHECK_FALSE(log.term_at(LogIndex{3}));
-    CHECK(log.octets(LogIndex{}, LogIndex{99}) == 3);
+    CHECK(log.bytes(LogIndex{}, LogIndex{99}) == 3);
     log.truncate(LogIndex{5});
     CHECK(log.last() == at(2, 4));
     log.compact({at(2, 4), members("a"), LogIndex{1}, LogIndex{5}});
@@ -66,7 +66,7 @@ TEST_CASE("stored entries that end before the snapshot do not count", "[consensu
     CHECK_FALSE(log.holds(LogIndex{6}));
 }
 
-TEST_CASE("a snapshot keeps what is due by entries and octets, but always the last commands",
+TEST_CASE("a snapshot keeps what is due by entries and bytes, but always the last commands",
           "[consensus][log]") {
     Log log;
     for (std::uint64_t i = 1; i <= 20; ++i) log.append(facts(1, i, 100));

@@ -191,7 +191,7 @@ TEST_CASE("an own snapshot waits for a head, then keeps what trails", "[consensu
 
 TEST_CASE("a snapshot is taken by size long before the interval is over", "[consensus][snapshot]") {
     auto settings = settings_of('a');
-    settings.retain_octets = 4000;
+    settings.retain_bytes = 4000;
     settings.trailing_payloads = 2;
     auto node = sole_leader(settings);
     bool taken = false;

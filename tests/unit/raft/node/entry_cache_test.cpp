@@ -7,10 +7,10 @@ using namespace conductor::raft_node;
 
 namespace {
 
-wire::EncodedEntry entry(std::uint64_t index, std::size_t octets) {
+wire::EncodedEntry entry(std::uint64_t index, std::size_t bytes) {
     wire::EncodedEntry made;
     made.facts.position = {Term{1}, LogIndex{index}};
-    made.data = Bytes::adopt(std::vector<std::uint8_t>(octets));
+    made.data = Bytes::adopt(std::vector<std::uint8_t>(bytes));
     return made;
 }
 
@@ -26,7 +26,7 @@ TEST_CASE("what is not applied stays, whatever the bound", "[replica][cache]") {
     cache.trim(LogIndex{5});
     CHECK(cache.find(LogIndex{4}) == nullptr);
     CHECK(cache.find(LogIndex{5}) != nullptr);
-    CHECK(cache.octets() == 80);
+    CHECK(cache.bytes() == 80);
 }
 
 TEST_CASE("a replaced entry takes what stood above it along", "[replica][cache]") {
@@ -35,7 +35,7 @@ TEST_CASE("a replaced entry takes what stood above it along", "[replica][cache]"
     cache.put(entry(3, 20));
     CHECK(cache.find(LogIndex{3})->size() == 20);
     CHECK(cache.find(LogIndex{4}) == nullptr);
-    CHECK(cache.octets() == 40);
+    CHECK(cache.bytes() == 40);
 }
 
 TEST_CASE("after a gap only what follows it is held", "[replica][cache]") {
@@ -44,5 +44,5 @@ TEST_CASE("after a gap only what follows it is held", "[replica][cache]") {
     cache.put(entry(9, 10));
     CHECK(cache.find(LogIndex{1}) == nullptr);
     CHECK(cache.find(LogIndex{9}) != nullptr);
-    CHECK(cache.octets() == 10);
+    CHECK(cache.bytes() == 10);
 }

@@ -6,15 +6,15 @@
 
 namespace conductor::raft_node::test {
 
-payload::Envelope padded_block(std::uint64_t number, std::size_t octets) {
+payload::Envelope padded_block(std::uint64_t number, std::size_t bytes) {
     constexpr std::size_t payload_at = 32;
     constexpr std::size_t withdrawals_offset_at = 540;
     const auto plain = block(number);
     std::vector<std::uint8_t> ssz{plain.ssz.span().begin(), plain.ssz.span().end()};
     std::uint32_t end = 0;  // of the transactions; x86 is little-endian
     std::memcpy(&end, &ssz[withdrawals_offset_at], sizeof end);
-    ssz.insert(ssz.begin() + static_cast<std::ptrdiff_t>(payload_at + end), octets, 0x5a);
-    end += static_cast<std::uint32_t>(octets);
+    ssz.insert(ssz.begin() + static_cast<std::ptrdiff_t>(payload_at + end), bytes, 0x5a);
+    end += static_cast<std::uint32_t>(bytes);
     std::memcpy(&ssz[withdrawals_offset_at], &end, sizeof end);
     return *payload::envelope_from_ssz(Bytes::adopt(std::move(ssz)));
 }
@@ -38,15 +38,15 @@ void Group::start(const std::string& id) {
 
     Options options;
     options.raft.self = {ServerId{id}, address(id)};
-    options.raft.heartbeat_timeout = settings_.patience;
-    options.raft.election_timeout = settings_.patience;
+    options.raft.heartbeat_timeout = settings_.time_limit;
+    options.raft.election_timeout = settings_.time_limit;
     options.raft.lease_timeout = settings_.lease;
     options.raft.snapshot_interval = 20ms;
     options.raft.snapshot_threshold = settings_.snapshot_threshold;
     options.raft.trailing_logs = settings_.trailing;
     options.raft.trailing_payloads = settings_.trailing;
     options.raft.seed = ports_[id];
-    options.cache_octets = settings_.cache_octets;
+    options.cache_bytes = settings_.cache_bytes;
     options.stall_timeout = 60s;
     Events events;
     events.store_failed = [&member](const auto&) { member.failed = true; };

@@ -18,14 +18,14 @@
 
 namespace conductor::raft_node::test {
 
-/// The block at this height with a last transaction that is longer by so many octets.
-[[nodiscard]] payload::Envelope padded_block(std::uint64_t number, std::size_t octets);
+/// The block at this height with a last transaction that is longer by so many bytes.
+[[nodiscard]] payload::Envelope padded_block(std::uint64_t number, std::size_t bytes);
 
 struct GroupSettings {
-    std::uint64_t cache_octets{16ULL << 20U};
+    std::uint64_t cache_bytes{16ULL << 20U};
     std::uint64_t snapshot_threshold{8192};
     std::uint64_t trailing{10240};  ///< entries and payloads kept behind a snapshot
-    std::chrono::milliseconds patience{600};
+    std::chrono::milliseconds time_limit{600};
     std::chrono::milliseconds lease{500};
     bool fast_failover{true};
 };

@@ -28,8 +28,8 @@ TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach eve
     Group group;
     group.found({"a", "b", "c"});
     std::uint64_t number = 0;
-    for (const std::size_t octets : {1UL << 10U, 64UL << 10U, 1UL << 20U, 5UL << 20U, 10UL << 20U})
-        REQUIRE(group.commit(padded_block(++number, octets)));
+    for (const std::size_t bytes : {1UL << 10U, 64UL << 10U, 1UL << 20U, 5UL << 20U, 10UL << 20U})
+        REQUIRE(group.commit(padded_block(++number, bytes)));
     REQUIRE(group.all_reach(number));
 
     for (const auto* id : {"a", "b", "c"}) {
@@ -45,7 +45,7 @@ TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach eve
 }
 
 TEST_CASE("a follower that was away is fed from the leader's disk, in order", "[replica][group]") {
-    Group group{{.cache_octets = 4096}};
+    Group group{{.cache_bytes = 4096}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
     group.kill(away);
@@ -272,7 +272,7 @@ TEST_CASE("a member that cannot read its head any more has it put back by the le
 
 TEST_CASE("a leader that cannot read what a member lacks sends its snapshot, and leads on",
           "[replica][group][corrupt]") {
-    Group group{{.cache_octets = 4096}};
+    Group group{{.cache_bytes = 4096}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
     const auto leads = group.leader();
@@ -313,7 +313,7 @@ TEST_CASE("a member whose snapshot has lost its block is fed anew, from the log 
 }
 
 TEST_CASE("a leader whose snapshot has lost its block feeds others all the same", "[replica][group][corrupt]") {
-    Group group{{.cache_octets = 4096, .snapshot_threshold = 10, .trailing = 3}};
+    Group group{{.cache_bytes = 4096, .snapshot_threshold = 10, .trailing = 3}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
     const auto leads = group.leader();
@@ -402,7 +402,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[re
 
 namespace {
 
-/// Three voters whose patience with a silent leader outlasts every limit of these tests.
+/// Three voters whose timeout with a silent leader outlasts every limit of these tests.
 void three_patient_voters(Group& group) {
     group.found({"a"});
     for (const auto* id : {"b", "c"}) {
@@ -415,8 +415,8 @@ void three_patient_voters(Group& group) {
 
 }  // namespace
 
-TEST_CASE("a leader whose port refuses is replaced long before patience ends", "[replica][group][C-91]") {
-    Group group{{.patience = 60s, .lease = 3s}};
+TEST_CASE("a leader whose port refuses is replaced long before timeout ends", "[replica][group][C-91]") {
+    Group group{{.time_limit = 60s, .lease = 3s}};
     three_patient_voters(group);
     group.kill("a");
     CHECK(group.until([&] { return !group.leading().empty(); }));
@@ -426,7 +426,7 @@ TEST_CASE("a leader whose port refuses is replaced long before patience ends", "
 
 TEST_CASE("without fast failover a leader that was killed is waited for as any silent one",
           "[replica][group][C-91]") {
-    Group group{{.patience = 60s, .lease = 3s, .fast_failover = false}};
+    Group group{{.time_limit = 60s, .lease = 3s, .fast_failover = false}};
     three_patient_voters(group);
     group.kill("a");
     group.run_for(5s);

@@ -64,7 +64,7 @@ TEST_CASE("what waits for a slow disk is bounded, also what the others have comm
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 60s;
-    options.pending_octets = 100'000;
+    options.pending_bytes = 100'000;
     PlayedGroup group{disk, options};
     group.lead();
     REQUIRE(group.committed(block(1)) == "ok");
@@ -81,7 +81,7 @@ TEST_CASE("what waits for a slow disk is bounded, also what the others have comm
 TEST_CASE("commits that were refused during a transfer take no room", "[replica][5.10]") {
     MemoryDisk disk;
     Options options;
-    options.pending_octets = 100'000;
+    options.pending_bytes = 100'000;
     PlayedGroup group{disk, options};
     group.lead();
     group.lagging = {ServerId{"b"}};
@@ -149,15 +149,15 @@ TEST_CASE("who commits in a reign that is never announced is told when it ends",
 TEST_CASE("a message of many entries does not stay in memory for the few that are kept", "[replica][cache]") {
     MemoryDisk disk;
     Options options;
-    options.cache_octets = 30'000;
+    options.cache_bytes = 30'000;
     PlayedGroup group{disk, options};
-    std::vector<std::uint8_t> octets;
+    std::vector<std::uint8_t> bytes;
     const auto size = padded_block(1, 10'000).ssz.size();
     for (std::uint64_t number = 1; number <= 32; ++number) {
         const auto ssz = padded_block(number, 10'000).ssz;
-        octets.insert(octets.end(), ssz.span().begin(), ssz.span().end());
+        bytes.insert(bytes.end(), ssz.span().begin(), ssz.span().end());
     }
-    auto owner = std::make_shared<const std::vector<std::uint8_t>>(std::move(octets));
+    auto owner = std::make_shared<const std::vector<std::uint8_t>>(std::move(bytes));
     const std::weak_ptr<const void> message{owner};
     std::vector<consensus::Entry> entries;
     for (std::uint64_t i = 0; i < 32; ++i)

@@ -51,10 +51,10 @@ public:
                 if (disk_.snapshot_ && *one.truncate <= disk_.snapshot_->last.index) disk_.snapshot_.reset();
             }
             for (const auto& encoded : one.entries) {
-                std::vector<std::uint8_t> octets;
+                std::vector<std::uint8_t> bytes;
                 for (const auto* piece : {&encoded.head, &encoded.data, &encoded.tail})
-                    octets.insert(octets.end(), piece->span().begin(), piece->span().end());
-                auto entry = *wire::decode_entry(Bytes::adopt(std::move(octets)));
+                    bytes.insert(bytes.end(), piece->span().begin(), piece->span().end());
+                auto entry = *wire::decode_entry(Bytes::adopt(std::move(bytes)));
                 disk_.rotten_.erase(entry.position.index);
                 disk_.entries_[entry.position.index] = std::move(entry);
             }
@@ -73,10 +73,10 @@ public:
             return storage::StoreError{storage::StoreErrc::corrupt_record, "memory", "the entry has rotted"};
         return disk_.entries_.at(index);
     }
-    Result<Bytes, storage::StoreError> read_data_prefix(LogIndex index, std::size_t octets) override {
+    Result<Bytes, storage::StoreError> read_data_prefix(LogIndex index, std::size_t bytes) override {
         const std::lock_guard lock{disk_.mutex_};
         const auto& data = disk_.entries_.at(index).data;
-        return data.slice(0, std::min(octets, data.size()));
+        return data.slice(0, std::min(bytes, data.size()));
     }
     Result<void, storage::StoreError> idle() override { return {}; }
     Result<void, storage::StoreError> probe() override { return disk_.pass(); }

@@ -60,9 +60,9 @@ TEST_CASE("an entry that replaces another cuts everything above it", "[replica][
 
 TEST_CASE("data too short for the fixed fields is undecodable, other types are no payload",
           "[replica][ledger]") {
-    const std::vector<std::uint8_t> octets(200, 1);
+    const std::vector<std::uint8_t> bytes(200, 1);
     const consensus::Position at{Term{1}, LogIndex{1}};
-    CHECK(facts_of(at, consensus::EntryType::command, octets).kind == RecordKind::undecodable);
+    CHECK(facts_of(at, consensus::EntryType::command, bytes).kind == RecordKind::undecodable);
     CHECK(facts_of(at, consensus::EntryType::noop, {}).kind == RecordKind::other);
     CHECK(facts_of(at, consensus::EntryType::command, {}).kind == RecordKind::undecodable);
 }

@@ -1,4 +1,4 @@
-// A whole member of ours is asked what hand-written octets asked of hashicorp/raft v1.7.3, and answers as it
+// A whole member of ours is asked what hand-written bytes asked of hashicorp/raft v1.7.3, and answers as it
 // did.
 #include <fcntl.h>
 #include <sys/socket.h>
@@ -31,9 +31,9 @@ public:
     Asker(const Asker&) = delete;
     Asker& operator=(const Asker&) = delete;
 
-    void send(ByteSpan octets) const {
-        REQUIRE(::send(socket_, octets.data(), octets.size(), MSG_NOSIGNAL) ==
-                static_cast<ssize_t>(octets.size()));
+    void send(ByteSpan bytes) const {
+        REQUIRE(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
+                static_cast<ssize_t>(bytes.size()));
     }
     void no_more() const { ::shutdown(socket_, SHUT_WR); }
     /// Takes what has come; true once the other side has closed.
@@ -67,10 +67,10 @@ std::string verdict(const wire::Reply& reply) {
     return "something else";
 }
 
-/// The answers in these octets, which are answers and nothing else: two objects each.
-std::vector<std::string> verdicts(ByteSpan octets, const std::vector<wire::Rpc>& asked) {
+/// The answers in these bytes, which are answers and nothing else: two objects each.
+std::vector<std::string> verdicts(ByteSpan bytes, const std::vector<wire::Rpc>& asked) {
     std::vector<std::string> all;
-    auto rest = Bytes::copy_of(octets);
+    auto rest = Bytes::copy_of(bytes);
     for (std::size_t i = 0; !rest.empty(); ++i) {
         wire::ReplyDecoder decoder;
         REQUIRE(i < asked.size());
@@ -89,7 +89,7 @@ std::vector<wire::Rpc> requests_in(const conductor::test::Recording& recording) 
     return asked;
 }
 
-constexpr std::size_t least_answer = 30;  ///< octets; ours come in one piece
+constexpr std::size_t least_answer = 30;  ///< bytes; ours come in one piece
 
 /// Asks a member what was asked in the recording; whether it answers as Go did, or closes where Go closed.
 void compare(Group& group, const std::string& id, const conductor::test::Recording& recording) {
@@ -97,9 +97,9 @@ void compare(Group& group, const std::string& id, const conductor::test::Recordi
     Asker asker{group.at(id).links->port()};
     std::vector<std::uint8_t> theirs;
     for (const auto& message : recording.messages) {
-        if (message.kind == "request" || message.kind == "partial") asker.send(message.octets.span());
+        if (message.kind == "request" || message.kind == "partial") asker.send(message.bytes.span());
         if (message.kind == "response")
-            theirs.insert(theirs.end(), message.octets.span().begin(), message.octets.span().end());
+            theirs.insert(theirs.end(), message.bytes.span().begin(), message.bytes.span().end());
     }
     // Go's own client waits for its answer before it closes.
     if (recording.origin == "client")
@@ -158,7 +158,7 @@ TEST_CASE("a member of ours answers every hand-written request as Go answered it
 TEST_CASE("a follower of ours votes, appends and refuses as Go's did in a whole session",
           "[replica][wire][C-24][C-25][C-26][C-27][C-28][C-30][C-31][C-32][C-38][C-39][C-41][C-42][C-43]") {
     constexpr auto lease = 300ms;
-    Group group{{.patience = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
+    Group group{{.time_limit = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
     group.start("seq-1");
     REQUIRE(group.until([&] { return group.at("seq-1").ready; }));
     const auto as_recorded = [&](const std::vector<std::string>& names) {

@@ -112,8 +112,8 @@ TEST_CASE("what was cut never comes back behind what is written later", "[storag
         auto store = must_open(files);
         must_write(*store, write_of(commands(1, 1, 3, 700)));  // one batch
     }
-    auto octets = tail(files);
-    const auto second = place_of(octets, filled(700, 2).span());
+    auto bytes = tail(files);
+    const auto second = place_of(bytes, filled(700, 2).span());
     tail(files)[second] ^= 1;  // torn in its middle: the third record is whole
     {
         auto store = must_open(files);
@@ -162,16 +162,16 @@ TEST_CASE("the log begins behind what the snapshot covers and nobody knows the t
 
 TEST_CASE("a damaged segment header costs nothing", "[storage][corruption]") {
     auto files = five_entries();
-    const auto octet = GENERATE(0U, 9U, 13U, 20U, 30U);
-    tail(files)[octet] ^= 1;
+    const auto byte = GENERATE(0U, 9U, 13U, 20U, 30U);
+    tail(files)[byte] ^= 1;
     CHECK(must_open(files)->recovered().entries.size() == 5);
 }
 
 TEST_CASE("a segment of a later format is refused by name, and nothing changes", "[storage][corruption]") {
     auto files = five_entries();
-    auto& octets = tail(files);
-    storage::put(octets.data() + 8, std::uint32_t{2});
-    storage::put(octets.data() + 12, storage::crc32c(ByteSpan{octets}.first(12)));
+    auto& bytes = tail(files);
+    storage::put(bytes.data() + 8, std::uint32_t{2});
+    storage::put(bytes.data() + 12, storage::crc32c(ByteSpan{bytes}.first(12)));
     const auto before = files.disk();
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());
@@ -327,10 +327,10 @@ void refused_as_forgetful(CrashFiles& files) {
 
 // As a version wrote it that named no segment beside the vote.
 void forget_segment_in_vote(CrashFiles& files) {
-    auto& octets = *files.disk().find("/data/a/vote");
+    auto& bytes = *files.disk().find("/data/a/vote");
     for (const std::size_t slot : {0U, 4096U}) {
-        std::fill_n(octets.begin() + static_cast<std::ptrdiff_t>(slot) + 4084, 8, std::uint8_t{0});
-        storage::put(octets.data() + slot + 4092, storage::crc32c(ByteSpan{octets}.subspan(slot, 4092)));
+        std::fill_n(bytes.begin() + static_cast<std::ptrdiff_t>(slot) + 4084, 8, std::uint8_t{0});
+        storage::put(bytes.data() + slot + 4092, storage::crc32c(ByteSpan{bytes}.subspan(slot, 4092)));
     }
 }
 
@@ -425,17 +425,17 @@ TEST_CASE("a start does not depend on the index", "[storage][index]") {
         files.disk().remove(paths[GENERATE(0U, 1U, 2U)]);
     }
     SECTION("a bit is flipped in one file") {
-        auto& octets = *files.disk().find(paths[GENERATE(0U, 1U, 2U)]);
-        octets[octets.size() / 2] ^= 1;
+        auto& bytes = *files.disk().find(paths[GENERATE(0U, 1U, 2U)]);
+        bytes[bytes.size() / 2] ^= 1;
     }
     SECTION("one file is cut in half") {
-        auto& octets = *files.disk().find(paths[GENERATE(0U, 1U, 2U)]);
-        octets.resize(octets.size() / 2);
+        auto& bytes = *files.disk().find(paths[GENERATE(0U, 1U, 2U)]);
+        bytes.resize(bytes.size() / 2);
     }
     CHECK(difference(*must_open(files), model) == "");
 }
 
-TEST_CASE("no octet of the index, wherever it rots, keeps a store from its start", "[storage][index]") {
+TEST_CASE("no byte of the index, wherever it rots, keeps a store from its start", "[storage][index]") {
     CrashFiles files;
     for (std::uint64_t life = 0; life < 2;
          ++life)  // LevelDB writes what its log holds to a table at each start
@@ -446,7 +446,7 @@ TEST_CASE("no octet of the index, wherever it rots, keeps a store from its start
     REQUIRE(std::ranges::any_of(paths, [](const auto& path) { return path.ends_with(".ldb"); }));
     for (const auto& path : paths)
         for (std::size_t at = 0; at < whole.find(path)->size(); ++at) {
-            INFO(path << ", octet " << at);
+            INFO(path << ", byte " << at);
             files.disk() = whole;
             (*files.disk().find(path))[at] ^= 0xff;
             REQUIRE(must_open(files)->recovered().entries.size() == entries);

@@ -15,7 +15,7 @@ TEST_CASE("an empty directory is an empty log", "[storage][log]") {
     CHECK(store->snapshot_payload()->empty());
 }
 
-TEST_CASE("what was written is there after a restart, octet by octet", "[storage][log]") {
+TEST_CASE("what was written is there after a restart, byte by byte", "[storage][log]") {
     CrashFiles files;
     ModelLog model;
     consensus::Configuration members{{{ServerId{"a"}, "h:1", consensus::Suffrage::voter},
@@ -114,10 +114,10 @@ TEST_CASE("a prefix of an entry's data is read alone, or with the whole where it
     auto store = must_open(files);
     must_append(*store, 1, 1, 1, 5000);
     const auto data = filled(5000, 1);
-    for (const std::size_t octets : {0UL, 1UL, 508UL, 1024UL, 4000UL, 9000UL}) {
-        const auto got = store->read_data_prefix(LogIndex{1}, octets);
+    for (const std::size_t bytes : {0UL, 1UL, 508UL, 1024UL, 4000UL, 9000UL}) {
+        const auto got = store->read_data_prefix(LogIndex{1}, bytes);
         REQUIRE(got.has_value());
-        CHECK(*got == data.slice(0, std::min<std::size_t>(octets, 5000)));
+        CHECK(*got == data.slice(0, std::min<std::size_t>(bytes, 5000)));
     }
 }
 
@@ -185,14 +185,14 @@ TEST_CASE("whole segments below what is kept are used again, and the disk does n
         if (index % 8 == 0) must_write(*store, snapshot_at(1, index, index - 7, filled(3000, index)));
         std::uint64_t on_disk = 0;
         for (const auto& path : files.disk().paths("/segments/")) on_disk += files.disk().find(path)->size();
-        REQUIRE(on_disk <= options.retain_octets * 105 / 100 + 4 * options.segment_octets);
-        REQUIRE(on_disk == store->stats().octets_on_disk);
+        REQUIRE(on_disk <= options.retain_bytes * 105 / 100 + 4 * options.segment_bytes);
+        REQUIRE(on_disk == store->stats().bytes_on_disk);
         if (index % 97 == 0) {
             store.reset();
             store = must_open(files, options);
         }
     }
-    CHECK(written > 20 * options.segment_octets);
+    CHECK(written > 20 * options.segment_bytes);
     CHECK(store->stats().spares >= 2);
 }
 
@@ -212,13 +212,13 @@ TEST_CASE("spares of another size, and unfinished ones, are removed at start", "
     CrashFiles files;
     must_append(*must_open(files), 1, 1, 3);
     auto options = store_options();
-    options.segment_octets = 2 * small_segment;
+    options.segment_bytes = 2 * small_segment;
     for (const auto* const name : {"00000000000000000007.unfinished", "00000000000000000009.spare"})
         REQUIRE(files.open(std::string{"/data/a/segments/"} + name, storage::OpenMode::create).has_value());
     auto store = must_open(files, options);
     CHECK(files.disk().paths(".unfinished").empty());
     for (const auto& path : files.disk().paths(".spare"))
-        CHECK(files.disk().find(path)->size() == options.segment_octets);
+        CHECK(files.disk().find(path)->size() == options.segment_bytes);
     CHECK(store->recovered().entries.size() == 3);
 }
 
@@ -226,13 +226,13 @@ TEST_CASE("one idle moment writes one seal", "[storage][seal]") {
     CrashFiles files;
     auto store = must_open(files);
     REQUIRE(store->idle().has_value());  // nothing to seal
-    const auto none = store->stats().octets_written;
+    const auto none = store->stats().bytes_written;
     CHECK(none == 0);
     must_append(*store, 1, 1, 1);
     REQUIRE(store->idle().has_value());
-    const auto sealed = store->stats().octets_written;
+    const auto sealed = store->stats().bytes_written;
     REQUIRE(store->idle().has_value());
-    CHECK(store->stats().octets_written == sealed);
+    CHECK(store->stats().bytes_written == sealed);
     store.reset();
     CHECK(must_open(files)->recovered().entries.size() == 1);
 }

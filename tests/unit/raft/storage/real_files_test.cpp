@@ -72,7 +72,7 @@ TEST_CASE("on real files, with a thread for the spares, a log is there after res
         must_write(*store, snapshot);
         model.take_snapshot(*snapshot.snapshot, snapshot.snapshot_payload, false);
         REQUIRE(store->idle().has_value());
-        CHECK(store->stats().free_octets > 0);
+        CHECK(store->stats().free_bytes > 0);
     }
     CHECK(difference(*must_open(files, options), model) == "");
 }
@@ -81,8 +81,8 @@ TEST_CASE("a spare in the making is given up for a segment that the log lets go"
     TemporaryDirectory directory;
     PosixFiles files;
     auto options = store_options(directory / "a");
-    options.segment_octets = 4UL << 20U;
-    options.retain_octets = options.segment_octets;
+    options.segment_bytes = 4UL << 20U;
+    options.retain_bytes = options.segment_bytes;
     options.background_spares = true;
     const auto store = must_open(files, options);  // its thread begins to fill the first of two
     for (std::uint64_t index = 1; index <= 30; ++index) {
@@ -97,7 +97,7 @@ TEST_CASE("a spare in the making is given up for a segment that the log lets go"
         std::this_thread::sleep_for(std::chrono::milliseconds{10});
     CHECK(store->stats().spares >= 2);
     CHECK_FALSE(unfinished());
-    CHECK(store->stats().octets_on_disk <= 6 * options.segment_octets);
+    CHECK(store->stats().bytes_on_disk <= 6 * options.segment_bytes);
 }
 
 TEST_CASE("a directory held by another process is refused with that process's id", "[storage][real]") {
@@ -111,18 +111,18 @@ TEST_CASE("a directory held by another process is refused with that process's id
     const auto child = ::fork();
     if (child == 0) {
         const auto store = LogStore::open(files, options);
-        char octet = store ? 'y' : 'n';
-        if (::write(ready[1], &octet, 1) != 1 || ::read(done[0], &octet, 1) != 1) ::_exit(1);
+        char byte = store ? 'y' : 'n';
+        if (::write(ready[1], &byte, 1) != 1 || ::read(done[0], &byte, 1) != 1) ::_exit(1);
         ::_exit(0);
     }
-    char octet = 0;
-    REQUIRE(::read(ready[0], &octet, 1) == 1);
-    REQUIRE(octet == 'y');
+    char byte = 0;
+    REQUIRE(::read(ready[0], &byte, 1) == 1);
+    REQUIRE(byte == 'y');
     const auto store = LogStore::open(files, options);
     REQUIRE_FALSE(store.has_value());
     CHECK(store.error().code == StoreErrc::locked);
     CHECK(store.error().text.find("(pid " + std::to_string(child) + ")") != std::string::npos);
-    REQUIRE(::write(done[1], &octet, 1) == 1);
+    REQUIRE(::write(done[1], &byte, 1) == 1);
     ::waitpid(child, nullptr, 0);
     for (const auto descriptor : {ready[0], ready[1], done[0], done[1]}) ::close(descriptor);
     must_open(files, options);  // a lock ends with its process
@@ -247,7 +247,7 @@ TEST_CASE("file operations fail with their errno and the path", "[storage][file]
     CHECK(files.list(missing).error().code == ENOENT);
     CHECK(files.sync_directory(missing).error().code == ENOENT);
     CHECK(files.remove_directory(missing).error().code == ENOENT);
-    CHECK(files.free_octets(missing).error().code == ENOENT);
+    CHECK(files.free_bytes(missing).error().code == ENOENT);
     std::ofstream{directory / "file"} << "x";
     CHECK(files.make_directory(directory / "file/below").error().code == ENOTDIR);
     CHECK(files.make_directory(directory / "one/two/three").has_value());

@@ -19,9 +19,9 @@ RecordHeader some_header() {
     header.position = {Term{5}, LogIndex{42}};
     header.previous = {Term{4}, LogIndex{41}};
     header.durable = LogIndex{40};
-    header.durable_octets = 8192;
-    header.body_octets = 1000;
-    header.data_octets = 900;
+    header.durable_bytes = 8192;
+    header.body_bytes = 1000;
+    header.data_bytes = 900;
     header.prefix_crc = 0x11223344;
     header.body_crc = 0x55667788;
     return header;
@@ -31,8 +31,8 @@ RecordHeader some_header() {
 
 TEST_CASE("a record header is read as it was written", "[storage][record]") {
     const auto header = some_header();
-    const auto octets = encode(header);
-    const auto read = decode_header(octets, header.segment);
+    const auto bytes = encode(header);
+    const auto read = decode_header(bytes, header.segment);
     REQUIRE(read.has_value());
     CHECK(*read == header);
 }
@@ -74,18 +74,18 @@ TEST_CASE("a table is read as it was written, and not with a flipped bit", "[sto
         record.body_good = i != 1;
         table.push_back(record);
     }
-    const auto octets = encode_table(table);
-    const auto read = decode_table(as_octets(octets), some_header().segment);
+    const auto bytes = encode_table(table);
+    const auto read = decode_table(byte_view(bytes), some_header().segment);
     REQUIRE(read.has_value());
     REQUIRE(read->size() == 3);
     CHECK((*read)[2].header == table[2].header);
     CHECK((*read)[2].offset == table[2].offset);
     CHECK_FALSE((*read)[1].body_good);
 
-    for (std::size_t at = 0; at < octets.size(); ++at) {
-        auto bad = octets;
+    for (std::size_t at = 0; at < bytes.size(); ++at) {
+        auto bad = bytes;
         bad[at] = static_cast<char>(bad[at] ^ 4);
-        REQUIRE_FALSE(decode_table(as_octets(bad), some_header().segment).has_value());
+        REQUIRE_FALSE(decode_table(byte_view(bad), some_header().segment).has_value());
     }
-    CHECK_FALSE(decode_table(as_octets(octets), SegmentId{1}).has_value());
+    CHECK_FALSE(decode_table(byte_view(bytes), SegmentId{1}).has_value());
 }

@@ -177,8 +177,8 @@ TEST_CASE("an entry that only a torn batch tells of is missed at every start", "
         must_append(*store, 2, 4, 4, 700);
         must_write(*store, write_of(commands(2, 5, 6, 700)));
     }
-    auto& octets = *files.disk().find(segment_path(files, 0));
-    for (const auto spoilt : {5 * one_block, 6 * one_block}) octets[spoilt + 20] ^= 8;
+    auto& bytes = *files.disk().find(segment_path(files, 0));
+    for (const auto spoilt : {5 * one_block, 6 * one_block}) bytes[spoilt + 20] ^= 8;
     const bool idle = GENERATE(false, true);
     for (int start = 0; start < 3; ++start) {
         INFO("start " << start);

@@ -1,4 +1,4 @@
-// What most tests of the store need: a disk in memory, small segments, entries with recognisable octets.
+// What most tests of the store need: a disk in memory, small segments, entries with recognisable bytes.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -16,8 +16,8 @@ inline constexpr std::uint64_t small_segment = 32UL << 10U;
 inline storage::StoreOptions store_options(const std::string& directory = "/data/a") {
     storage::StoreOptions options;
     options.directory = directory;
-    options.segment_octets = small_segment;
-    options.retain_octets = 2 * small_segment;
+    options.segment_bytes = small_segment;
+    options.retain_bytes = 2 * small_segment;
     options.background_spares = false;
     return options;
 }
@@ -30,18 +30,18 @@ inline std::unique_ptr<storage::LogStore> must_open(storage::FileSystem& files,
     return std::move(*store);
 }
 
-inline Bytes filled(std::size_t octets, std::uint64_t index) {
-    std::vector<std::uint8_t> out(octets);
-    for (std::size_t i = 0; i < octets; ++i) out[i] = static_cast<std::uint8_t>(i * 7 + index);
+inline Bytes filled(std::size_t bytes, std::uint64_t index) {
+    std::vector<std::uint8_t> out(bytes);
+    for (std::size_t i = 0; i < bytes; ++i) out[i] = static_cast<std::uint8_t>(i * 7 + index);
     return Bytes::adopt(std::move(out));
 }
 
-/// Commands first…last of `term`, each of `octets`.
+/// Commands first…last of `term`, each of `bytes`.
 inline std::vector<consensus::Entry> commands(std::uint64_t term, std::uint64_t first, std::uint64_t last,
-                                              std::size_t octets = 100) {
+                                              std::size_t bytes = 100) {
     std::vector<consensus::Entry> entries;
     for (auto index = first; index <= last; ++index)
-        entries.push_back(command(term, index, filled(octets, index)));
+        entries.push_back(command(term, index, filled(bytes, index)));
     return entries;
 }
 
@@ -52,9 +52,9 @@ inline void must_write(storage::LogStore& store, const storage::StoreWrite& writ
 }
 
 inline void must_append(storage::LogStore& store, std::uint64_t term, std::uint64_t first, std::uint64_t last,
-                        std::size_t octets = 100) {
+                        std::size_t bytes = 100) {
     for (auto index = first; index <= last; ++index)
-        must_write(store, write_of(commands(term, index, index, octets)));
+        must_write(store, write_of(commands(term, index, index, bytes)));
 }
 
 inline storage::StoreWrite snapshot_at(std::uint64_t term, std::uint64_t index, std::uint64_t first_kept,
@@ -82,9 +82,9 @@ inline std::string segment_path(CrashFiles& files, std::size_t number) {
     return paths[number];
 }
 
-/// Where `octets` first stand in a file.
-inline std::size_t place_of(const std::vector<std::uint8_t>& file, ByteSpan octets) {
-    const auto at = std::search(file.begin(), file.end(), octets.begin(), octets.end());
+/// Where `bytes` first stand in a file.
+inline std::size_t place_of(const std::vector<std::uint8_t>& file, ByteSpan bytes) {
+    const auto at = std::search(file.begin(), file.end(), bytes.begin(), bytes.end());
     REQUIRE(at != file.end());
     return static_cast<std::size_t>(at - file.begin());
 }

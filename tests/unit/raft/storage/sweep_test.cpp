@@ -13,8 +13,8 @@ namespace {
 
 storage::StoreOptions tiny_segments() {
     auto options = store_options();
-    options.segment_octets = 16UL << 10U;
-    options.retain_octets = 2 * options.segment_octets;
+    options.segment_bytes = 16UL << 10U;
+    options.retain_bytes = 2 * options.segment_bytes;
     return options;
 }
 
@@ -45,9 +45,9 @@ bool write(LogStore& store, Account& account, const storage::StoreWrite& what,
 }
 
 bool append(LogStore& store, Account& account, std::uint64_t term, std::uint64_t first, std::uint64_t last,
-            std::size_t octets) {
+            std::size_t bytes) {
     for (auto index = first; index <= last; ++index) {
-        const auto entries = commands(term, index, index, octets);
+        const auto entries = commands(term, index, index, bytes);
         if (!write(store, account, write_of(entries), entries)) return false;
     }
     return true;

@@ -89,10 +89,10 @@ TEST_CASE("a log without a vote file beside it is not opened", "[storage][vote]"
 TEST_CASE("a vote of a later format is refused and left as it is", "[storage][vote]") {
     CrashFiles files;
     must_append(*must_open(files), 1, 1, 3);
-    auto& octets = *files.disk().find(vote);
+    auto& bytes = *files.disk().find(vote);
     const auto slot = GENERATE(0U, 1U);
-    storage::put(octets.data() + slot * 4096 + 8, std::uint32_t{2});
-    storage::put(octets.data() + slot * 4096 + 12, storage::crc32c(ByteSpan{octets}.subspan(slot * 4096, 12)));
+    storage::put(bytes.data() + slot * 4096 + 8, std::uint32_t{2});
+    storage::put(bytes.data() + slot * 4096 + 12, storage::crc32c(ByteSpan{bytes}.subspan(slot * 4096, 12)));
     const auto before = files.disk();
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());

@@ -22,19 +22,19 @@ Bytes joined(const wire::Pieces& pieces) {
     return Bytes::adopt(std::move(all));
 }
 
-Bytes heartbeat_octets() {
+Bytes heartbeat_bytes() {
     return appendix_vector("A-1");
 }
 
 // An append of one entry, so that requests can be told apart.
-Bytes append_at(std::uint64_t index, std::size_t octets = 8) {
+Bytes append_at(std::uint64_t index, std::size_t bytes = 8) {
     consensus::AppendRequest ask;
     ask.term = Term{2};
     ask.prev = {Term{2}, LogIndex{index - 1}};
     ask.first = LogIndex{index};
     consensus::Entry entry;
     entry.position = {Term{2}, LogIndex{index}};
-    entry.data = Bytes::adopt(std::vector<std::uint8_t>(octets, 0x5a));
+    entry.data = Bytes::adopt(std::vector<std::uint8_t>(bytes, 0x5a));
     ask.entries.push_back(entry);
     return joined(wire::encode(wire::request_of(leader, ask)));
 }
@@ -54,13 +54,13 @@ bool leader_only(const std::string&, const std::string& address) {
 
 }  // namespace
 
-TEST_CASE("a heartbeat is answered with the octets that Go would send", "[transport]") {
+TEST_CASE("a heartbeat is answered with the bytes that Go would send", "[transport]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       acceptor.reply(request.exchange,
                                      consensus::AppendReply{Term{2}, LogIndex{2}, true, false});
                   }};
     Wire wire{member.port()};
-    wire.send(heartbeat_octets());
+    wire.send(heartbeat_bytes());
     CHECK(hex(wire.read(answer_size)) == hex(appendix_vector("A-2").span()));
     const auto asked = member.requests().all();
     REQUIRE(asked.size() == 1);
@@ -75,30 +75,29 @@ TEST_CASE("a connection that says nothing and closes leaves nothing behind", "[t
     CHECK(member.stats().undecodable == 0);
 }
 
-TEST_CASE("octets that begin no request close the connection without an answer", "[transport][C-2]") {
+TEST_CASE("bytes that begin no request close the connection without an answer", "[transport][C-2]") {
     Member member;
-    for (const auto* octets : {"05", "ff", "00c1", "0081a000"}) {
+    for (const auto* bytes : {"05", "ff", "00c1", "0081a000"}) {
         Wire wire{member.port()};
-        wire.send(octets_of(octets));
-        INFO(octets);
+        wire.send(bytes_of(bytes));
+        INFO(bytes);
         CHECK(wire.closed_by_peer());
     }
     CHECK(member.stats().undecodable == 4);
     CHECK(member.requests().all().empty());
     Wire another{member.port()};
-    another.send(heartbeat_octets());
+    another.send(heartbeat_bytes());
     CHECK(another.read(1).size() == 1);
 }
 
-TEST_CASE("what was asked in front of octets that begin no request is still answered",
-          "[transport][C-2][C-9]") {
+TEST_CASE("what was asked in front of bytes that begin no request is still answered", "[transport][C-2][C-9]") {
     std::vector<Request> held;
     Member member{{}, [&held](auto&, const auto& request) { held.push_back(request); }};
     Wire wire{member.port()};
-    std::vector<std::uint8_t> octets;
-    for (const auto& piece : {append_at(7), append_at(8), octets_of("ff")})
-        octets.insert(octets.end(), piece.span().begin(), piece.span().end());
-    wire.send(octets);
+    std::vector<std::uint8_t> bytes;
+    for (const auto& piece : {append_at(7), append_at(8), bytes_of("ff")})
+        bytes.insert(bytes.end(), piece.span().begin(), piece.span().end());
+    wire.send(bytes);
     REQUIRE(eventually([&] { return member.stats().undecodable == 1; }));
     member.core().on([&] {
         for (const auto& request : held) Member::agree(member.acceptor(), request);
@@ -124,7 +123,7 @@ TEST_CASE("an entry of a member that cannot be read is named in the log, once", 
         CHECK(wire.closed_by_peer());
     }
     Wire stranger{member.port()};
-    stranger.send(octets_of("ff"));
+    stranger.send(bytes_of("ff"));
     CHECK(stranger.closed_by_peer());
     REQUIRE(capture.lines().size() == 1);
     CHECK(capture.contains("id=seq-a why=\"unknown type 6 of entry 7\" event=raft_unreadable"));
@@ -137,7 +136,7 @@ TEST_CASE("what Go did to requests written by hand, we do", "[transport][C-3][C-
         Wire wire{member.port()};
         std::size_t answers = 0;
         for (const auto& message : recording.messages) {
-            if (message.kind == "request" || message.kind == "partial") wire.send(message.octets);
+            if (message.kind == "request" || message.kind == "partial") wire.send(message.bytes);
             if (message.kind == "response") ++answers;
         }
         INFO(recording.name);
@@ -182,7 +181,7 @@ TEST_CASE("a connection is read no further than it may be owed answers", "[trans
     CHECK(member.requests().wait_for(5));
 }
 
-TEST_CASE("whoever sends its last octet still gets what it is owed", "[transport]") {
+TEST_CASE("whoever sends its last byte still gets what it is owed", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     Wire wire{member.port()};
     wire.send(append_at(7));
@@ -218,56 +217,56 @@ TEST_CASE("hanging up closes without an answer, and the next connection serves",
     member.core().on([&] { Member::agree(member.acceptor(), asked); });  // too late, and harmless
 }
 
-TEST_CASE("a message that comes octet by octet is a message", "[transport]") {
+TEST_CASE("a message that comes byte by byte is a message", "[transport]") {
     Member member;
     Wire wire{member.port()};
-    const auto octets = append_at(7);
-    for (std::size_t i = 0; i < octets.size(); ++i) wire.send(octets.span().subspan(i, 1));
+    const auto bytes = append_at(7);
+    for (std::size_t i = 0; i < bytes.size(); ++i) wire.send(bytes.span().subspan(i, 1));
     CHECK(last_log_in(wire.read(answer_size)) == 6);
 }
 
 TEST_CASE("whoever falls silent inside a message is closed", "[transport]") {
     transport::AcceptorOptions hasty;
-    hasty.member_patience = 50ms;
+    hasty.member_time_limit = 50ms;
     hasty.unidentified_timeout = 50ms;
     Member member{hasty};
     Wire wire{member.port()};
-    wire.send(heartbeat_octets().span().first(60));
+    wire.send(heartbeat_bytes().span().first(60));
     CHECK(wire.closed_by_peer());
     CHECK(member.requests().all().empty());
 }
 
 TEST_CASE("a stranger has one span for a whole message, a member for each part", "[transport]") {
     transport::AcceptorOptions hasty;
-    hasty.member_patience = 10s;
+    hasty.member_time_limit = 10s;
     hasty.unidentified_timeout = 200ms;
     Member member{hasty, Member::agree, nobody};
     Wire slow{member.port()};
-    const auto octets = heartbeat_octets();
+    const auto bytes = heartbeat_bytes();
     bool failed = false;
-    for (std::size_t i = 0; i < octets.size() && !failed; ++i) {
-        failed = slow.send_fails(octets.span().subspan(i, 1));
+    for (std::size_t i = 0; i < bytes.size() && !failed; ++i) {
+        failed = slow.send_fails(bytes.span().subspan(i, 1));
         std::this_thread::sleep_for(10ms);
     }
     CHECK(slow.closed_by_peer());
 
     Member known{hasty, Member::agree, leader_only};
     Wire steady{known.port()};
-    steady.send(octets.span().first(24));
+    steady.send(bytes.span().first(24));
     std::this_thread::sleep_for(300ms);
-    steady.send(octets.span().subspan(24));
+    steady.send(bytes.span().subspan(24));
     CHECK(steady.read(answer_size).size() == answer_size);
 }
 
 TEST_CASE("a connection may rest between messages", "[transport][C-7]") {
     transport::AcceptorOptions hasty;
-    hasty.member_patience = 20ms;
+    hasty.member_time_limit = 20ms;
     hasty.unidentified_timeout = 20ms;
     Member member{hasty, Member::agree, nobody};
     Wire wire{member.port()};
     std::this_thread::sleep_for(100ms);
     for (int i = 0; i < 2; ++i) {
-        wire.send(heartbeat_octets());
+        wire.send(heartbeat_bytes());
         CHECK(wire.read(answer_size).size() == answer_size);
         std::this_thread::sleep_for(100ms);
     }
@@ -275,7 +274,7 @@ TEST_CASE("a connection may rest between messages", "[transport][C-7]") {
 
 TEST_CASE("strangers share their memory, and a member is served beside them", "[transport][C-95]") {
     transport::AcceptorOptions tight;
-    tight.unidentified.octets = 1 << 20;
+    tight.unidentified.bytes = 1 << 20;
     Member member{tight, Member::agree, leader_only};
     std::vector<std::unique_ptr<Wire>> unidentified;
     // Each announces a gibibyte and sends 64 KiB of it.
@@ -286,8 +285,8 @@ TEST_CASE("strangers share their memory, and a member is served beside them", "[
         static_cast<void>(unidentified.back()->send_fails(flood));
     }
     CHECK(eventually([&] { return member.stats().unidentified_closed > 0; }));
-    const auto held = member.core().on([&] { return member.acceptor().unidentified().octets(); });
-    CHECK(held <= tight.unidentified.octets);
+    const auto held = member.core().on([&] { return member.acceptor().unidentified().bytes(); });
+    CHECK(held <= tight.unidentified.bytes);
 
     Wire wire{member.port()};
     wire.send(append_at(7, 4 << 20));
@@ -304,10 +303,10 @@ TEST_CASE("two hundred strangers that announce a gibibyte each hold 64 MiB, and 
     for (int i = 0; i < 200; ++i) {
         unidentified.push_back(std::make_unique<Wire>(member.port()));
         static_cast<void>(unidentified.back()->send_fails(flood));
-        most = std::max(most, member.core().on([&] { return member.acceptor().unidentified().octets(); }));
+        most = std::max(most, member.core().on([&] { return member.acceptor().unidentified().bytes(); }));
         if (i % 20 != 0) continue;
         Wire known{member.port()};
-        known.send(heartbeat_octets());
+        known.send(heartbeat_bytes());
         REQUIRE(known.read(answer_size).size() == answer_size);
         known.send(append_at(7, 1 << 20));
         REQUIRE(last_log_in(known.read(answer_size)) == 6);
@@ -322,7 +321,7 @@ TEST_CASE("of too many strangers the oldest goes", "[transport]") {
     tight.unidentified.sockets = 3;
     Member member{tight, Member::agree, leader_only};
     Wire known{member.port()};
-    known.send(heartbeat_octets());
+    known.send(heartbeat_bytes());
     CHECK(known.read(answer_size).size() == answer_size);
 
     Wire first{member.port()};
@@ -330,11 +329,11 @@ TEST_CASE("of too many strangers the oldest goes", "[transport]") {
     std::vector<std::unique_ptr<Wire>> others;
     for (int i = 0; i < 3; ++i) others.push_back(std::make_unique<Wire>(member.port()));
     CHECK(first.closed_by_peer());
-    known.send(heartbeat_octets());
+    known.send(heartbeat_bytes());
     CHECK(known.read(answer_size).size() == answer_size);
 }
 
-TEST_CASE("a connection from outside the allowed networks is closed before an octet is read", "[transport]") {
+TEST_CASE("a connection from outside the allowed networks is closed before a byte is read", "[transport]") {
     transport::AcceptorOptions closed;
     closed.allowed = good(transport::AllowList::parse({"10.0.0.0/8", "fd00::/8"}));
     const logging::Capture capture{logging::Level::warn};
@@ -355,7 +354,7 @@ TEST_CASE("a snapshot comes whole, and what follows it is the next request", "[t
     for (std::size_t i = 0; i < payload.size(); ++i) payload[i] = static_cast<std::uint8_t>(i);
     wire.send(ask);
     wire.send(payload);
-    wire.send(heartbeat_octets());
+    wire.send(heartbeat_bytes());
     REQUIRE(member.requests().wait_for(2));
     const auto asked = member.requests().all();
     CHECK(std::get<consensus::SnapshotRequest>(asked[0].message).payload == Bytes::adopt(payload));
@@ -366,10 +365,10 @@ TEST_CASE("a refused snapshot is read to its end before the refusal", "[transpor
     const auto& recorded = recording("snapshot-unsupported-version");
     Member member;
     Wire wire{member.port()};
-    wire.send(recorded.messages.front().octets);
-    wire.send(heartbeat_octets());
+    wire.send(recorded.messages.front().bytes);
+    wire.send(heartbeat_bytes());
     wire::ReplyDecoder decoder;
-    const auto answer = wire.read(recorded.messages[1].octets.size());
+    const auto answer = wire.read(recorded.messages[1].bytes.size());
     const auto framed = good(decoder.advance(wire::Rpc::install_snapshot, Bytes::adopt(answer)));
     REQUIRE(framed.has_value());
     CHECK(framed->message.error == "unsupported snapshot version 7");
@@ -394,7 +393,7 @@ TEST_CASE("heartbeats are answered while a large append arrives beside them", "[
     bulk.send(large.span().first(large.size() / 2));
     Wire beats{member.port()};
     for (int i = 0; i < 20; ++i) {
-        beats.send(heartbeat_octets());
+        beats.send(heartbeat_bytes());
         REQUIRE(beats.read(answer_size).size() == answer_size);
     }
     CHECK(member.requests().all().size() == 20);
@@ -415,7 +414,7 @@ TEST_CASE("the fast path answers a heartbeat without the protocol", "[transport]
     const auto port =
         core.on([&] { return acceptor.listen("127.0.0.1", 0) ? acceptor.port() : std::uint16_t{0}; });
     Wire wire{port};
-    wire.send(heartbeat_octets());
+    wire.send(heartbeat_bytes());
     CHECK(hex(wire.read(answer_size)) == hex(appendix_vector("A-2").span()));
     core.finish(acceptor.stop());
 }
@@ -454,7 +453,7 @@ TEST_CASE("a server has left when the last connection ends on which it asked som
     Wire second{member.port()};
     Wire stranger{member.port()};
     for (auto* wire : {&first, &second}) {
-        wire->send(heartbeat_octets());
+        wire->send(heartbeat_bytes());
         REQUIRE_FALSE(wire->read(1).empty());
     }
     stranger.close();  // it never said who it is
@@ -470,11 +469,11 @@ TEST_CASE("a server has left when the last connection ends on which it asked som
     CHECK(member.left().all().size() == 1);
 }
 
-TEST_CASE("a server that is still owed an answer has left as soon as it has sent its last octet",
+TEST_CASE("a server that is still owed an answer has left as soon as it has sent its last byte",
           "[transport][C-91]") {
     Member member{{}, [](auto&, const auto&) {}};
     Wire wire{member.port()};
-    wire.send(heartbeat_octets());
+    wire.send(heartbeat_bytes());
     REQUIRE(member.requests().wait_for(1));
     wire.no_more();
     CHECK(member.left().wait_for(1));

@@ -216,7 +216,7 @@ TEST_CASE("nobody listening is unanswered, with the address and the reason", "[t
     CHECK(asking.only_outcome().why == "dial tcp " + address + ": connect: connection refused");
 }
 
-TEST_CASE("only what no octet of can have arrived counts as never sent", "[transport]") {
+TEST_CASE("only what no byte of can have arrived counts as never sent", "[transport]") {
     std::atomic<int> seen{0};
     auto member =
         std::make_unique<Member>(transport::AcceptorOptions{}, [&](auto& acceptor, const auto& request) {
@@ -380,8 +380,8 @@ TEST_CASE("a snapshot has one time-out more for each quarter of a mebibyte, as G
     hasty.answer_limit = 200ms;
     const bool large = GENERATE(true, false);
     Asking asking{member.address(), hasty};
-    const std::size_t octets = large ? 4U << 20U : 400U << 10U;
-    asking.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(octets, 7)));
+    const std::size_t bytes = large ? 4U << 20U : 400U << 10U;
+    asking.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(bytes, 7)));
     const auto outcome = asking.only_outcome();
     CHECK(outcome.why == (large ? "" : "no answer in time"));
     CHECK(outcome.reply.has_value() == large);
@@ -453,7 +453,7 @@ TEST_CASE("a host name is resolved at the dial", "[transport][C-76]") {
 TEST_CASE("a full queue refuses, and says so later than the call", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     transport::RpcConnectionOptions narrow;
-    narrow.queued_octets = 300;
+    narrow.queued_bytes = 300;
     Asking asking{member.address(), narrow};
     for (std::uint64_t i = 1; i <= 8; ++i) asking.send(i, empty_append(i));
     REQUIRE(asking.outcomes.wait_for(1));
@@ -466,7 +466,7 @@ TEST_CASE("an answer that is none closes the connection", "[transport]") {
     Asking asking{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
     asking.send(1, heartbeat());
     auto peer = listener.accept();
-    const auto nonsense = octets_of("a001");
+    const auto nonsense = bytes_of("a001");
     boost::asio::write(peer, boost::asio::buffer(nonsense.data(), nonsense.size()));
     CHECK(asking.only_outcome().why == "answer: expected a map, found a number");
 }
@@ -490,22 +490,21 @@ TEST_CASE("a block finds the room that the one before it needed, and a connectio
           "[transport][C-95]") {
     transport::ReceiveBuffer buffer;
     constexpr std::size_t at_rest = 16 << 10;
-    // Octets that were copied to make room.
-    const auto receive = [&](std::size_t octets) {
+    // Bytes that were copied to make room.
+    const auto receive = [&](std::size_t bytes) {
         std::size_t copied = 0;
-        for (auto missing = octets; missing != 0;) {
+        for (auto missing = bytes; missing != 0;) {
             if (buffer.growth() != 0) copied += buffer.size();
             const auto some = std::min(buffer.room().size(), missing);
             buffer.grew(some);
             missing -= some;
         }
-        static_cast<void>(buffer.take(octets));
+        static_cast<void>(buffer.take(bytes));
         CHECK(buffer.capacity() <= at_rest);
         return copied;
     };
     CHECK(receive(1'300'000) > 1'000'000);
-    for (const std::size_t octets : {135U, 1'300'000U, 135U, 135U, 1'400'000U})
-        CHECK(receive(octets) <= at_rest);
+    for (const std::size_t bytes : {135U, 1'300'000U, 135U, 135U, 1'400'000U}) CHECK(receive(bytes) <= at_rest);
 
     CHECK(receive(20'000) <= at_rest);
     CHECK(receive(1'300'000) > 1'000'000);  // blocks had turned small
@@ -513,13 +512,13 @@ TEST_CASE("a block finds the room that the one before it needed, and a connectio
 
 TEST_CASE("a large message keeps the buffer it came in, a small one does not", "[transport]") {
     transport::ReceiveBuffer buffer;
-    const auto fill = [&](std::size_t octets) {
-        while (octets != 0) {
+    const auto fill = [&](std::size_t bytes) {
+        while (bytes != 0) {
             const auto room = buffer.room();
-            const auto some = std::min(room.size(), octets);
+            const auto some = std::min(room.size(), bytes);
             std::fill_n(room.begin(), some, std::uint8_t{9});
             buffer.grew(some);
-            octets -= some;
+            bytes -= some;
         }
     };
     fill(100);

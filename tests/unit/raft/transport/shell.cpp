@@ -57,30 +57,30 @@ void Member::agree(transport::Acceptor& acceptor, const Request& request) {
 
 Wire::Wire(std::uint16_t port) : socket_{io_} {
     socket_.connect({asio::ip::address_v4::loopback(), port});
-    const timeval patience{10, 0};
-    ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_RCVTIMEO, &patience, sizeof patience);
+    const timeval time_limit{10, 0};
+    ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_RCVTIMEO, &time_limit, sizeof time_limit);
 }
 
-void Wire::send(ByteSpan octets) {
-    asio::write(socket_, asio::buffer(octets.data(), octets.size()));
+void Wire::send(ByteSpan bytes) {
+    asio::write(socket_, asio::buffer(bytes.data(), bytes.size()));
 }
 
-bool Wire::send_fails(ByteSpan octets) {
+bool Wire::send_fails(ByteSpan bytes) {
     error_code error;
-    asio::write(socket_, asio::buffer(octets.data(), octets.size()), error);
+    asio::write(socket_, asio::buffer(bytes.data(), bytes.size()), error);
     return static_cast<bool>(error);
 }
 
-std::vector<std::uint8_t> Wire::read(std::size_t octets) {
-    std::vector<std::uint8_t> got(octets);
+std::vector<std::uint8_t> Wire::read(std::size_t bytes) {
+    std::vector<std::uint8_t> got(bytes);
     error_code error;
     got.resize(asio::read(socket_, asio::buffer(got), error));
     return got;
 }
 
 bool Wire::closed_by_peer() {
-    std::uint8_t octet = 0;
-    const auto got = ::recv(socket_.native_handle(), &octet, 1, 0);
+    std::uint8_t byte = 0;
+    const auto got = ::recv(socket_.native_handle(), &byte, 1, 0);
     return got == 0 || (got < 0 && errno == ECONNRESET);
 }
 

@@ -1,5 +1,5 @@
 // An acceptor on a thread of its own, with a protocol that does what the test says, and a plain socket that
-// speaks octets to it.
+// speaks bytes to it.
 #pragma once
 
 #include <boost/asio/co_spawn.hpp>
@@ -124,13 +124,13 @@ private:
 class Wire {
 public:
     explicit Wire(std::uint16_t port);
-    void send(ByteSpan octets);
-    void send(const Bytes& octets) { send(octets.span()); }
-    /// Exactly that many octets, fewer at the end of the stream.
-    std::vector<std::uint8_t> read(std::size_t octets);
-    /// Whether the other side closes, within ten seconds, without a further octet.
+    void send(ByteSpan bytes);
+    void send(const Bytes& bytes) { send(bytes.span()); }
+    /// Exactly that many bytes, fewer at the end of the stream.
+    std::vector<std::uint8_t> read(std::size_t bytes);
+    /// Whether the other side closes, within ten seconds, without a further byte.
     bool closed_by_peer();
-    bool send_fails(ByteSpan octets);
+    bool send_fails(ByteSpan bytes);
     void no_more();
     void close();
 

@@ -10,8 +10,8 @@
 using namespace conductor;
 using namespace conductor::wire;
 using conductor::test::appendix_vector;
+using conductor::test::bytes_of;
 using conductor::test::good;
-using conductor::test::octets_of;
 
 namespace {
 
@@ -27,21 +27,21 @@ std::string encoded(const Reply& reply) {
     return hex(encode(reply).span());
 }
 
-Framed<Request> one_request(const Bytes& octets) {
+Framed<Request> one_request(const Bytes& bytes) {
     RequestDecoder decoder;
-    auto framed = good(decoder.advance(octets));
+    auto framed = good(decoder.advance(bytes));
     REQUIRE(framed.has_value());
     return std::move(*framed);
 }
-Framed<Reply> one_reply(Rpc asked, const Bytes& octets) {
+Framed<Reply> one_reply(Rpc asked, const Bytes& bytes) {
     ReplyDecoder decoder;
-    auto framed = good(decoder.advance(asked, octets));
+    auto framed = good(decoder.advance(asked, bytes));
     REQUIRE(framed.has_value());
     return std::move(*framed);
 }
 std::string refusal(const std::string& digits) {
     RequestDecoder decoder;
-    const auto result = decoder.advance(octets_of(digits));
+    const auto result = decoder.advance(bytes_of(digits));
     return result.has_error() ? result.error().text : "";
 }
 consensus::Sender sender_of(const Request& request) {
@@ -54,34 +54,34 @@ const consensus::Sender node_b{ServerId{"seq-b"}, "10.0.0.2:50050"};
 
 }  // namespace
 
-TEST_CASE("requests of appendix A decode and encode to the same octets", "[wire][C-14]") {
+TEST_CASE("requests of appendix A decode and encode to the same bytes", "[wire][C-14]") {
     for (const auto* name : {"A-1", "A-3", "A-5", "A-6", "A-7", "A-8", "A-10"}) {
-        const auto octets = appendix_vector(name);
-        const auto framed = one_request(octets);
+        const auto bytes = appendix_vector(name);
+        const auto framed = one_request(bytes);
         INFO(name);
-        CHECK(framed.consumed == octets.size());
-        CHECK(encoded(framed.message) == hex(octets.span()));
+        CHECK(framed.consumed == bytes.size());
+        CHECK(encoded(framed.message) == hex(bytes.span()));
     }
 }
 
-TEST_CASE("answers of appendix A decode and encode to the same octets", "[wire][C-14]") {
+TEST_CASE("answers of appendix A decode and encode to the same bytes", "[wire][C-14]") {
     const std::map<std::string, Rpc> answers{{"A-2", Rpc::append_entries},     {"A-6r", Rpc::request_vote},
                                              {"A-7r", Rpc::request_pre_vote},  {"A-8r", Rpc::timeout_now},
                                              {"A-10r", Rpc::install_snapshot}, {"A-11", Rpc::append_entries},
                                              {"A-12", Rpc::append_entries}};
     for (const auto& [name, rpc] : answers) {
-        const auto octets = appendix_vector(name);
-        const auto framed = one_reply(rpc, octets);
+        const auto bytes = appendix_vector(name);
+        const auto framed = one_reply(rpc, bytes);
         INFO(name);
-        CHECK(framed.consumed == octets.size());
-        CHECK(encoded(framed.message) == hex(octets.span()));
+        CHECK(framed.consumed == bytes.size());
+        CHECK(encoded(framed.message) == hex(bytes.span()));
     }
 }
 
-TEST_CASE("what the protocol says becomes the octets of appendix A", "[wire][C-14]") {
+TEST_CASE("what the protocol says becomes the bytes of appendix A", "[wire][C-14]") {
     using namespace conductor::consensus;
-    const auto sent = [](const Sender& self, const Message& message, std::uint64_t octets = 0) {
-        return encoded(request_of(self, message, octets));
+    const auto sent = [](const Sender& self, const Message& message, std::uint64_t bytes = 0) {
+        return encoded(request_of(self, message, bytes));
     };
     const auto vector = [](const char* name) { return hex(appendix_vector(name).span()); };
 
@@ -108,7 +108,7 @@ TEST_CASE("what the protocol says becomes the octets of appendix A", "[wire][C-1
         {{node_a.id, node_a.address, Suffrage::voter}, {node_b.id, node_b.address, Suffrage::nonvoter}}};
     snapshot.configuration_index = LogIndex{3};
     auto request = std::get<InstallSnapshot>(request_of(node_a, snapshot, 200));
-    request.peers = octets_of("91ae31302e302e302e313a3530303530");  // what Go adds for version 0
+    request.peers = bytes_of("91ae31302e302e302e313a3530303530");  // what Go adds for version 0
     CHECK(encoded(Request{request}) == vector("A-10"));
 
     CHECK(encoded(reply_of(node_b, Rpc::append_entries, AppendReply{Term{2}, LogIndex{2}, true, false})) ==
@@ -121,21 +121,21 @@ TEST_CASE("what the protocol says becomes the octets of appendix A", "[wire][C-1
           vector("A-7r"));
 }
 
-TEST_CASE("every request that Go encoded decodes and encodes to the same octets", "[wire][C-14]") {
+TEST_CASE("every request that Go encoded decodes and encodes to the same bytes", "[wire][C-14]") {
     std::size_t seen = 0;
     for (const auto& recording : test::recordings()) {
         if (recording.origin == "hand") continue;
         for (const auto& message : recording.messages) {
             if (message.kind != "request") continue;
             INFO(recording.name);
-            const auto framed = one_request(message.octets);
-            REQUIRE(encoded(framed.message) == hex(message.octets.span().first(framed.consumed)));
+            const auto framed = one_request(message.bytes);
+            REQUIRE(encoded(framed.message) == hex(message.bytes.span().first(framed.consumed)));
             REQUIRE(static_cast<int>(rpc_of(framed.message)) == message.rpc_type);
-            const auto snapshot_octets = message.octets.size() - framed.consumed;
+            const auto snapshot_bytes = message.bytes.size() - framed.consumed;
             if (const auto* snapshot = std::get_if<InstallSnapshot>(&framed.message)) {
-                REQUIRE(static_cast<std::size_t>(snapshot->size) == snapshot_octets);
+                REQUIRE(static_cast<std::size_t>(snapshot->size) == snapshot_bytes);
             } else {
-                REQUIRE(snapshot_octets == 0);
+                REQUIRE(snapshot_bytes == 0);
             }
             ++seen;
         }
@@ -143,37 +143,37 @@ TEST_CASE("every request that Go encoded decodes and encodes to the same octets"
     CHECK(seen == 118);
 }
 
-TEST_CASE("every answer that Go encoded decodes and encodes to the same octets", "[wire][C-14]") {
+TEST_CASE("every answer that Go encoded decodes and encodes to the same bytes", "[wire][C-14]") {
     std::size_t seen = 0;
     for (const auto& recording : test::recordings())
         for (const auto& message : recording.messages) {
             if (message.kind != "response") continue;
             INFO(recording.name);
-            const auto framed = one_reply(static_cast<Rpc>(message.rpc_type), message.octets);
-            REQUIRE(framed.consumed == message.octets.size());
-            REQUIRE(encoded(framed.message) == hex(message.octets.span()));
+            const auto framed = one_reply(static_cast<Rpc>(message.rpc_type), message.bytes);
+            REQUIRE(framed.consumed == message.bytes.size());
+            REQUIRE(encoded(framed.message) == hex(message.bytes.span()));
             ++seen;
         }
     CHECK(seen == 134);
 }
 
-TEST_CASE("what a Go node says, we say with the same octets", "[wire][C-18]") {
+TEST_CASE("what a Go node says, we say with the same bytes", "[wire][C-18]") {
     std::size_t seen = 0;
     for (const auto& recording : test::recordings()) {
         if (recording.origin != "go") continue;
         for (const auto& message : recording.messages) {
             if (message.kind != "request") continue;
             INFO(recording.name);
-            const auto framed = one_request(message.octets);
+            const auto framed = one_request(message.bytes);
             auto fields = framed.message;
             if (sender_of(fields).id.text() != message.from || recording.name == "protocol-2-leader") continue;
             const auto asked = good(understand(fields));
             REQUIRE_FALSE(asked.refusal.has_value());
             CHECK(asked.from.id.text() == message.from);
-            auto ours = request_of(asked.from, asked.message, asked.snapshot_octets);
+            auto ours = request_of(asked.from, asked.message, asked.snapshot_bytes);
             if (auto* snapshot = std::get_if<InstallSnapshot>(&ours))
                 snapshot->peers = std::get<InstallSnapshot>(fields).peers;  // ours sends nil
-            REQUIRE(encoded(ours) == hex(message.octets.span().first(framed.consumed)));
+            REQUIRE(encoded(ours) == hex(message.bytes.span().first(framed.consumed)));
             ++seen;
         }
     }
@@ -195,7 +195,7 @@ TEST_CASE("requests written by hand get Go's reaction, answer or close", "[wire]
             INFO(recording.name);
             CHECK(answered != closed.contains(recording.name));
             RequestDecoder decoder;
-            const auto result = decoder.advance(message.octets);
+            const auto result = decoder.advance(message.bytes);
             CHECK(result.has_value() == answered);
             if (result) {
                 REQUIRE(result->has_value());
@@ -245,7 +245,7 @@ TEST_CASE("keys that we do not know are skipped, whatever they hold", "[wire][C-
                               "c800020100ff",
                               "c9000000020100ff"}) {
         INFO(value);
-        const auto framed = one_request(octets_of("008a" + ("a15a" + std::string{value}) + plain.substr(4)));
+        const auto framed = one_request(bytes_of("008a" + ("a15a" + std::string{value}) + plain.substr(4)));
         CHECK(encoded(framed.message) == plain);
     }
 }
@@ -265,15 +265,15 @@ TEST_CASE("values without keys are taken in the order in which Go declares the f
         {"A-10", "029c" + a + "0102" + at_a + "cd012c02b091" + at_a + configuration + "03d100c8"}};
     for (const auto& [name, digits] : bare) {
         INFO(name);
-        CHECK(encoded(one_request(octets_of(digits)).message) == hex(appendix_vector(name).span()));
+        CHECK(encoded(one_request(bytes_of(digits)).message) == hex(appendix_vector(name).span()));
     }
-    const auto few = std::get<AppendEntries>(one_request(octets_of("0093" + a)).message);
+    const auto few = std::get<AppendEntries>(one_request(bytes_of("0093" + a)).message);
     CHECK(few.header.id == Bytes::copy_of("seq-a"));
     CHECK(few.entries_are_nil);
 }
 
 TEST_CASE("what is missing or nil is zero", "[wire][C-17]") {
-    const auto empty = std::get<AppendEntries>(one_request(octets_of("0080")).message);
+    const auto empty = std::get<AppendEntries>(one_request(bytes_of("0080")).message);
     CHECK(empty.header.version == 0);
     CHECK(empty.header.id.data() == nullptr);
     CHECK(empty.term == Term{});
@@ -284,25 +284,25 @@ TEST_CASE("what is missing or nil is zero", "[wire][C-17]") {
                             "PrevLogTerm", "ProtocolVersion", "Term"}) {
         const std::string name{key};
         const auto length = static_cast<std::uint8_t>(0xa0U + name.size());
-        nil += hex({&length, 1}) + hex(as_octets(name)) + "c0";
+        nil += hex({&length, 1}) + hex(byte_view(name)) + "c0";
     }
-    CHECK(encoded(one_request(octets_of("0089" + nil)).message) == encoded(Request{empty}));
+    CHECK(encoded(one_request(bytes_of("0089" + nil)).message) == encoded(Request{empty}));
     // Go takes a nil body for a struct of zeros, and answers it.
-    CHECK(encoded(one_request(octets_of("00c0")).message) == encoded(Request{empty}));
+    CHECK(encoded(one_request(bytes_of("00c0")).message) == encoded(Request{empty}));
 }
 
 TEST_CASE("an unfinished request asks for more, wherever it was cut") {
-    const auto octets = appendix_vector("A-10");
-    for (std::size_t cut = 0; cut < octets.size(); ++cut) {
+    const auto bytes = appendix_vector("A-10");
+    for (std::size_t cut = 0; cut < bytes.size(); ++cut) {
         RequestDecoder decoder;
-        REQUIRE_FALSE(good(decoder.advance(octets.slice(0, cut))).has_value());
-        REQUIRE(good(decoder.advance(octets)).has_value());
+        REQUIRE_FALSE(good(decoder.advance(bytes.slice(0, cut))).has_value());
+        REQUIRE(good(decoder.advance(bytes)).has_value());
     }
 }
 
 TEST_CASE("a message ends exactly where the next one begins") {
     const auto one = hex(appendix_vector("A-1").span());
-    const auto two = octets_of(one + one);
+    const auto two = bytes_of(one + one);
     RequestDecoder decoder;
     const auto first = good(decoder.advance(two));
     REQUIRE(first.has_value());
@@ -313,22 +313,22 @@ TEST_CASE("a message ends exactly where the next one begins") {
 }
 
 TEST_CASE("an answer is both objects, and neither alone", "[wire][C-3][C-5]") {
-    const auto octets = appendix_vector("A-11");
+    const auto bytes = appendix_vector("A-11");
     ReplyDecoder decoder;
-    CHECK_FALSE(good(decoder.advance(Rpc::append_entries, octets.slice(0, octets.size() - 1))).has_value());
-    const auto framed = good(decoder.advance(Rpc::append_entries, octets));
+    CHECK_FALSE(good(decoder.advance(Rpc::append_entries, bytes.slice(0, bytes.size() - 1))).has_value());
+    const auto framed = good(decoder.advance(Rpc::append_entries, bytes));
     REQUIRE(framed.has_value());
     const auto message = understand(Rpc::append_entries, framed->message);
     CHECK(std::get<consensus::ErrorReply>(message).text ==
           "operation not supported with current protocol version");
 }
 
-TEST_CASE("octets that begin no request close the connection", "[wire][C-2]") {
+TEST_CASE("bytes that begin no request close the connection", "[wire][C-2]") {
     for (std::size_t type = 5; type <= 255; ++type) {
-        const auto octet = static_cast<std::uint8_t>(type);
-        CHECK(refusal(hex({&octet, 1})) == "unknown rpc type " + std::to_string(type));
+        const auto byte = static_cast<std::uint8_t>(type);
+        CHECK(refusal(hex({&byte, 1})) == "unknown rpc type " + std::to_string(type));
     }
-    CHECK(refusal("00c1") == "octet c1 is no msgpack");
+    CHECK(refusal("00c1") == "byte c1 is no msgpack");
     CHECK(refusal("0001") == "expected a map, found a number");
     CHECK(refusal("0081a7456e747269657391c0") == "nil in place of an entry");
 }
@@ -336,23 +336,23 @@ TEST_CASE("octets that begin no request close the connection", "[wire][C-2]") {
 TEST_CASE("a message of many tiny entries is refused before it takes their memory") {
     std::string many = "0081a7456e7472696573dd00010000";
     for (int i = 0; i < 65536; ++i) many += "80";
-    CHECK(refusal(many) == "asks for more memory than its octets allow");
+    CHECK(refusal(many) == "asks for more memory than its bytes allow");
 }
 
 TEST_CASE("a received payload and a sent one are never copied") {
-    const auto octets = test::recording("payload-262144").messages.front().octets;
-    const auto framed = one_request(octets);
+    const auto bytes = test::recording("payload-262144").messages.front().bytes;
+    const auto framed = one_request(bytes);
     const auto& data = std::get<AppendEntries>(framed.message).entries.front().data;
     CHECK(data.size() == 262144);
-    CHECK(data.data() > octets.data());
-    CHECK(data.data() + data.size() < octets.data() + octets.size());
+    CHECK(data.data() > bytes.data());
+    CHECK(data.data() + data.size() < bytes.data() + bytes.size());
     const auto pieces = encode(framed.message);
     CHECK(pieces.size() == 3);
     CHECK(pieces[1].data() == data.data());
 }
 
 TEST_CASE("sixteen entries are an array of the 16-bit form", "[wire][C-23]") {
-    const auto framed = one_request(test::recording("batch-16").messages.front().octets);
+    const auto framed = one_request(test::recording("batch-16").messages.front().bytes);
     CHECK(encoded(framed.message).find("a7456e7472696573dc0010") != std::string::npos);
     std::vector<EncodedEntry> entries;
     for (const auto& entry : std::get<AppendEntries>(framed.message).entries)
@@ -363,11 +363,11 @@ TEST_CASE("sixteen entries are an array of the 16-bit form", "[wire][C-23]") {
 }
 
 TEST_CASE("the sender of an unfinished request is known as soon as its address has come") {
-    const auto octets = test::recording("payload-262144").messages.front().octets;
-    const auto full = std::get<AppendEntries>(one_request(octets).message).header;
-    CHECK(sender_so_far(octets.slice(0, 4)).address.empty());
-    const auto early = sender_so_far(octets.slice(0, 64));
+    const auto bytes = test::recording("payload-262144").messages.front().bytes;
+    const auto full = std::get<AppendEntries>(one_request(bytes).message).header;
+    CHECK(sender_so_far(bytes.slice(0, 4)).address.empty());
+    const auto early = sender_so_far(bytes.slice(0, 64));
     CHECK(early.address == as_text(full.address.span()));
     CHECK(early.id.empty());
-    CHECK(sender_so_far(octets).id == as_text(full.id.span()));
+    CHECK(sender_so_far(bytes).id == as_text(full.id.span()));
 }

@@ -6,8 +6,8 @@
 
 using namespace conductor;
 using namespace conductor::wire::msgpack;
+using conductor::test::bytes_of;
 using conductor::test::good;
-using conductor::test::octets_of;
 
 namespace {
 
@@ -61,14 +61,14 @@ TEST_CASE("what is written reads back as the same number") {
     for (const std::int64_t value :
          {0LL, 1LL, -1LL, 127LL, 128LL, -32LL, -33LL, -128LL, -129LL, 32767LL, 32768LL, -32769LL,
           (1LL << 31) - 1, 1LL << 31, -(1LL << 31) - 1, (1LL << 62)}) {
-        Reader reader{octets_of(as_signed(value))};
+        Reader reader{bytes_of(as_signed(value))};
         CHECK(reader.signed_number() == value);
         CHECK((reader.ok() && reader.at_end()));
     }
 }
 
 TEST_CASE("an object's end is found at every way of cutting it, and never beyond it") {
-    const auto object = octets_of(
+    const auto object = bytes_of(
         "83a16193010203a162c403aabbcca163d6ff00000000"
         "ff");
     for (std::size_t cut = 0; cut + 1 < object.size(); ++cut) {
@@ -91,16 +91,16 @@ TEST_CASE("an object nested 1024 deep ends, one deeper is refused") {
 TEST_CASE("a declared length costs no memory and is not believed") {
     for (const auto* declared : {"dbffffffff", "ddffffffff", "dfffffffff", "c6ffffffff"}) {
         Extent extent;
-        CHECK_FALSE(good(extent.find(octets_of(declared).span())).has_value());
-        Reader reader{octets_of(declared)};
-        static_cast<void>(reader.octets());
+        CHECK_FALSE(good(extent.find(bytes_of(declared).span())).has_value());
+        Reader reader{bytes_of(declared)};
+        static_cast<void>(reader.bytes());
         CHECK_FALSE(reader.ok());
     }
 }
 
 TEST_CASE("a field of the wrong kind is refused with what was found") {
-    const auto refusal = [](const char* octets, auto read) {
-        Reader reader{octets_of(octets)};
+    const auto refusal = [](const char* bytes, auto read) {
+        Reader reader{bytes_of(bytes)};
         static_cast<void>((reader.*read)());
         return reader.failure().text;
     };
@@ -109,26 +109,26 @@ TEST_CASE("a field of the wrong kind is refused with what was found") {
     CHECK(refusal("cfffffffffffffffff", &Reader::signed_number) == "number too large for a signed one");
     for (const auto* number : {"02", "ff", "cc01", "cf0000000000000001", "d001", "d000"})
         CHECK(refusal(number, &Reader::boolean) == "expected a boolean");
-    CHECK(refusal("01", &Reader::octets) == "expected a string, found a number");
-    CHECK(refusal("92cd010000", &Reader::octets) == "number above 255 among octets");
-    CHECK(refusal("a3aabb", &Reader::octets) == "length reaches beyond the message");
-    CHECK(refusal("", &Reader::octets) == "message ends where a string should be");
-    CHECK(refusal("c1", &Reader::object) == "octet c1 is no msgpack");
+    CHECK(refusal("01", &Reader::bytes) == "expected a string, found a number");
+    CHECK(refusal("92cd010000", &Reader::bytes) == "number above 255 among bytes");
+    CHECK(refusal("a3aabb", &Reader::bytes) == "length reaches beyond the message");
+    CHECK(refusal("", &Reader::bytes) == "message ends where a string should be");
+    CHECK(refusal("c1", &Reader::object) == "byte c1 is no msgpack");
 }
 
-TEST_CASE("octets come as any string, any bin, an array of small numbers, or nil", "[wire][C-15]") {
+TEST_CASE("bytes come as any string, any bin, an array of small numbers, or nil", "[wire][C-15]") {
     for (const auto* form : {"a2aabb", "d902aabb", "da0002aabb", "db00000002aabb", "c402aabb", "c50002aabb",
                              "c600000002aabb", "92ccaaccbb", "dc0002cc aaccbb"}) {
         std::string digits{form};
         std::erase(digits, ' ');
-        Reader reader{octets_of(digits)};
-        CHECK(hex(reader.octets().span()) == "aabb");
+        Reader reader{bytes_of(digits)};
+        CHECK(hex(reader.bytes().span()) == "aabb");
         CHECK(reader.ok());
     }
-    Reader nil{octets_of("c0")};
-    CHECK(nil.octets().data() == nullptr);
+    Reader nil{bytes_of("c0")};
+    CHECK(nil.bytes().data() == nullptr);
     for (const auto* form : {"a0", "c400", "90"}) {
-        Reader empty{octets_of(form)};
-        CHECK(empty.octets().data() != nullptr);
+        Reader empty{bytes_of(form)};
+        CHECK(empty.bytes().data() != nullptr);
     }
 }

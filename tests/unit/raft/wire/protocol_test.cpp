@@ -6,8 +6,8 @@
 
 using namespace conductor;
 using namespace conductor::wire;
+using conductor::test::bytes_of;
 using conductor::test::good;
-using conductor::test::octets_of;
 
 namespace {
 
@@ -71,7 +71,7 @@ TEST_CASE("who names itself only in the deprecated field is known by it") {
     InstallSnapshot snapshot;
     snapshot.header.version = 2;
     snapshot.leader = Bytes::copy_of(leader.address);
-    snapshot.peers = octets_of("90");
+    snapshot.peers = bytes_of("90");
     CHECK(good(understand(snapshot)).from.address == leader.address);
 }
 
@@ -123,18 +123,18 @@ TEST_CASE("an append that asks for no check names no term either") {
     CHECK(std::get<consensus::AppendRequest>(asked.message).prev == consensus::Position{});
 }
 
-TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after their octets") {
+TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after their bytes") {
     InstallSnapshot message;
     message.header = header_of(leader);
     message.size = 7;
     message.last_index = LogIndex{300};
-    message.configuration = octets_of("81a753657276657273c0");
+    message.configuration = bytes_of("81a753657276657273c0");
     message.configuration_index = LogIndex{3};
-    message.peers = octets_of("91a5613a313233");
+    message.peers = bytes_of("91a5613a313233");
 
     message.snapshot_version = 1;
     const auto present = good(understand(message));
-    CHECK(present.snapshot_octets == 7);
+    CHECK(present.snapshot_bytes == 7);
     CHECK(std::get<consensus::SnapshotRequest>(present.message).configuration_index == LogIndex{3});
 
     message.snapshot_version = 0;
@@ -147,7 +147,7 @@ TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after th
     const auto refused = good(understand(message));
     REQUIRE(refused.refusal.has_value());
     CHECK(refused.refusal->error == "unsupported snapshot version 7");
-    CHECK(refused.snapshot_octets == 7);
+    CHECK(refused.snapshot_bytes == 7);
     CHECK(std::holds_alternative<InstallSnapshotReply>(refused.refusal->body));
 }
 
@@ -155,9 +155,9 @@ TEST_CASE("a snapshot that cannot be understood closes the connection") {
     InstallSnapshot message;
     message.header = header_of(leader);
     message.snapshot_version = 1;
-    message.configuration = octets_of("01");
+    message.configuration = bytes_of("01");
     CHECK(understand(message).error().text == "configuration: expected a map, found a number");
-    message.configuration = octets_of("81a753657276657273c0");
+    message.configuration = bytes_of("81a753657276657273c0");
     message.size = -1;
     CHECK(understand(message).error().text == "snapshot of negative size");
 }

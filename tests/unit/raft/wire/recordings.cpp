@@ -23,17 +23,17 @@ Bytes unzipped(const std::string& name) {
     const auto path = conductor::checkout::test_data() + "/raft/" + name;
     const auto file = gzopen(path.c_str(), "rb");
     if (file == nullptr) throw std::runtime_error{"missing test data: " + path};
-    std::vector<std::uint8_t> octets;
+    std::vector<std::uint8_t> bytes;
     std::uint8_t piece[65536];
     for (int got = gzread(file, piece, sizeof piece); got > 0; got = gzread(file, piece, sizeof piece))
-        octets.insert(octets.end(), piece, piece + got);
+        bytes.insert(bytes.end(), piece, piece + got);
     gzclose(file);
-    return Bytes::adopt(std::move(octets));
+    return Bytes::adopt(std::move(bytes));
 }
 
-Bytes octets_in(const std::string& column) {
+Bytes bytes_in(const std::string& column) {
     if (column == "-") return {};
-    return column.front() == '@' ? unzipped(column.substr(1)) : octets_of(column);
+    return column.front() == '@' ? unzipped(column.substr(1)) : bytes_of(column);
 }
 
 std::vector<Recording> read_recordings() {
@@ -51,11 +51,11 @@ std::vector<Recording> read_recordings() {
         }
         RecordedMessage message;
         std::string type;
-        std::string octets;
+        std::string bytes;
         message.kind = first;
-        columns >> message.connection >> message.from >> message.to >> type >> octets;
+        columns >> message.connection >> message.from >> message.to >> type >> bytes;
         if (type != "-") message.rpc_type = std::stoi(type);
-        message.octets = octets_in(octets);
+        message.bytes = bytes_in(bytes);
         all.back().messages.push_back(std::move(message));
     }
     return all;
@@ -67,17 +67,17 @@ std::vector<Vector> read_vectors() {
     for (std::string line; std::getline(file, line);) {
         if (line.empty() || line.front() == '#') continue;
         const auto space = line.find(' ');
-        all.push_back({line.substr(0, space), octets_of(line.substr(space + 1))});
+        all.push_back({line.substr(0, space), bytes_of(line.substr(space + 1))});
     }
     return all;
 }
 
 }  // namespace
 
-Bytes octets_of(std::string_view hex_digits) {
-    auto octets = from_hex(hex_digits);
-    if (!octets) throw std::runtime_error{"bad hexadecimal in test data"};
-    return Bytes::adopt(std::move(*octets));
+Bytes bytes_of(std::string_view hex_digits) {
+    auto bytes = from_hex(hex_digits);
+    if (!bytes) throw std::runtime_error{"bad hexadecimal in test data"};
+    return Bytes::adopt(std::move(*bytes));
 }
 
 const std::vector<Recording>& recordings() {
@@ -98,7 +98,7 @@ const std::vector<Vector>& appendix_vectors() {
 
 Bytes appendix_vector(const std::string& name) {
     for (const auto& candidate : appendix_vectors())
-        if (candidate.name == name) return candidate.octets;
+        if (candidate.name == name) return candidate.bytes;
     throw std::runtime_error{"no vector " + name};
 }
 

@@ -16,11 +16,11 @@ struct RecordedMessage {
     std::string from;
     std::string to;
     int rpc_type{-1};
-    Bytes octets;
+    Bytes bytes;
 };
 struct Recording {
     std::string name;
-    std::string origin;  ///< go: both sides; client, server: Go's codec played that side; hand: not Go's octets
+    std::string origin;  ///< go: both sides; client, server: Go's codec played that side; hand: not Go's bytes
     std::vector<RecordedMessage> messages;
 };
 
@@ -29,7 +29,7 @@ struct Recording {
 
 struct Vector {
     std::string name;
-    Bytes octets;
+    Bytes bytes;
 };
 [[nodiscard]] const std::vector<Vector>& appendix_vectors();
 [[nodiscard]] Bytes appendix_vector(const std::string& name);
@@ -41,6 +41,6 @@ template <class T>
     return std::move(*result);
 }
 
-[[nodiscard]] Bytes octets_of(std::string_view hex_digits);
+[[nodiscard]] Bytes bytes_of(std::string_view hex_digits);
 
 }  // namespace conductor::test
