@@ -68,7 +68,7 @@ function(conductor_module name)
 endfunction()
 
 foreach(module IN ITEMS base runtime metrics config http raft/consensus raft/wire raft/transport raft/storage payload peer_status
-                       control raft/node plugin rpc daemon conductorctl)
+                       control raft/node chain_log plugin cluster_view rpc relay daemon conductorctl)
   if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/CMakeLists.txt)
     add_subdirectory(${module})
   endif()

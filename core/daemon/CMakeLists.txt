@@ -1,12 +1,7 @@
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
+list(REMOVE_ITEM sources main.cpp)
 conductor_module(daemon BATCH 15
-  SOURCES asio_loop.cpp check.cpp cluster/allow_check.cpp cluster/cluster_admin.cpp cluster/group_port.cpp
-    cluster/hash_check.cpp cluster/outage_watch.cpp cluster/peer_watch.cpp cluster/raft_node_gate.cpp
-    cluster/raft_port.cpp cluster/rejoin_check.cpp control_log.cpp control_runtime.cpp control_settings.cpp daemon.cpp
-    node/chain_check.cpp node/chain_facts.cpp node/execution_head.cpp node/node_gauges.cpp node/node_port.cpp
-    node/node_probe.cpp operator/node_status.cpp operator/override_record.cpp operator/persistent_overrides.cpp
-    operator/status_line.cpp part_options.cpp plugins/health_port.cpp plugins/plugin_log.cpp
-    plugins/plugin_manager.cpp plugins/plugin_plan.cpp plugins/plugin_rebuild.cpp plugins/plugin_requests.cpp
-    plugins/reloader.cpp rpc_log.cpp service_manager.cpp store_opener.cpp
+  SOURCES ${sources}
   LINK conductor_config conductor_control conductor_logging conductor_metrics conductor_peer_poller conductor_peer_status
     conductor_plugin conductor_plugin_http conductor_plugin_networks conductor_raft_node conductor_rpc conductor_storage conductor_transport)
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
