@@ -21,10 +21,10 @@ constexpr Digest no_requests{0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9
                              0x93, 0x4c, 0xa4, 0x95, 0x99, 0x1b, 0x78, 0x52, 0xb8, 0x55};
 
 Digest withdrawals_root(const Fields& fields) {
-    std::vector<rlp::Bytes> items;
+    std::vector<rlp::ByteVector> items;
     for (std::size_t i = 0; i < fields.withdrawals.size() / layout::withdrawal_size; ++i) {
         const auto one = withdrawal_at(fields, i);
-        rlp::Bytes body;
+        rlp::ByteVector body;
         rlp::append_integer(body, one.index);
         rlp::append_integer(body, one.validator_index);
         rlp::append_string(body, one.address);
@@ -47,7 +47,7 @@ Result<BlockHash, ErrorText> block_hash(const Envelope& envelope) {
         list_root(transactions.size(), [&](std::size_t i) { return transactions[i]; });
 
     constexpr std::array<std::uint8_t, 8> nonce{};
-    rlp::Bytes header;
+    rlp::ByteVector header;
     rlp::append_string(header, fields.parent_hash);
     rlp::append_string(header, no_uncles);
     rlp::append_string(header, fields.fee_recipient);

@@ -10,7 +10,7 @@
 namespace conductor::payload {
 namespace {
 
-using rlp::Bytes;
+using rlp::ByteVector;
 
 /// The nibbles of RLP(index).
 struct Path {
@@ -52,22 +52,22 @@ private:
     [[nodiscard]] Path path_at(std::size_t position) const { return path_of(index_at(position)); }
 
     // Hex-prefix encoding of the nibbles [from, to) as an RLP string.
-    static Bytes compact(const Path& path, std::size_t from, std::size_t to, bool leaf) {
+    static ByteVector compact(const Path& path, std::size_t from, std::size_t to, bool leaf) {
         const bool odd = (to - from) % 2 != 0;
         const unsigned flag = leaf ? 2U : 0U;
-        Bytes key;
+        ByteVector key;
         key.push_back(static_cast<std::uint8_t>(odd ? (flag + 1U) << 4U | path.nibbles[from++] : flag << 4U));
         for (; from < to; from += 2) {
             key.push_back(static_cast<std::uint8_t>(path.nibbles[from] << 4U | path.nibbles[from + 1]));
         }
-        Bytes out;
+        ByteVector out;
         rlp::append_string(out, key);
         return out;
     }
 
     // A leaf without its value, which may be large and is hashed where it lies.
     struct LeafHead {
-        Bytes bytes;  // list prefix, path, prefix of the value
+        ByteVector bytes;  // list prefix, path, prefix of the value
         ByteSpan value;
         [[nodiscard]] std::size_t size() const { return bytes.size() + value.size(); }
     };
@@ -90,20 +90,20 @@ private:
     }
 
     // The node over two or more positions, encoded.
-    [[nodiscard]] Bytes node(std::size_t low, std::size_t high, std::size_t depth) const {
+    [[nodiscard]] ByteVector node(std::size_t low, std::size_t high, std::size_t depth) const {
         const auto first = path_at(low);
         const auto last = path_at(high - 1);
         auto fork = depth;
         while (first.nibbles[fork] == last.nibbles[fork]) ++fork;  // no key is a prefix of another
         if (fork == depth) return branch(low, high, depth);
 
-        Bytes body = compact(first, depth, fork, false);
+        ByteVector body = compact(first, depth, fork, false);
         append_reference(body, branch(low, high, fork));
         return rlp::list(body);
     }
 
-    [[nodiscard]] Bytes branch(std::size_t low, std::size_t high, std::size_t depth) const {
-        Bytes body;
+    [[nodiscard]] ByteVector branch(std::size_t low, std::size_t high, std::size_t depth) const {
+        ByteVector body;
         for (std::uint8_t nibble = 0; nibble < 16; ++nibble) {
             const auto end = end_of(nibble, low, high, depth);
             append_child(body, low, end, depth + 1);
@@ -127,7 +127,7 @@ private:
         return low;
     }
 
-    void append_child(Bytes& body, std::size_t low, std::size_t high, std::size_t depth) const {
+    void append_child(ByteVector& body, std::size_t low, std::size_t high, std::size_t depth) const {
         if (low == high) {
             body.push_back(0x80);
         } else if (high - low > 1) {
@@ -140,7 +140,7 @@ private:
         }
     }
     // A node below 32 bytes stands in its parent itself, any other by its digest.
-    static void append_reference(Bytes& body, const Bytes& encoded) {
+    static void append_reference(ByteVector& body, const ByteVector& encoded) {
         if (encoded.size() < 32) {
             rlp::append(body, encoded);
         } else {

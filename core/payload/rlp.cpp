@@ -24,16 +24,16 @@ Prefix string_prefix(ByteSpan text) noexcept {
     return prefix(0x80, text.size());
 }
 
-void append(Bytes& out, ByteSpan bytes) {
+void append(ByteVector& out, ByteSpan bytes) {
     out.insert(out.end(), bytes.begin(), bytes.end());
 }
 
-void append_string(Bytes& out, ByteSpan text) {
+void append_string(ByteVector& out, ByteSpan text) {
     append(out, string_prefix(text).span());
     append(out, text);
 }
 
-void append_integer(Bytes& out, std::uint64_t value) {
+void append_integer(ByteVector& out, std::uint64_t value) {
     std::array<std::uint8_t, 8> little_endian{};
     for (auto& byte : little_endian) {
         byte = static_cast<std::uint8_t>(value & 0xffU);
@@ -42,16 +42,16 @@ void append_integer(Bytes& out, std::uint64_t value) {
     append_integer_le(out, little_endian);
 }
 
-void append_integer_le(Bytes& out, ByteSpan little_endian) {
+void append_integer_le(ByteVector& out, ByteSpan little_endian) {
     while (!little_endian.empty() && little_endian.back() == 0) {
         little_endian = little_endian.first(little_endian.size() - 1);
     }
-    Bytes big_endian(little_endian.rbegin(), little_endian.rend());
+    ByteVector big_endian(little_endian.rbegin(), little_endian.rend());
     append_string(out, big_endian);
 }
 
-Bytes list(ByteSpan body) {
-    Bytes out;
+ByteVector list(ByteSpan body) {
+    ByteVector out;
     append(out, prefix(0xc0, body.size()).span());
     append(out, body);
     return out;

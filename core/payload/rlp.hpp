@@ -9,7 +9,7 @@
 
 namespace conductor::payload::rlp {
 
-using Bytes = std::vector<std::uint8_t>;
+using ByteVector = std::vector<std::uint8_t>;
 
 /// The bytes in front of a body; `small` 0x80 for a string, 0xc0 for a list.
 struct Prefix {
@@ -21,12 +21,12 @@ struct Prefix {
 /// The same for a string, which is its own prefix if it is one byte below 0x80.
 [[nodiscard]] Prefix string_prefix(ByteSpan text) noexcept;
 
-void append(Bytes& out, ByteSpan bytes);
-void append_string(Bytes& out, ByteSpan text);
+void append(ByteVector& out, ByteSpan bytes);
+void append_string(ByteVector& out, ByteSpan text);
 /// Minimal big-endian; zero is the empty string.
-void append_integer(Bytes& out, std::uint64_t value);
-void append_integer_le(Bytes& out, ByteSpan little_endian);
+void append_integer(ByteVector& out, std::uint64_t value);
+void append_integer_le(ByteVector& out, ByteSpan little_endian);
 /// `body`, which holds encoded items, as a list.
-[[nodiscard]] Bytes list(ByteSpan body);
+[[nodiscard]] ByteVector list(ByteSpan body);
 
 }  // namespace conductor::payload::rlp
