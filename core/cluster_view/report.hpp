@@ -1,0 +1,74 @@
+// The state of one member as it reports it in `conductor_status` (docs/design/rpc.md#methods). The daemon
+// fills and writes a Report; conductorctl and the status page read it. An empty string or optional means
+// "unknown": op-conductor can tell only some of these facts. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace conductor::cluster_view {
+
+/// One server of the Raft configuration.
+struct Server {
+    std::string id{};
+    std::string address{};  ///< host:port of its Raft port
+    bool voter{true};
+    std::string rpc{};  ///< URL of its conductor, without credentials
+    friend bool operator==(const Server&, const Server&) = default;
+};
+
+struct Block {
+    std::uint64_t number{0};
+    std::string hash{};  ///< with 0x
+    friend bool operator==(const Block&, const Block&) = default;
+};
+
+/// One step of a change of leadership, as this member saw it.
+struct Event {
+    std::int64_t unix_ms{0};
+    std::uint64_t term{0};
+    /// unhealthy, transfer, sequencer_stopped, stepped_down, leader_lost, elected, new_leader or
+    /// sequencer_started.
+    std::string kind{};
+    std::string member{};  ///< id of the member that the event is about
+    std::string reason{};
+    friend bool operator==(const Event&, const Event&) = default;
+};
+
+struct Report {
+    std::string id{};
+    std::string version{};
+    std::optional<std::int64_t> unix_ms{};  ///< the member's wall clock
+
+    bool leader{false};  ///< it leads the Raft cluster; an override does not count
+    std::string leader_id{};
+    std::optional<std::uint64_t> term{};
+    std::string address{};          ///< the Raft address that it advertises
+    std::vector<Server> servers{};  ///< empty: it belongs to no cluster
+    std::uint64_t membership_version{0};
+    std::string not_ready{};  ///< the reason that /readyz gives; empty: ready
+
+    std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
+    std::string health_reason{};  ///< the failing checks, each with its reason
+    bool paused{false};
+    bool overridden{false};
+    std::optional<bool> sequencing{};
+    std::string start_error{};           ///< why this leader's last attempt to start its sequencer failed
+    bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
+    std::optional<Block> head{};         ///< newest block of its node
+    std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
+
+    std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name
+    std::vector<Event> events{};                    ///< oldest first
+    friend bool operator==(const Report&, const Report&) = default;
+};
+
+[[nodiscard]] std::string to_json(const Report& report);
+/// Empty unless `text` is a report. Unknown keys are ignored, because a later version may add some.
+[[nodiscard]] std::optional<Report> read_report(std::string_view text);
+
+}  // namespace conductor::cluster_view
