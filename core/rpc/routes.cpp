@@ -82,6 +82,16 @@ http::Admission up_to(std::size_t limit) {
     return admission;
 }
 
+bool is_status_path(std::string_view path) {
+    return path == "/status" || path == "/status/";
+}
+
+http::Admission method_not_allowed(const char* allowed) {
+    auto response = http::text_response(405, "method not allowed");
+    response.fields.emplace_back("Allow", allowed);
+    return at_once(std::move(response));
+}
+
 }  // namespace
 
 Routes::Routes(Parts parts, RouteOptions options)
@@ -102,6 +112,8 @@ http::Admission Routes::admit(const http::RequestHead& head) {
     if (head.path == binary_path) return admit_binary(head);
     if (std::ranges::find(probe_paths, head.path) != probe_paths.end()) return at_once(probe(head));
     if (head.path == "/") return admit_rpc(head);
+    if (options_.status_page && is_status_path(head.path))
+        return head.method == "GET" || head.method == "HEAD" ? up_to(0) : method_not_allowed("GET, HEAD");
     return at_once(http::text_response(404, "404 page not found"));
 }
 
@@ -145,11 +157,7 @@ http::Admission Routes::admit_rpc(const http::RequestHead& head) {
 }
 
 http::Admission Routes::admit_binary(const http::RequestHead& head) {
-    if (head.method != "POST") {
-        auto response = http::text_response(405, "method not allowed");
-        response.fields.emplace_back("Allow", "POST");
-        return at_once(std::move(response));
-    }
+    if (head.method != "POST") return method_not_allowed("POST");
     const auto type = head.content_type.value_or("");
     if (!type.empty() && type != "application/octet-stream")
         return at_once(http::text_response(
@@ -166,6 +174,7 @@ http::Admission Routes::admit_binary(const http::RequestHead& head) {
 
 asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     if (request.head.path == binary_path) co_return co_await answer_binary(request);
+    if (is_status_path(request.head.path)) co_return co_await answer_status(request.answer_by);
 
     auto answer = co_await answer_rpc(request);
     auto response = json_response(200, std::move(answer.body));
@@ -174,6 +183,18 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     response.last = parts_.control.stopped();
     // Where Go's handler writes nothing, nothing is compressed.
     if (!response.body.empty()) compress(response, request.head);
+    co_return response;
+}
+
+asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) const {
+    auto rendering = options_.status_page();
+    auto page = co_await within(deadline - now(), std::move(rendering));
+    if (!page) co_return http::text_response(503, "request timed out");
+    http::HttpResponse response;
+    response.fields.emplace_back("Cache-Control", "no-store");
+    response.fields.emplace_back("Content-Type", "text/html; charset=utf-8");
+    response.fields.emplace_back("X-Content-Type-Options", "nosniff");
+    response.body = std::move(*page);
     co_return response;
 }
 

@@ -2,6 +2,7 @@
 // (conductor 3.1, 3.7). Decides by the head what may be read, answers what was read. Any net thread.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,8 @@ struct RouteOptions {
     std::size_t binary_body_limit{std::size_t{16} << 20U};  ///< `rpc.binary-body-limit-mb`
     std::vector<std::string> cors_origins;                  ///< `rpc.cors-origins`
     BatchLimits batches;
+    /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
+    std::function<boost::asio::awaitable<std::string>()> status_page;
 };
 
 class Routes final : public http::HttpHandler {
@@ -44,6 +47,7 @@ private:
     boost::asio::awaitable<RpcAnswer> answer_fast_commit(std::string id, payload::Envelope envelope,
                                                          http::HttpRequest& request, Instant started);
     boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
+    boost::asio::awaitable<http::HttpResponse> answer_status(Instant deadline) const;
     [[nodiscard]] bool leads() const;
 
     Parts parts_;
