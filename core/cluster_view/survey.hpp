@@ -18,10 +18,10 @@ struct Contact {
 };
 
 struct SurveyPlan {
-    std::vector<Contact> contacts{};                ///< these win over the addresses that members report
-    Duration timeout{std::chrono::seconds{2}};      ///< for one member
-    std::shared_ptr<const http::TlsTrust> trust{};  ///< for reported https addresses; null: the system's
-    bool discover{true};                            ///< false: only `contacts` are asked
+    std::vector<Contact> contacts{};            ///< these win over the addresses that members report
+    Duration timeout{std::chrono::seconds{2}};  ///< for one member
+    std::shared_ptr<const TlsTrust> trust{};    ///< for reported https addresses; null: the system's
+    bool discover{true};                        ///< false: only `contacts` are asked
 };
 
 struct Survey {
@@ -29,7 +29,8 @@ struct Survey {
     std::map<std::string, Contact> contacts{};  ///< by id, for further calls
 };
 
-/// Takes two timeouts at most. A member that is dead, hangs or is no conductor becomes a row with an error.
+/// Asks in three rounds at most, each within the timeout. A member that is dead, hangs or is no conductor
+/// becomes a row with an error.
 boost::asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan);
 
 }  // namespace conductor::cluster_view
