@@ -64,8 +64,14 @@ Errc dial_error(const error_code& error) noexcept {
     return error == asio::error::connection_refused ? Errc::refused : Errc::unreachable;
 }
 
+// The zone of an IPv6 address has a meaning only on this machine, so it is not sent.
+std::string host_field(Url url) {
+    url.host = url.host.substr(0, url.host.find('%'));
+    return url.place();
+}
+
 std::string request_text(const Call& call) {
-    std::string text = call.method + " " + call.url.target + " HTTP/1.1\r\nHost: " + call.url.place() +
+    std::string text = call.method + " " + call.url.target + " HTTP/1.1\r\nHost: " + host_field(call.url) +
                        "\r\nUser-Agent: conductord\r\nAccept-Encoding: identity\r\n";
     if (call.method != "GET") text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n";
     bool authorized = call.url.authorization.empty();

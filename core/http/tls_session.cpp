@@ -12,6 +12,8 @@
 #include <filesystem>
 #include <mutex>
 
+#include "core/base/go_text.hpp"
+
 namespace conductor {
 
 namespace {
@@ -20,6 +22,12 @@ bool is_literal(const std::string& host) {
     boost::system::error_code none;
     (void)boost::asio::ip::make_address(host, none);
     return !none;
+}
+
+// Certificates contain neither the zone of an IPv6 address nor the final dot of a DNS name.
+std::string certificate_name(const std::string& host) {
+    if (host.find(':') != std::string::npos) return host.substr(0, host.find('%'));
+    return host.ends_with('.') ? host.substr(0, host.size() - 1) : host;
 }
 
 std::string reason() {
@@ -97,18 +105,23 @@ TlsSession::~TlsSession() {
 }
 
 void TlsSession::begin(int socket, const std::string& host) {
-    if (is_literal(host)) {
-        ::X509_VERIFY_PARAM_set1_ip_asc(::SSL_get0_param(ssl_), host.c_str());
-    } else {
-        ::SSL_set1_host(ssl_, host.c_str());
-        // The macro for it casts as C does.
-        ::SSL_ctrl(ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
-                   const_cast<char*>(host.c_str()));
+    auto name = certificate_name(host);
+    auto* const expected = ::SSL_get0_param(ssl_);
+    int accepted = 0;
+    if (is_literal(name)) {
+        accepted = ::X509_VERIFY_PARAM_set1_ip_asc(expected, name.c_str());
+    } else if (!name.empty() && !name.starts_with('.')) {  // to OpenSSL these mean any host and any subdomain
+        accepted = ::X509_VERIFY_PARAM_set1_host(expected, name.data(), name.size());
+        // SSL_set_tlsext_host_name() without its C-style cast.
+        ::SSL_ctrl(ssl_, SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name, name.data());
     }
+    // Without an expected name, OpenSSL would accept every certificate of a trusted authority.
+    if (accepted != 1) why_ = "tls: cannot verify a certificate for host " + go_quote(host);
     ::SSL_set_fd(ssl_, socket);
 }
 
 TlsSession::Step TlsSession::greet() {
+    if (!why_.empty()) return Step::broken;
     ::ERR_clear_error();
     const int done = ::SSL_connect(ssl_);
     if (done == 1) return Step::done;
@@ -143,6 +156,22 @@ bool TlsSession::quiet() const {
     if (::SSL_has_pending(ssl_) != 0) return false;
     const auto got = ::recv(::SSL_get_fd(ssl_), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
     return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+}
+
+std::optional<std::chrono::seconds> TlsSession::expires_in() const {
+    std::optional<std::chrono::seconds> earliest;
+    const auto* const chain = ::SSL_get0_verified_chain(ssl_);
+    for (int i = 0; i < sk_X509_num(chain); ++i) {
+        // sk_X509_value() without its C-style cast.
+        const auto* const certificate =
+            static_cast<X509*>(::OPENSSL_sk_value(reinterpret_cast<const OPENSSL_STACK*>(chain), i));
+        int days = 0;
+        int seconds = 0;
+        if (::ASN1_TIME_diff(&days, &seconds, nullptr, ::X509_get0_notAfter(certificate)) != 1) continue;
+        const auto left = std::chrono::days{days} + std::chrono::seconds{seconds};
+        if (!earliest || left < *earliest) earliest = left;
+    }
+    return earliest;
 }
 
 TlsSession::Step TlsSession::after(int done) {

@@ -3,8 +3,10 @@
 // A session is one thread's at a time.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -58,6 +60,8 @@ public:
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
     /// Nothing can be read, neither an end nor bytes that nobody asked for.
     [[nodiscard]] bool quiet() const;
+    /// After the handshake: the time until the first certificate of the verified chain expires.
+    [[nodiscard]] std::optional<std::chrono::seconds> expires_in() const;
 
 private:
     Step after(int done);

@@ -89,6 +89,9 @@ Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std:
         const auto close = authority.find(']');
         if (close == std::string_view::npos) return wrong("`[` without `]`");
         url.host = authority.substr(1, close - 1);
+        // RFC 6874 writes the `%` before a zone as `%25`. A bare `%` is accepted too.
+        if (const auto zone = url.host.find("%25"); zone != std::string::npos && zone + 3 < url.host.size())
+            url.host.erase(zone + 1, 2);
         port = authority.substr(close + 1);
         if (!port.empty() && port.front() != ':') return wrong("`]` must be followed by a port or the path");
     } else {

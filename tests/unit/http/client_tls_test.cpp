@@ -20,7 +20,8 @@ std::string answer_of(const std::string& body) {
 
 struct TlsWorld {
     boost::asio::io_context context;  // outlives the client, whose sockets live in it
-    http::Client client;
+    // Every host leads to the test's server.
+    http::Client client{[](const std::string&, std::uint16_t port) { return resolve("127.0.0.1", port); }};
     std::shared_ptr<const TlsTrust> trust;
 
     explicit TlsWorld(const std::string& ca) : trust{*TlsTrust::make(ca)} {
@@ -66,6 +67,33 @@ TEST_CASE("whom our authority does not vouch for, or under another name, is told
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == http::Errc::unreachable);
     CHECK(answer.error().text.starts_with("tls: failed to verify certificate: "));
+    CHECK(server.requests == 0);
+}
+
+TEST_CASE("a certificate is checked against the host without its zone or final dot", "[runtime][http][tls]") {
+    const auto [host, sent] = GENERATE(table<std::string, std::string>({
+        {"[fe80::1%lo]", "[fe80::1]"},
+        {"[fe80::1%25lo]", "[fe80::1]"},
+        {"[::1%1]", "[::1]"},
+        {"node.example.", "node.example."},
+    }));
+    CAPTURE(host);
+    const Certificate matching{"IP:fe80::1,IP:::1,DNS:node.example"};
+    TlsServer server{matching, answer_of("yes")};
+    CHECK(TlsWorld{matching.file()}.said(server.url(host)) == "yes");
+    CHECK(server.request.starts_with("POST / HTTP/1.1\r\nHost: " + sent + ":"));
+
+    const Certificate foreign{"IP:fe80::2,DNS:other.example"};
+    TlsServer other{foreign, answer_of("yes")};
+    CHECK(TlsWorld{foreign.file()}.said(other.url(host)).ends_with(" mismatch"));
+    CHECK(other.requests == 0);
+}
+
+TEST_CASE("a host that OpenSSL would treat as a wildcard is rejected", "[runtime][http][tls]") {
+    const std::string host = GENERATE(".", ".example");
+    const Certificate certificate{"DNS:node.example"};
+    TlsServer server{certificate, answer_of("yes")};
+    CHECK(TlsWorld{certificate.file()}.said(server.url(host)).starts_with("tls: cannot verify a certificate"));
     CHECK(server.requests == 0);
 }
 

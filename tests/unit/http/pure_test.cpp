@@ -130,6 +130,9 @@ TEST_CASE("an IPv6 host stands in brackets only where it is shown", "[runtime][h
     REQUIRE(url.has_value());
     CHECK(url->host == "::1");
     CHECK(url->place() == "[::1]:8545");
+    CHECK(read_url("http://[fe80::1%25eth0]")->host == "fe80::1%eth0");
+    CHECK(read_url("http://[fe80::1%eth0]")->host == "fe80::1%eth0");
+    CHECK(read_url("http://[fe80::1%25]")->host == "fe80::1%25");
 }
 
 TEST_CASE("user and password of a URL become the authorization and never show", "[runtime][http]") {
