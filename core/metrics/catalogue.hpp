@@ -1,5 +1,5 @@
-// Every family of the daemon: name, help, buckets. Those of op-conductor read as recorded from it; below them
-// ours. For the .cpp files of this module.
+// Name, help text and buckets of every metric family. The families that op-conductor also has keep its texts.
+// Only the .cpp files of this module include this header.
 #pragma once
 
 #include <atomic>
@@ -15,9 +15,10 @@ inline const Buckets b_commit{.001, .0025, .005, .01, .025, .05, .1, .25, .5};
 inline const Buckets b_step{.0001, .00025, .0005, .001, .0025, .005, .01, .025};
 inline const Buckets b_disk{.0001, .00025, .0005, .001, .0025, .005, .01, .025, .05};
 inline const Buckets b_bytes{1e3, 1e4, 5e4, 1e5, 5e5, 1e6, 1.5e6, 2e6, 2.5e6};
+inline const Buckets b_delivery{.001, .005, .01, .025, .05, .1, .25, 1, 10};
 inline const Buckets b_failover{.1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300};
 
-/// A plugin's families come into being with their first value.
+/// A plugin's families are created with their first value.
 struct PluginFamilies {
     std::mutex mutex;
     std::map<std::string, std::unique_ptr<Gauges>, std::less<>> gauges;
@@ -77,7 +78,7 @@ struct Metrics::Families {
     Gauges scrapes_in_flight{r, "promhttp_metric_handler_requests_in_flight",
                              "Current number of scrapes being served."};
 
-    // ---- ours
+    // ---- conductord only
     Gauges leader{r, "op_conductor_leader", "1 while this node leads and its lease runs"};
     Gauges healthy{r, "op_conductor_healthy", "1 while the sequencer is healthy, as the control loop sees it"};
     Gauges active{r, "op_conductor_active", "1 while the sequencer produces, as far as the control loop knows"};
@@ -85,28 +86,33 @@ struct Metrics::Families {
     Gauges overridden{r, "op_conductor_overridden", "1 while leadership is overridden by an operator"};
     Gauges start_wedged{r, "op_conductor_start_wedged",
                         "1 while this node leads and has failed to start its sequencer for more than 10 s"};
+    Gauges ready{r, "op_conductor_ready", "1 while /readyz answers 200"};
+    Gauges unstored{r, "op_conductor_unstored_publishing",
+                    "1 while the node of this leader publishes blocks without committing them"};
+    Gauges storage_free{r, "op_conductor_storage_free_bytes", "Free space on the volume of the Raft log"};
+    Gauges storage_log{r, "op_conductor_storage_log_bytes", "Space that the files of the Raft log take"};
     Gauges term{r, "op_conductor_raft_term", "Raft term"};
     Gauges commit_index{r, "op_conductor_raft_commit_index", "Newest entry that a quorum has stored"};
     Gauges applied_index{r, "op_conductor_raft_applied_index", "Newest entry that is applied here"};
     Gauges last_contact{r, "op_conductor_raft_last_contact_seconds", "Time since a peer was last heard"};
     Gauges next_index{r, "op_conductor_raft_peer_next_index", "Next entry that the leader will send to a peer"};
-    Gauges servers{r, "op_conductor_cluster_servers", "Members of the group by suffrage"};
-    Gauges cluster_version{r, "op_conductor_cluster_version", "Entry that brought the newest membership"};
+    Gauges servers{r, "op_conductor_cluster_servers", "Members of the cluster by suffrage"};
+    Gauges cluster_version{r, "op_conductor_cluster_version", "Log index of the newest membership"};
     Gauges head{r, "op_conductor_unsafe_head_number",
                 "Number of the unsafe head in the replicated state, the execution and the consensus client"};
     Gauges unsafe_age{r, "op_conductor_unsafe_head_age_seconds", "Age of the unsafe head's timestamp"};
     Gauges safe_age{r, "op_conductor_safe_head_age_seconds", "Age of the safe head's timestamp"};
     Gauges peers_connected{r, "op_conductor_peers_connected", "Peer-to-peer connections by layer"};
-    Gauges peer_rpc{r, "op_conductor_peer_rpc_known", "1 where another conductor's RPC answers"};
+    Gauges peer_rpc{r, "op_conductor_peer_rpc_known", "1 if the RPC of another conductor responds"};
     Histograms checks{r, "op_conductor_health_check_duration_seconds", "Time that one health check took",
                       b_request};
-    Gauges check_ok{r, "op_conductor_health_check_ok", "1 where the last answer of a health check was good"};
+    Gauges check_ok{r, "op_conductor_health_check_ok", "1 if the last run of a health check passed"};
     Counters action_failures{r, "op_conductor_action_failures_total",
                              "Actions of the control loop that failed"};
     Counters start_failures{r, "op_conductor_sequencer_start_failures_total", "Sequencer starts that failed"};
     Counters stop_failures{r, "op_conductor_sequencer_stop_failures_total", "Sequencer stops that failed"};
     Counters idle{r, "op_conductor_time_without_active_sequencer_seconds_total",
-                  "Time in which no sequencer of the group produced, as far as this node knows"};
+                  "Time in which no sequencer of the cluster produced, as far as this node knows"};
     Histograms failovers{r, "op_conductor_failover_duration_seconds",
                          "Time from the loss of leader or health to the first commit under the new leader",
                          b_failover};
@@ -119,6 +125,16 @@ struct Metrics::Families {
                                  "Connections beyond the limit of the RPC server"};
     Counters relay_drops{r, "op_conductor_ws_slow_client_drops_total",
                          "Relay clients dropped for being too slow"};
+    Gauges builder_connected{r, "op_conductor_ws_upstream_connected",
+                             "1 while the relay is connected to the builder"};
+    Counters relay_messages{r, "op_conductor_ws_messages_total", "Messages from the builder, by result"};
+    Counters relay_received{r, "op_conductor_ws_received_bytes_total", "Bytes of messages from the builder"};
+    Counters relay_sent{r, "op_conductor_ws_sent_bytes_total", "Bytes of messages sent to relay clients"};
+    Histograms relay_delivery{r, "op_conductor_ws_delivery_seconds",
+                              "Time from the arrival of a message until it is sent to the last client",
+                              b_delivery};
+    Counters relay_skipped{r, "op_conductor_ws_skipped_messages_total", "Messages that slow clients skipped"};
+    Counters relay_refused{r, "op_conductor_ws_refused_total", "Relay clients that were refused, by reason"};
     Counters plugin_refusals{r, "op_conductor_plugin_metrics_refused_total",
                              "Values of plugins under names that cannot be served"};
     PluginFamilies plugins;

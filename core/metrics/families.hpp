@@ -1,5 +1,5 @@
-// Families of series with the bounds of this house: never more than `series_limit` label sets in one, so that
-// no caller's text can fill a store. For the .cpp files of this module.
+// Metric families with at most `series_limit` label sets each, so that label values from outside cannot fill
+// the memory or Prometheus. Any thread.
 #pragma once
 
 #include <prometheus/counter.h>
@@ -28,7 +28,7 @@ inline double seconds(Duration time) noexcept {
     return std::chrono::duration<double>{time}.count();
 }
 
-/// Counters, Histograms: created at the first event with their labels, then for ever.
+/// The series of a counter or histogram. Each is created by its first event and never removed.
 template <class Metric>
 class Series {
 public:
@@ -77,7 +77,7 @@ public:
         : series_{prometheus::BuildHistogram().Name(name).Help(help).Register(registry)},
           buckets_{std::move(buckets)} {}
     void observe(const Labels& labels, double value) { series_.at(labels, buckets_).Observe(value); }
-    /// All buckets at zero.
+    /// Creates the series with all buckets at zero.
     void show(const Labels& labels) { series_.at(labels, buckets_); }
 
 private:
@@ -85,7 +85,7 @@ private:
     const Buckets buckets_;
 };
 
-/// Levels. A level that nobody knows any more has no series.
+/// A gauge whose value becomes unknown loses its series.
 class Gauges {
 public:
     using Level = std::pair<Labels, double>;
@@ -98,7 +98,7 @@ public:
         const std::lock_guard lock{mutex_};
         put(labels, value);
     }
-    /// These and no others.
+    /// Sets these series and removes all others.
     void replace(const std::vector<Level>& levels) {
         const std::lock_guard lock{mutex_};
         for (auto at = known_.begin(); at != known_.end();) {

@@ -28,7 +28,7 @@ Levels only(const std::optional<T>& value) {
     return levels;
 }
 
-// Prometheus' words of a metric or a label.
+// Whether Prometheus accepts the text as the name of a metric or a label.
 bool is_name(std::string_view text) noexcept {
     const auto letter = [](char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_'; };
     const auto digit = [](char c) { return c >= '0' && c <= '9'; };
@@ -38,7 +38,7 @@ bool is_name(std::string_view text) noexcept {
 
 constexpr std::size_t plugin_families_limit = 256;
 
-// Null where the name cannot be served.
+// Null if the name cannot be served.
 template <class Family, class Other>
 Family* plugin_family(prometheus::Registry& registry,
                       std::map<std::string, std::unique_ptr<Family>, std::less<>>& own, const Other& others,
@@ -54,7 +54,7 @@ Family* plugin_family(prometheus::Registry& registry,
 
 Labels plugin_labels(const PluginSeries& series) {
     Labels labels{{"plugin", std::string{series.instance}}};
-    const bool own = is_name(series.label) && !series.label.starts_with("__");  // those are Prometheus' own
+    const bool own = is_name(series.label) && !series.label.starts_with("__");  // reserved by Prometheus
     if (own) labels.emplace(std::string{series.label}, std::string{series.label_value});
     return labels;
 }
@@ -69,6 +69,13 @@ void Metrics::show(const NodeFigures& node) {
     f.paused.set(level(node.paused));
     f.overridden.set(level(node.overridden));
     f.start_wedged.set(level(node.start_wedged));
+    f.unstored.set(level(node.publishes_unstored));
+    f.ready.set(level(node.ready));
+}
+
+void Metrics::show(const StorageFigures& storage) {
+    families_->storage_free.replace(only(storage.free_bytes));
+    families_->storage_log.set(static_cast<double>(storage.log_bytes));
 }
 
 void Metrics::show(const RaftFigures& raft) {
@@ -95,6 +102,9 @@ void Metrics::show(const ChainFigures& chain) {
     add(heads, {{"source", "fsm"}}, chain.fsm_head);
     add(heads, {{"source", "el"}}, chain.el_head);
     add(heads, {{"source", "cl"}}, chain.cl_head);
+    // The labels of op-conductor after v1.19.6.
+    add(heads, {{"source", "raft"}}, chain.fsm_head);
+    add(heads, {{"source", "node"}}, chain.cl_head ? chain.cl_head : chain.el_head);
     f.head.replace(heads);
     f.unsafe_age.replace(only(chain.unsafe_age));
     f.safe_age.replace(only(chain.safe_age));

@@ -1,5 +1,4 @@
-// Levels, as whoever owns them hands them to the metrics: the state of the node, of its group, of the chain.
-// Pure.
+// The values of gauges: the state of this member, of its cluster, of its disk and of the chain. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 namespace conductor::metrics {
 
-/// The triple that the control loop acts upon.
+/// The three inputs of the control loop's state table.
 struct NodeState {
     bool leader{false};
     bool healthy{false};
@@ -22,14 +21,21 @@ struct NodeFigures {
     NodeState state;
     bool paused{false};
     bool overridden{false};
-    bool start_wedged{false};  ///< a leader that has failed to start its sequencer for more than 10 s
+    bool start_wedged{false};        ///< a leader that has failed to start its sequencer for more than 10 s
+    bool publishes_unstored{false};  ///< a leader whose node runs ahead of the replicated head
+    bool ready{false};
 };
 
-/// What a leader knows of a follower, or a follower of its leader.
+struct StorageFigures {
+    std::optional<std::uint64_t> free_bytes;
+    std::uint64_t log_bytes{0};
+};
+
+/// A follower as the leader sees it, or the leader as a follower sees it.
 struct RaftPeer {
     std::string id;
-    std::optional<Duration> last_contact;     ///< since then
-    std::optional<std::uint64_t> next_index;  ///< a leader knows it
+    std::optional<Duration> last_contact;     ///< time since the last message
+    std::optional<std::uint64_t> next_index;  ///< set on the leader only
 };
 
 struct RaftFigures {
@@ -52,7 +58,7 @@ struct ChainFigures {
     std::optional<std::uint64_t> el_peers;
 };
 
-/// Whether another conductor answers (conductor.md 1.7).
+/// Whether the RPC of another conductor responds.
 struct PeerRpc {
     std::string id;
     bool known{false};

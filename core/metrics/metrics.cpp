@@ -10,28 +10,30 @@ namespace conductor::metrics {
 
 namespace {
 
-std::string word(bool value) {
+std::string bool_label(bool value) {
     return value ? "true" : "false";
 }
 
-std::string word(Outcome outcome) {
-    return word(outcome == Outcome::success);
+std::string bool_label(Outcome outcome) {
+    return bool_label(outcome == Outcome::success);
 }
 
 Labels success(Outcome outcome) {
-    return {{"success", word(outcome)}};
+    return {{"success", bool_label(outcome)}};
 }
 
 Labels success(Order how) {
-    return {{"success", word(how == Order::obeyed)}};
+    return {{"success", bool_label(how == Order::obeyed)}};
 }
 
-Labels triple(const NodeState& state) {
-    return {{"leader", word(state.leader)}, {"healthy", word(state.healthy)}, {"active", word(state.active)}};
+Labels state_labels(const NodeState& state) {
+    return {{"leader", bool_label(state.leader)},
+            {"healthy", bool_label(state.healthy)},
+            {"active", bool_label(state.active)}};
 }
 
-Labels verdict(std::string_view error) {
-    return {{"success", word(error.empty())}, {"error", std::string{error}}};
+Labels health_labels(std::string_view error) {
+    return {{"success", bool_label(error.empty())}, {"error", std::string{error}}};
 }
 
 Labels rpc(std::string_view method) {
@@ -52,14 +54,15 @@ std::string result_of(Outcome outcome) {
     return outcome == Outcome::success ? "success" : "failure";
 }
 
-constexpr std::array identities{"sequencer is not healthy", "cannot connect to sequencer rpc endpoints",
-                                "cannot connect to supervisor rpc endpoint",
-                                "cannot connect to rollup boost rpc endpoints", "rollup boost is not healthy"};
+constexpr std::array health_errors{"sequencer is not healthy", "cannot connect to sequencer rpc endpoints",
+                                   "cannot connect to supervisor rpc endpoint",
+                                   "cannot connect to rollup boost rpc endpoints",
+                                   "rollup boost is not healthy"};
 
 }  // namespace
 
-// What can be counted is there from the start, at zero: a rate over a series that comes into being with its
-// first event misses that event.
+// Counters exist from the start, at zero. If a series appeared with its first event, rate() would miss that
+// event.
 Metrics::Metrics(const std::string& version) : families_{std::make_unique<Families>()} {
     auto& f = *families_;
     f.info.set({{"version", version}}, 1);
@@ -67,8 +70,8 @@ Metrics::Metrics(const std::string& version) : families_{std::make_unique<Famili
     f.relay_clients.set(0);
     f.scrapes_in_flight.set(0);
     for (const auto* code : {"200", "500", "503"}) f.scrapes.add({{"code", code}}, 0);
-    f.health_checks.add(verdict(""), 0);
-    for (const auto* identity : identities) f.health_checks.add(verdict(identity), 0);
+    f.health_checks.add(health_labels(""), 0);
+    for (const auto* error : health_errors) f.health_checks.add(health_labels(error), 0);
     for (const auto outcome : {Outcome::success, Outcome::failure}) {
         f.transfers.add(success(outcome), 0);
         f.commits.add({{"result", result_of(outcome)}}, 0);
@@ -79,7 +82,7 @@ Metrics::Metrics(const std::string& version) : families_{std::make_unique<Famili
         f.stops.add(success(how), 0);
     }
     for (unsigned bits = 0; bits < 8; ++bits)
-        f.state_changes.add(triple({(bits & 1U) != 0, (bits & 2U) != 0, (bits & 4U) != 0}), 0);
+        f.state_changes.add(state_labels({(bits & 1U) != 0, (bits & 2U) != 0, (bits & 4U) != 0}), 0);
     for (auto* histogram : {&f.loop, &f.transcoding, &f.replication, &f.payload_bytes, &f.application,
                             &f.log_stores, &f.failovers})
         histogram->show({});
@@ -108,7 +111,7 @@ void Metrics::started() {
 }
 
 void Metrics::health_checked(std::string_view error) {
-    families_->health_checks.add(verdict(error));
+    families_->health_checks.add(health_labels(error));
 }
 
 void Metrics::check_answered(std::string_view check, Duration took, Outcome outcome) {
@@ -118,7 +121,7 @@ void Metrics::check_answered(std::string_view check, Duration took, Outcome outc
 }
 
 void Metrics::state_entered(const NodeState& state) {
-    families_->state_changes.add(triple(state));
+    families_->state_changes.add(state_labels(state));
 }
 
 void Metrics::leadership_transferred(Outcome outcome) {
@@ -192,7 +195,7 @@ void Metrics::commit_answered(CommitRoute route, Outcome outcome, Duration took,
     f.commits.add({{"result", result_of(outcome)}});
     f.commit_durations.observe({{"transport", name_of(route)}}, seconds(took));
     if (route == CommitRoute::binary) f.binary_commits.observe(success(outcome), seconds(took));
-    // As Base's: the other figures of a commit speak of those that succeeded (7.2.1).
+    // As in Base's fork, only successful commits count here.
     if (outcome == Outcome::success) f.payload_bytes.observe({}, static_cast<double>(ssz_bytes));
 }
 
@@ -212,6 +215,39 @@ void Metrics::log_stored(Duration took) {
     families_->log_stores.observe({}, seconds(took));
 }
 
+void Metrics::relay_started() {
+    builder_connected(false);
+    auto& f = *families_;
+    for (const auto* result : {"forwarded", "not_leader", "too_large"})
+        f.relay_messages.add({{"result", result}}, 0);
+    for (const auto* reason : {"max_clients", "max_clients_per_address", "origin", "not_leader", "bad_request"})
+        f.relay_refused.add({{"reason", reason}}, 0);
+    for (auto* counter : {&f.relay_received, &f.relay_sent, &f.relay_skipped}) counter->add({}, 0);
+    f.relay_delivery.show({});
+}
+
+void Metrics::builder_connected(bool connected) {
+    families_->builder_connected.set(connected ? 1 : 0);
+}
+
+void Metrics::relay_message(std::string_view result, std::size_t bytes) {
+    families_->relay_messages.add({{"result", std::string{result}}});
+    families_->relay_received.add({}, static_cast<double>(bytes));
+}
+
+void Metrics::relay_delivered(Duration delay, std::size_t bytes) {
+    families_->relay_delivery.observe({}, seconds(delay));
+    families_->relay_sent.add({}, static_cast<double>(bytes));
+}
+
+void Metrics::relay_skipped(std::size_t messages) {
+    families_->relay_skipped.add({}, static_cast<double>(messages));
+}
+
+void Metrics::relay_refused(std::string_view reason) {
+    families_->relay_refused.add({{"reason", std::string{reason}}});
+}
+
 void Metrics::relay_clients(std::size_t connected) {
     families_->relay_clients.set(static_cast<double>(connected));
 }
@@ -221,7 +257,7 @@ void Metrics::relay_client_dropped() {
 }
 
 void Metrics::builder_connection_tried(std::string_view source, Outcome outcome) {
-    families_->builder_connections.add({{"success", word(outcome)}, {"source", std::string{source}}});
+    families_->builder_connections.add({{"success", bool_label(outcome)}, {"source", std::string{source}}});
 }
 
 }  // namespace conductor::metrics

@@ -6,6 +6,8 @@
 
 #include <array>
 #include <charconv>
+#include <cmath>
+#include <ctime>
 #include <fstream>
 #include <memory>
 #include <optional>
@@ -56,14 +58,16 @@ private:
     std::vector<std::string> words_;
 };
 
-std::optional<double> boot_time_s() {
-    std::ifstream file{"/proc/stat"};
-    for (std::string word; file >> word;) {
-        if (word != "btime") continue;
-        double seconds = 0;
-        if (file >> seconds) return seconds;
-    }
-    return std::nullopt;
+// From the clocks, because systemd's ProcSubset=pid hides /proc/stat. Computed once, because alerts take a
+// change of the start time for a restart.
+double boot_time_s() {
+    const auto now_s = [](clockid_t clock) {
+        timespec time{};
+        ::clock_gettime(clock, &time);
+        return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+    };
+    static const double booted = std::floor(now_s(CLOCK_REALTIME) - now_s(CLOCK_BOOTTIME));
+    return booted;
 }
 
 std::optional<double> open_descriptors() {
@@ -89,7 +93,8 @@ struct Traffic {
     double out{0};
 };
 
-// Of the whole network namespace, as every client library reads it: a line of names, then one of numbers.
+// Counts the whole network namespace, as other client libraries do. The file has a line of names, then one of
+// numbers.
 std::optional<Traffic> traffic() {
     std::ifstream file{"/proc/self/net/netstat"};
     for (std::string names; std::getline(file, names);) {
@@ -139,11 +144,9 @@ std::vector<prometheus::MetricFamily> process_families() {
     add("process_open_fds", "Number of open file descriptors.", MetricType::Gauge, open_descriptors());
     add("process_resident_memory_bytes", "Resident memory size in bytes.", MetricType::Gauge,
         times(stat.field(24), page));
-    const auto booted = boot_time_s();
-    const auto born = times(stat.field(22), tick_s);
-    if (booted && born)
+    if (const auto after_boot = times(stat.field(22), tick_s))
         add("process_start_time_seconds", "Start time of the process since unix epoch in seconds.",
-            MetricType::Gauge, *booted + *born);
+            MetricType::Gauge, boot_time_s() + *after_boot);
     add("process_virtual_memory_bytes", "Virtual memory size in bytes.", MetricType::Gauge, stat.field(23));
     add("process_virtual_memory_max_bytes", "Maximum amount of virtual memory available in bytes.",
         MetricType::Gauge, limit_of(RLIMIT_AS));

@@ -1,4 +1,4 @@
-// What client libraries of Prometheus say of any process, read from /proc at the time of the scrape.
+// The standard process metrics of Prometheus' client libraries, read from /proc at the time of the scrape.
 #pragma once
 
 #include <prometheus/metric_family.h>
@@ -7,7 +7,7 @@
 
 namespace conductor::metrics {
 
-/// The families `process_*`; what cannot be read is left out.
+/// The families `process_*`; a value that cannot be read is left out.
 [[nodiscard]] std::vector<prometheus::MetricFamily> process_families();
 
 }  // namespace conductor::metrics

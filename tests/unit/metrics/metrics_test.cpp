@@ -56,7 +56,7 @@ TEST_CASE("a float is spelled as Go spells it", "[metrics]") {
     CHECK(go_float(value) == text);
 }
 
-TEST_CASE("what may be counted is at zero before it happens", "[metrics]") {
+TEST_CASE("counters are at zero before their first event", "[metrics]") {
     Metrics metrics{"v1"};
     metrics.rpc_served({"conductor_leader"});
     auto scrape = scrape_of(metrics);
@@ -69,12 +69,12 @@ TEST_CASE("what may be counted is at zero before it happens", "[metrics]") {
     CHECK(scrape[prefix + "rpc_server_requests_total"].value(
               {{"rpc", "main"}, {"method", "conductor_leader"}}) == 0);
     CHECK(scrape[prefix + "loop_execution_time"].value({}, "_count") == 0);
-    // A level is absent until somebody knows it.
+    // A gauge is absent until its value is known.
     CHECK_FALSE(scrape.contains(prefix + "leader"));
     CHECK_FALSE(scrape.contains(prefix + "raft_term"));
 }
 
-TEST_CASE("levels show the last that was said, and nothing of what is unknown", "[metrics]") {
+TEST_CASE("gauges show the last value, and unknown values have no series", "[metrics]") {
     Metrics metrics{"v1"};
     RaftFigures raft;
     raft.term = 7;
@@ -120,7 +120,7 @@ TEST_CASE("levels show the last that was said, and nothing of what is unknown", 
     CHECK_FALSE(scrape.contains(prefix + "peer_rpc_known"));
 }
 
-TEST_CASE("each event of ours counts where it says", "[metrics]") {
+TEST_CASE("each event counts in its family", "[metrics]") {
     Metrics metrics{"v1"};
     metrics.action_failed("start", "timed_out");
     metrics.sequencer_start_failed();
@@ -151,6 +151,19 @@ TEST_CASE("each event of ours counts where it says", "[metrics]") {
               {{"success", "false"}, {"source", "ws://builder"}}) == 1);
 }
 
+TEST_CASE("the unsafe head also has the labels of newer op-conductor", "[metrics]") {
+    Metrics metrics{"v1"};
+    ChainFigures chain;
+    chain.fsm_head = 52;
+    chain.el_head = 105;
+    chain.cl_head = 106;
+    metrics.show(chain);
+    const auto head = scrape_of(metrics)[prefix + "unsafe_head_number"];
+    CHECK(head.value({{"source", "raft"}}) == 52);
+    CHECK(head.value({{"source", "fsm"}}) == 52);
+    CHECK(head.value({{"source", "node"}}) == 106);
+}
+
 TEST_CASE("a duration on a bucket's bound is within that bucket", "[metrics]") {
     Metrics metrics{"v1"};
     metrics.loop_turned(5ms);
@@ -171,7 +184,7 @@ TEST_CASE("labels hold any text, and however many there are, series stay bounded
     CHECK(sum == 2001);  // nothing is lost
 }
 
-TEST_CASE("a plugin's metrics bear its name; what cannot be served is refused and counted", "[metrics]") {
+TEST_CASE("a plugin's metrics carry its name, and an invalid one is refused and counted", "[metrics]") {
     const auto served = std::make_shared<Metrics>("v1");
     plugin::ServedMetrics port{served};
     port.gauge({"el", "connected", "Connected peers", "layer", "el"}, 5);
@@ -194,7 +207,7 @@ TEST_CASE("a plugin's metrics bear its name; what cannot be served is refused an
     CHECK(scrape[prefix + "plugin_metrics_refused_total"].value({}) == 3);
 }
 
-TEST_CASE("a scrape tells of this process and counts itself", "[metrics]") {
+TEST_CASE("a scrape describes this process and counts itself", "[metrics]") {
     Metrics metrics{"v1"};
     (void)metrics.scrape();
     auto scrape = scrape_of(metrics);
@@ -269,7 +282,7 @@ TEST_CASE("the metrics port answers every path and verb with the scrape", "[metr
     boost::asio::co_spawn(threads.next(), server.stop(), boost::asio::use_future).get();
 }
 
-TEST_CASE("the scrape is packed for whoever wants that more than the plain text", "[metrics][http]") {
+TEST_CASE("the scrape is compressed for a client that prefers gzip", "[metrics][http]") {
     const auto [accepted, packed] = GENERATE(table<std::string, bool>({
         {"gzip", true},
         {"deflate, gzip", true},
@@ -296,7 +309,7 @@ TEST_CASE("the scrape is packed for whoever wants that more than the plain text"
           packed);
 }
 
-TEST_CASE("what the RPC server reports is counted and handed on", "[metrics][rpc]") {
+TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]") {
     struct Next final : rpc::RpcObserver {
         int told{0};
         void call_answered(const rpc::CallFacts&) override { ++told; }

@@ -1,4 +1,4 @@
-// Plays the events behind a recorded scrape of a real op-conductor and compares what ours serves then. Any
+// Plays the events behind a recorded scrape of a real op-conductor and compares the two scrapes. Any
 // difference that docs/divergence.md does not list fails.
 #include <catch2/catch.hpp>
 #include <cmath>
@@ -194,7 +194,7 @@ void play(const Scrape& scrape, Metrics& metrics) {
     play_commits(scrape, metrics);
 }
 
-// Samples whose labels become one of ours are one of ours.
+// Samples whose labels map to the same series of conductord are added up.
 std::map<std::pair<std::string, TestLabels>, double> summed(const Family& family) {
     std::map<std::pair<std::string, TestLabels>, double> sums;
     for (const auto& sample : family.samples) sums[{sample.name, as_ours(sample.labels)}] += sample.value;
@@ -203,7 +203,7 @@ std::map<std::pair<std::string, TestLabels>, double> summed(const Family& family
 
 }  // namespace
 
-TEST_CASE("after the events of a recorded op-conductor ours serves the same series with the same counts",
+TEST_CASE("after the events of a recorded op-conductor conductord serves the same series with the same counts",
           "[metrics][recorded]") {
     const auto name =
         GENERATE(as<std::string>{}, "okx-failover-leader", "okx-failover-follower", "okx-fresh-leader",
