@@ -1,29 +1,33 @@
-# Alerts for Prometheus. Thresholds suit a block time of 2 s and the default limits; the names of series are checked against
-# the daemon by a test.
+# Prometheus alerts for one cluster. The thresholds suit a block time of 2 s and the default limits.
+# A failed scrape removes all series of its target. Rules that must outlast the last conductor therefore use absent().
 groups:
   - name: conductord
     rules:
       - alert: NoActiveSequencer
-        expr: max(op_conductor_active) == 0
+        expr: absent(op_conductor_active == 1)
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: No sequencer of the group produces blocks
+          summary: No sequencer of the cluster produces blocks
       - alert: TwoActiveSequencers
         expr: sum(op_conductor_active) > 1
         for: 10s
         labels: {severity: critical}
         annotations:
-          summary: Two conductors say that their sequencer produces; only the leader's can publish
+          summary: Two conductors report an active sequencer
       - alert: NoLeader
-        expr: max(op_conductor_leader) == 0
+        expr: absent(op_conductor_leader == 1)
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: The Raft group has no leader
+          summary: The cluster has no leader
       - alert: ConductorDown
-        expr: absent(op_conductor_up) or op_conductor_up == 0
-        for: 1m
+        # The operator chooses the job's name, so a conductor is any target that has served op_conductor_up.
+        expr: >-
+          (up == 0 and on (job, instance) last_over_time(op_conductor_up[7d]))
+          or op_conductor_up == 0
+          or absent(last_over_time(op_conductor_up[7d]))
+        for: 30s
         labels: {severity: warning}
         annotations:
           summary: 'A conductor is not up: {{ $labels.instance }}'
@@ -61,15 +65,56 @@ groups:
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: '{{ $labels.instance }} does not know how {{ $labels.peer }} is'
+          summary: '{{ $labels.instance }} gets no status from {{ $labels.peer }}'
       - alert: LeadershipCircles
         expr: sum(increase(op_conductor_leader_transfers_count[10m])) > 5
         labels: {severity: warning}
         annotations:
-          summary: Leadership moves again and again
+          summary: Leadership was transferred more than 5 times in 10 minutes
       - alert: CommitsSlow
         expr: histogram_quantile(0.99, sum by (le) (rate(op_conductor_commit_duration_seconds_bucket[5m]))) > 0.25
         for: 5m
         labels: {severity: warning}
         annotations:
           summary: One commit in a hundred takes more than 250 ms
+      - alert: MemberUnreachable
+        expr: op_conductor_raft_last_contact_seconds > 15 and on (job, instance) op_conductor_leader == 1
+        for: 15s
+        labels: {severity: warning}
+        annotations:
+          summary: 'The leader {{ $labels.instance }} has no contact with {{ $labels.peer }}'
+      - alert: ConductorNotReady
+        expr: op_conductor_ready == 0
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: '{{ $labels.instance }} is not ready; run conductorctl status'
+      - alert: PausedLeaderNotSequencing
+        expr: op_conductor_leader == 1 and op_conductor_paused == 1 and op_conductor_active == 0
+        for: 30s
+        labels: {severity: critical}
+        annotations:
+          summary: 'The leader {{ $labels.instance }} is paused and produces no blocks; run conductorctl resume --all'
+      - alert: NoStandby
+        expr: count(op_conductor_leader == 0) unless count(op_conductor_leader == 0 and op_conductor_paused == 0 and op_conductor_healthy == 1)
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: 'Every follower is paused or unhealthy, so none can take over'
+      - alert: BlocksNotStored
+        expr: op_conductor_unstored_publishing == 1
+        labels: {severity: critical}
+        annotations:
+          summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart op-node'
+      - alert: StorageAlmostFull
+        expr: op_conductor_storage_free_bytes < 0.1 * op_conductor_storage_log_bytes or op_conductor_storage_free_bytes < 32 * 2^20
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The volume of the Raft log of {{ $labels.instance }} is almost full'
+      - alert: LeaderForwardsNothing
+        expr: rate(op_conductor_ws_messages_total{result="forwarded"}[2m]) == 0 and on (job, instance) (op_conductor_leader == 1 or op_conductor_overridden == 1)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: 'The leader {{ $labels.instance }} forwards no flashblocks'

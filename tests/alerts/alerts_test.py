@@ -1,0 +1,82 @@
+#!/usr/bin/python3
+"""Evaluates the packaged alert rules with promtool. Each case changes the scrapes of a healthy cluster at minute 5
+and lists all alerts that fire afterwards."""
+import json
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+RULES = Path(__file__).resolve().parents[2] / "packaging/dashboards/conductord.rules.yml"
+FOLLOWER = {"up": 1, "ready": 1, "leader": 0, "active": 0, "healthy": 1, "paused": 0, "overridden": 0,
+            "unstored_publishing": 0, "storage_free_bytes": 10**10, "storage_log_bytes": 10**9}
+LEADS = {"leader": 1, "active": 1}
+DEAD = dict.fromkeys(FOLLOWER)  # a failed scrape marks every series of the target as stale
+
+
+def series(name, instance, before, after, labels=""):
+    later = "stale" if after is None else f"{after}x120"
+    return {"series": f'{name}{{job="pods",instance="{instance}"{labels}}}', "values": f"{before}x19 {later}"}
+
+
+class Alerts(unittest.TestCase):
+    def expect(self, changes, alerts, minutes=(6, 30), extra=()):
+        """`alerts` are names, with `@instance` if the alert has one. Member a leads at first."""
+        scrapes = [series("up", "another-program", 1, 0), *extra]
+        for member, before in {"a": FOLLOWER | LEADS, "b": FOLLOWER, "c": FOLLOWER}.items():
+            after = before | changes.get(member, {})
+            scrapes.append(series("up", member, 1, int(after != DEAD)))
+            scrapes += [series(f"op_conductor_{name}", member, before[name], after[name]) for name in before]
+        firing = [{"labels": f'{{alertname="{name}"' + (f',instance="{member}"}}' if member else "}"), "value": 1}
+                  for name, _, member in (alert.partition("@") for alert in alerts)]
+        checks = [{"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": f"{minute}m",
+                   "exp_samples": firing if minute > 5 else []} for minute in (4, *minutes)]
+        with tempfile.NamedTemporaryFile("w") as file:
+            json.dump({"rule_files": [str(RULES)], "evaluation_interval": "15s",
+                       "tests": [{"interval": "15s", "input_series": scrapes, "promql_expr_test": checks}]}, file)
+            file.flush()
+            done = subprocess.run(["promtool", "test", "rules", file.name], capture_output=True, text=True, timeout=120)
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
+
+    def test_a_dead_member_is_named_within_a_minute(self):
+        self.expect({"c": DEAD}, ["ConductorDown@c"])
+
+    def test_a_failover_raises_no_critical_alert(self):
+        self.expect({"a": DEAD, "b": LEADS}, ["ConductorDown@a"])
+
+    def test_critical_alerts_outlast_the_last_conductor(self):
+        self.expect(dict.fromkeys("abc", DEAD), ["NoLeader", "NoActiveSequencer", *(f"ConductorDown@{m}" for m in "abc")])
+
+    def test_a_dead_node_of_the_old_leader_is_no_second_sequencer(self):
+        self.expect({"a": {"leader": 0, "active": 0, "healthy": 0}, "b": LEADS}, ["SequencerUnhealthy@a"])
+
+    def test_two_active_sequencers(self):
+        self.expect({"b": {"active": 1}}, ["TwoActiveSequencers"])
+
+    def test_a_paused_leader_without_a_sequencer(self):
+        self.expect({"a": {"paused": 1, "active": 0}}, ["PausedLeaderNotSequencing@a", "NoActiveSequencer"])
+
+    def test_new_members_that_stay_paused(self):
+        self.expect(dict.fromkeys("bc", {"paused": 1}), ["NoStandby"], minutes=[11])
+
+    def test_blocks_that_are_not_stored(self):
+        self.expect({"a": {"unstored_publishing": 1}}, ["BlocksNotStored@a"])
+
+    def test_a_full_volume(self):
+        self.expect({"b": {"storage_free_bytes": 5 * 10**7}}, ["StorageAlmostFull@b"])
+
+    def test_a_member_that_is_not_ready(self):
+        self.expect({"b": {"ready": 0}}, ["ConductorNotReady@b"], minutes=[8])
+
+    def test_a_member_that_only_the_leader_misses(self):
+        contact = series("op_conductor_raft_last_contact_seconds", "a", 0, "1+15", ',peer="c"')
+        self.expect({}, ["MemberUnreachable@a"], extra=[contact])
+
+    def test_only_a_leader_must_forward_flashblocks(self):
+        forwarded = [series("op_conductor_ws_messages_total", member, before, after, ',result="forwarded"')
+                     for member, before, after in (("a", "0+75", 1425), ("b", 0, 0))]
+        self.expect({}, ["LeaderForwardsNothing@a"], minutes=[9], extra=forwarded)
+
+
+if __name__ == "__main__":
+    unittest.main()
