@@ -59,10 +59,22 @@ bool Raft::State::is_sole_voter() const {
     return may_campaign() && sole(membership.latest()) && settled;
 }
 
+// A leader steps down when a majority has not answered it for `lease_timeout`. An election that needs the same
+// silence at a majority therefore deposes no leader that would have stayed. hashicorp/raft counts its lease
+// from the arrival of a response, so this does not hold for its leaders.
+bool Raft::State::fails_over_on_silence() const {
+    if (!fast_failover_peers.contains(leader.id)) return false;
+    if (settings.lease_timeout + gone_margin >= settings.heartbeat_timeout) return false;
+    return std::ranges::all_of(membership.latest().servers, [&](const Server& server) {
+        return server.suffrage != Suffrage::voter || server.id == settings.self.id ||
+               fast_failover_peers.contains(server.id);
+    });
+}
+
 Duration Raft::State::random_election_timeout() {
     const auto beat = settings.heartbeat_timeout;
     if (!eligibility.eligible) return random.between(2 * beat, 3 * beat);  // conductor.md P-2 (b)
-    if (leader_gone) {
+    if (leader_gone || (fails_over_on_silence() && may_campaign())) {
         const auto least = settings.lease_timeout + gone_margin;  // never below the leader's lease
         return random.between(least, least + gone_jitter);
     }
@@ -74,7 +86,9 @@ Duration Raft::State::random_election_timeout() {
 // host that refuses may hide a leader that lives: until its lease has run out nobody else is to report that it
 // leads.
 Voter Raft::State::voter() const {
-    const auto loyalty = leader_gone ? settings.lease_timeout : settings.heartbeat_timeout;
+    auto loyalty = settings.heartbeat_timeout;
+    if (fails_over_on_silence()) loyalty = settings.lease_timeout * 101 / 100;  // 1 % for clock drift
+    if (leader_gone) loyalty = settings.lease_timeout;
     const bool hears = leader_state || (contact != Instant::min() && now - contact < loyalty);
     return {.hard_state = hard,
             .configuration = membership.latest(),
@@ -97,6 +111,7 @@ void Raft::State::heard_leader() {
 }
 
 void Raft::State::election_timeout() {
+    const bool early = fails_over_on_silence() && now < contact + settings.heartbeat_timeout;
     restart_timer();
     leader_gone = false;
     if (!leader.id.empty()) fell_silent = leader.id;
@@ -112,6 +127,10 @@ void Raft::State::election_timeout() {
         return;
     }
     start_campaign(is_sole_voter() ? Ballot::vote : Ballot::pre_vote, false);
+    // A voter without fast failover rejects an early pre-vote. The next round starts at the usual time, so the
+    // early attempt never delays the election.
+    if (early && role == Role::pre_candidate)
+        election_at = contact + random.once_or_twice(settings.heartbeat_timeout);
 }
 
 void Raft::State::start_campaign(Ballot ballot, bool transfer) {

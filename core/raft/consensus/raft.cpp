@@ -72,6 +72,10 @@ Output Raft::step(Instant now, const Input& input) {
     return std::move(state_->out);
 }
 
+void Raft::set_fast_failover_peers(std::set<ServerId> peers) {
+    state_->fast_failover_peers = std::move(peers);
+}
+
 Instant Raft::next_deadline() const {
     return state_->deadline();
 }

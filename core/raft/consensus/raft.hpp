@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -251,6 +252,10 @@ public:
     Raft& operator=(Raft&&) noexcept;
 
     [[nodiscard]] Output step(Instant now, const Input& input);
+    /// Names the other members that run conductord with this node's `lease_timeout`. If they include the leader
+    /// and all other voters, a silent leader is replaced soon after its lease has expired. See
+    /// docs/design/raft.md#silent-leader. This is a setting and causes no output.
+    void set_fast_failover_peers(std::set<ServerId> peers);
     /// When to come back with a Tick at the latest. May lie in the past: then at once.
     [[nodiscard]] Instant next_deadline() const;
 

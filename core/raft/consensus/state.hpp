@@ -145,6 +145,7 @@ struct Raft::State {
     Instant election_at;                  ///< when timeout ends
     Instant loyal_until{Instant::min()};  ///< to a leader of before this start or this term, whoever that was
     bool leader_gone{false};
+    std::set<ServerId> fast_failover_peers;
     bool stalled{false};
     bool hold_off_passed{false};
     VoteHold hold{VoteHold::none};
@@ -206,6 +207,7 @@ struct Raft::State {
     [[nodiscard]] bool leaving() const;
     [[nodiscard]] bool voted_for_itself() const;
     [[nodiscard]] bool is_sole_voter() const;
+    [[nodiscard]] bool fails_over_on_silence() const;
     [[nodiscard]] Duration random_election_timeout();
     [[nodiscard]] Voter voter() const;
     void restart_timer();
