@@ -2,12 +2,10 @@
 #pragma once
 
 #include <boost/asio/ip/address.hpp>
-#include <boost/asio/ip/network_v4.hpp>
-#include <boost/asio/ip/network_v6.hpp>
 #include <string>
-#include <variant>
 #include <vector>
 
+#include "core/base/ip_network.hpp"
 #include "core/base/result.hpp"
 
 namespace conductor::transport {
@@ -24,8 +22,7 @@ public:
     [[nodiscard]] bool admits(const boost::asio::ip::address& address) const;
 
 private:
-    using Network = std::variant<boost::asio::ip::network_v4, boost::asio::ip::network_v6>;
-    std::vector<Network> networks_;
+    std::vector<IpNetwork> networks_;
 };
 
 }  // namespace conductor::transport

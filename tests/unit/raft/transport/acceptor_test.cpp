@@ -442,7 +442,7 @@ TEST_CASE("networks are addresses with or without a length", "[transport]") {
     CHECK_FALSE(admits("11.0.0.1"));
     CHECK_FALSE(admits("fe80::1"));
     CHECK(transport::AllowList::parse({"10.0.0.0/8", "ten/8"}).error().text ==
-          "'ten/8' is no network, as 10.0.0.0/8 would be");
+          "'ten/8' is not a network such as 10.0.0.0/8");
     CHECK(transport::AllowList{}.admits(boost::asio::ip::make_address("8.8.8.8")));
 }
 
