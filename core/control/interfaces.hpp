@@ -102,6 +102,8 @@ struct ChangeRequest {
     ServerId id;
     std::string address;  ///< of the two additions
     LogIndex version;     ///< 0: unconditional; otherwise that of the membership which is to be changed
+    /// Optional. Called at most once, before a successful `done`, with advice for the operator.
+    std::function<void(std::string)> warn{};
 };
 
 /// What an operator may ask of the group. From any thread; each `done` is called exactly once, on core, unless

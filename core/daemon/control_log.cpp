@@ -32,6 +32,7 @@ ControlLog::ControlLog(bool compat, ControlFigures figures, const std::vector<st
 }
 
 void ControlLog::say(const control::Line& line) {
+    if (listener_) listener_(line);
     const auto level = level_of(line.level);
     auto& logger = logging::global();
     if (!logger.enabled(level)) return;

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <utility>
 #include "core/control/loop_interfaces.hpp"
 
 namespace conductor::daemon {
@@ -26,6 +27,9 @@ public:
     /// unnamed. What another one holds against the sequencer is said here, with its name and reason.
     explicit ControlLog(bool compat, ControlFigures figures = {}, const std::vector<std::string>& checks = {});
 
+    /// `listener` receives every line, whatever the log level is.
+    void on_line(std::function<void(const control::Line&)> listener) { listener_ = std::move(listener); }
+
     void say(const control::Line& line) override;
     void count(const control::Count& count) override { figures_.count(count); }
     void round_ended(const control::HealthStatus& verdict) override;
@@ -35,6 +39,7 @@ public:
 private:
     bool compat_;
     ControlFigures figures_;
+    std::function<void(const control::Line&)> listener_;
     struct Foreign {
         std::string name;
         control::RepeatFilter repeats;

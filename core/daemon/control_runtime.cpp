@@ -93,17 +93,21 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                    {conductor_, deps_.group, [this] { return peers_.view(); }, deps_.plugins.check_plugins(),
                     [this] { return deps_.plugins.rows(); }, deps_.version}},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
+    log_.on_line(
+        [this](const control::Line& line) { history_.observe(line, conductor_.policy().situation()); });
     if (auto* strategy = deps_.plugins.transfer()) group_.rank_by(*strategy, [this] { return peers_.view(); });
 }
 
 void ControlRuntime::listen_to(raft_node::Events& events) {
     events.elected = [this, log = std::move(events.elected)](Term term) {
         log(term);
+        history_.elected();
         outage_.elected(raft_node_->raft().last().index);
         conductor_.elected(term);
     };
     events.stepped_down = [this, log = std::move(events.stepped_down)](const consensus::SteppedDown& down) {
         log(down);
+        history_.stepped_down(down.term, down.why);
         outage_.leader_known(loop_.now(), false);
         conductor_.stepped_down(down.term);
     };
@@ -113,6 +117,8 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
         const bool own = leader.id == ServerId{settings_.raft.server_id};
         const bool known = !leader.id.text().empty() && !own;
         if (!own) outage_.leader_known(loop_.now(), known);
+        if (known) readiness_.reached_by_leader();
+        history_.leader_changed(leader.id);
         conductor_.leader_changed(known);
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
@@ -197,7 +203,7 @@ void ControlRuntime::show_levels() {
     deps_.metrics.show(peers_.figures());
     const auto idle = outage_.looked(loop_.now(), situation.active == control::Active::no, peers_.view());
     deps_.metrics.went_without_sequencer(idle);
-    if (raft_node_ == nullptr || raft_node_->not_ready() == "starting") return;
+    if (!raft_runs()) return;
 
     const auto& raft = raft_node_->raft();
     metrics::RaftFigures group;

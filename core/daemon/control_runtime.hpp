@@ -16,11 +16,13 @@
 #include "core/daemon/cluster/group_port.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
+#include "core/daemon/cluster/readiness.hpp"
 #include "core/daemon/control_log.hpp"
 #include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/daemon/node/node_port.hpp"
 #include "core/daemon/node/node_probe.hpp"
+#include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/operator/node_status.hpp"
 #include "core/daemon/operator/status_line.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
@@ -51,6 +53,11 @@ public:
     [[nodiscard]] const control::ControlLoop& conductor() const { return conductor_; }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
     [[nodiscard]] control::StatusProvider& node_status() { return node_status_; }
+    [[nodiscard]] Readiness& readiness() { return readiness_; }
+    [[nodiscard]] const Readiness& readiness() const { return readiness_; }
+    [[nodiscard]] const PeerWatch& peers() const { return peers_; }
+    /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
+    void report(std::function<void(cluster_view::Report)> done);
 
     /// What the replica tells goes to the loop.
     void listen_to(raft_node::Events& events);
@@ -65,6 +72,11 @@ public:
     void stop(std::function<void()> done);
 
 private:
+    [[nodiscard]] bool raft_runs() const {
+        return raft_node_ != nullptr && raft_node_->not_ready() != "starting";
+    }
+    [[nodiscard]] cluster_view::Event event_stamp() const;
+    [[nodiscard]] cluster_view::Report report_with(const peer_status::Status& status) const;
     void rule_node();
     void meet_members();
     void show_chain();
@@ -76,6 +88,8 @@ private:
     raft_node::RaftNode* raft_node_{nullptr};
     bool stopping_{false};
     bool watching_{false};  ///< the node has answered, and is judged
+    Readiness readiness_{deps_.group, ServerId{settings_.raft.server_id}};
+    LeadershipHistory history_{[this] { return event_stamp(); }};
     AsioLoop loop_;
     AsioLoop probe_loop_;
     AsioLoop status_loop_;

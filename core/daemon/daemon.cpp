@@ -8,6 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include "core/daemon/operator/status_method.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/raft/consensus/describe.hpp"
@@ -166,6 +167,7 @@ bool Daemon::start_rpc() {
     rpc::add_control_methods(methods_, *orders_);
     rpc::add_group_methods(methods_, control_->cluster_admin());
     rpc::add_peer_methods(methods_, control_->node_status());
+    add_status_method(methods_, *control_);
     if (settings_.rpc.enable_admin) {
         rpc::add_reload_method(methods_, *reloader_);
         rpc::add_config_method(methods_, origin_.effective);
@@ -176,7 +178,7 @@ bool Daemon::start_rpc() {
     metrics_->rpc_served(methods_.names());
     say_what_is_served();
 
-    routes_.emplace(rpc::Routes::Parts{methods_, commits_, gate_, conductor, rpc_observer_},
+    routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), conductor, rpc_observer_},
                     route_options(settings_, version_));
     logging::info("starting JSON-RPC server");
     server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));
@@ -261,7 +263,7 @@ void Daemon::show_levels() {
 std::string Daemon::status() const {
     if (!control_) return "starting";
     const auto& conductor = control_->conductor();
-    const auto waits_for = gate_.not_ready();
+    const auto waits_for = control_->readiness().not_ready();
     std::string out = gate_.holds_lease() ? "leads" : "follows";
     if (conductor.paused()) out += ", paused";
     if (conductor.leader_overridden()) out += ", overridden";
@@ -316,6 +318,7 @@ void Daemon::open_port(const std::shared_ptr<std::unique_ptr<storage::LogStore>>
 
 void Daemon::start_replica(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
     auto events = replica_events();
+    control_->readiness().advertise(address.configured, address.header);
     control_->listen_to(events);
     vote_question_->listen_to(events);
     raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,

@@ -69,13 +69,8 @@ boost::asio::awaitable<void> PeerWatch::stop() {
 }
 
 void PeerWatch::meet(const control::MembershipView& membership) {
-    auto contacts = book_.contacts(membership.servers);
-    places_.clear();
-    for (const auto& contact : contacts)
-        if (contact.member.reach != Reach::none)
-            places_[contact.member.id] =
-                contact.url.place() + (contact.member.reach == Reach::guessed ? " (guessed)" : std::string{});
-    poller_.set_contacts(std::move(contacts));
+    contacts_ = book_.contacts(membership.servers);
+    poller_.set_contacts(contacts_);
     seen_(view());
     allowed_.meet(membership.servers);
 }
@@ -91,9 +86,20 @@ std::vector<metrics::PeerRpc> PeerWatch::figures() const {
     return out;
 }
 
+std::string PeerWatch::rpc_url(const ServerId& id) const {
+    for (const auto& contact : contacts_) {
+        if (contact.member.id != id || contact.member.reach == Reach::none) continue;
+        const auto path = contact.url.target.substr(0, contact.url.target.find('?'));
+        return (contact.trust ? "https://" : "http://") + contact.url.place() + (path == "/" ? "" : path);
+    }
+    return {};
+}
+
 void PeerWatch::log(const peer_status::Note& note) const {
-    const auto place = places_.find(note.id);
-    const std::string rpc = place == places_.end() ? std::string{} : place->second;
+    std::string rpc;
+    for (const auto& contact : contacts_)
+        if (contact.member.id == note.id)
+            rpc = contact.url.place() + (contact.member.reach == Reach::guessed ? " (guessed)" : "");
     switch (note.kind) {
         case NoteKind::silent:
             return logging::warn(

@@ -5,7 +5,6 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <functional>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -31,6 +30,10 @@ public:
     void meet(const control::MembershipView& membership);
     [[nodiscard]] peer_status::View view() const;
     [[nodiscard]] std::vector<metrics::PeerRpc> figures() const;
+    /// The other members of the cluster, with their credentials.
+    [[nodiscard]] const std::vector<peer_status::Contact>& contacts() const { return contacts_; }
+    /// The URL at which member `id` is polled, without credentials and query; empty if there is none.
+    [[nodiscard]] std::string rpc_url(const ServerId& id) const;
     /// Before this object goes.
     boost::asio::awaitable<void> stop();
 
@@ -40,7 +43,7 @@ private:
     peer_status::AddressBook book_;
     std::function<void(peer_status::View)> seen_;
     peer_status::Table table_;
-    std::map<ServerId, std::string> places_;  ///< where each is asked, for the log
+    std::vector<peer_status::Contact> contacts_;
     peer_status::Poller poller_;
     AllowCheck allowed_;
 };

@@ -67,12 +67,15 @@ std::vector<control::PluginRow> NodeStatus::plugin_rows() const {
     return rows;
 }
 
+std::optional<peer_status::Head> NodeStatus::stored_head() const {
+    if (raft_node_ == nullptr) return std::nullopt;
+    const auto& head = raft_node_->head().head();
+    if (!head) return std::nullopt;
+    return peer_status::Head{head->number, head->hash};
+}
+
 peer_status::Status NodeStatus::status(const std::optional<peer_status::Head>& el_head) const {
     const auto& situation = sources_.conductor.policy().situation();
-    std::optional<peer_status::Head> fsm_head;
-    if (raft_node_ != nullptr)
-        if (const auto& head = raft_node_->head().head())
-            fsm_head = peer_status::Head{head->number, head->hash};
     peer_status::Status out;
     out.id = self_;
     out.protocol = peer_status::Protocol::ours;
@@ -80,7 +83,7 @@ peer_status::Status NodeStatus::status(const std::optional<peer_status::Head>& e
     out.lease_timeout = lease_timeout_;
     // Before the first verdict nobody has looked; the loop's presumption is for itself alone.
     if (sources_.conductor.verdict_since())
-        out.health = control::own_health(situation.verdict, el_head, fsm_head);
+        out.health = control::own_health(situation.verdict, el_head, stored_head());
     out.paused = peer_status::tristate(situation.paused);
     out.overridden = peer_status::tristate(situation.overridden);
     if (situation.active != control::Active::unknown)

@@ -36,6 +36,9 @@ public:
     /// Before this object goes; nobody who waits is answered any more. On core.
     boost::asio::awaitable<void> stop() { return head_.stop(); }
 
+    /// The replicated head, as far as this member has applied the log. Core thread.
+    [[nodiscard]] std::optional<peer_status::Head> stored_head() const;
+
     void own_status(std::function<void(peer_status::Status)> done) override;
     void peers(std::function<void(peer_status::View)> done) override;
     void health(std::function<void(control::HealthReport)> done) override;

@@ -1,0 +1,82 @@
+#include "core/daemon/operator/leadership_history.hpp"
+
+#include <string_view>
+
+namespace conductor::daemon {
+
+namespace {
+
+std::string error_of_line(const control::Line& line) {
+    for (const auto& fact : line.facts) {
+        const auto* value = std::get_if<std::string>(&fact.value);
+        if (value != nullptr && std::string_view{fact.key} == "err") return *value;
+    }
+    return {};
+}
+
+std::string reason_to_give_up(const control::Situation& situation) {
+    if (situation.stopping) return "the conductor is shutting down";
+    if (!situation.leads) return "it is not the leader";
+    if (situation.paused) return "it is paused";
+    if (!situation.ready) return "it is not ready";
+    return situation.verdict.text;
+}
+
+}  // namespace
+
+void LeadershipHistory::elected() {
+    const auto previous = std::exchange(previous_leader_, {});
+    add("elected", previous.empty() ? "won the election" : "took over from " + previous.text());
+}
+
+void LeadershipHistory::stepped_down(Term term, std::string reason) {
+    add("stepped_down", std::move(reason));
+    events_.back().term = term.value();
+}
+
+void LeadershipHistory::leader_changed(const ServerId& leader) {
+    if (leader == followed_) return;
+    if (leader.empty()) add("leader_lost", "it is silent, or an election has begun", followed_);
+    followed_ = leader.text() == stamp_().member ? ServerId{} : leader;
+    if (followed_.empty()) return;
+    previous_leader_ = leader;
+    add("new_leader", {}, leader);
+}
+
+void LeadershipHistory::operator_transfer(const ServerId& target) {
+    add("transfer", "requested by an operator" + (target.empty() ? "" : ", to " + target.text()));
+}
+
+void LeadershipHistory::observe(const control::Line& line, const control::Situation& situation) {
+    const std::string_view event{line.event};
+    const auto& health = situation.verdict;
+    if (event == "health_changed" && situation.leads && !health.healthy) {
+        add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
+    } else if (event == "lead_handed_on" || event == "seq_start_failed") {
+        start_error_ = error_of_line(line);
+    } else if (event == "lead_transfer") {
+        add("transfer", start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}));
+    } else if (event == "leader_lost") {
+        start_error_.clear();
+    } else if (event == "seq_stop_ok") {
+        add("sequencer_stopped", reason_to_give_up(situation));
+    } else if (event == "seq_start_ok") {
+        add("sequencer_started", {});
+    }
+}
+
+void LeadershipHistory::add(std::string kind, std::string reason, const ServerId& member) {
+    auto event = stamp_();
+    event.kind = std::move(kind);
+    event.reason = std::move(reason);
+    if (!member.empty()) event.member = member.text();
+    // Retries of a failing transfer must not displace the events that explain it.
+    if (!events_.empty() && event.kind == "transfer") {
+        const auto& last = events_.back();
+        if (last.kind == event.kind && last.term == event.term && last.reason == event.reason) return;
+    }
+    if (events_.size() == capacity) events_.erase(events_.begin());
+    events_.push_back(std::move(event));
+}
+
+}  // namespace conductor::daemon

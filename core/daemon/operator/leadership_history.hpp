@@ -1,0 +1,46 @@
+// The latest changes of leadership with their reasons, as this member saw them, for `conductor_status`. The
+// history is in memory only. Pure; core thread.
+#pragma once
+
+#include <cstddef>
+#include <functional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/cluster_view/report.hpp"
+#include "core/control/state_table.hpp"
+
+namespace conductor::daemon {
+
+class LeadershipHistory {
+public:
+    static constexpr std::size_t capacity = 128;
+
+    /// `stamp` returns an event with the current time, the current term and this member's id.
+    explicit LeadershipHistory(std::function<cluster_view::Event()> stamp) : stamp_{std::move(stamp)} {}
+
+    void elected();
+    /// `term` is the term that this member led.
+    void stepped_down(Term term, std::string reason);
+    /// An empty `leader` means that no leader is known.
+    void leader_changed(const ServerId& leader);
+    /// An empty `target` means that Raft chooses.
+    void operator_transfer(const ServerId& target);
+    /// Records the log lines of the control loop that belong to a change of leadership.
+    void observe(const control::Line& line, const control::Situation& situation);
+
+    /// Oldest first.
+    [[nodiscard]] const std::vector<cluster_view::Event>& events() const { return events_; }
+
+private:
+    void add(std::string kind, std::string reason, const ServerId& member = {});
+
+    std::function<cluster_view::Event()> stamp_;
+    std::vector<cluster_view::Event> events_;
+    ServerId followed_;         ///< the other member that leads; empty if none is known
+    ServerId previous_leader_;  ///< the last other member that led
+    std::string start_error_;   ///< the reason for the transfer that follows
+};
+
+}  // namespace conductor::daemon
