@@ -19,7 +19,7 @@
 #include <thread>
 
 #include "core/http/client.hpp"
-#include "core/plugin/tls_client.hpp"
+#include "core/http/endpoint.hpp"
 
 namespace conductor::plugin {
 
@@ -29,9 +29,10 @@ using std::chrono::steady_clock;
 
 namespace {
 
-// What a caller and the worker share about one piece of work. The mutex guards the outcome alone; the signal
-// belongs to the worker's thread.
-template <class Outcome>
+using HttpOutcome = Result<http::Answer, http::Failure>;
+
+// State of one request, shared by the caller and the I/O thread. The mutex guards only `outcome`. Only the I/O
+// thread uses `signal`.
 struct Exchange {
     Exchange() : done{eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {}
     ~Exchange() {
@@ -40,7 +41,7 @@ struct Exchange {
     Exchange(const Exchange&) = delete;
     Exchange& operator=(const Exchange&) = delete;
 
-    void finish(std::optional<Outcome> how) {
+    void finish(std::optional<HttpOutcome> how) {
         {
             const std::lock_guard lock{mutex};
             outcome = std::move(how);
@@ -51,7 +52,7 @@ struct Exchange {
 
     int done;
     std::mutex mutex;
-    std::optional<Outcome> outcome;  ///< none once cancelled
+    std::optional<HttpOutcome> outcome;  ///< empty if the request was cancelled
     asio::cancellation_signal signal;
 };
 
@@ -86,85 +87,62 @@ Woken wait(int done, int cancel_fd, SteadyTime deadline) {
     }
 }
 
-}  // namespace
-
-struct BlockingHttp::Place {
+struct HttpTarget {
     HttpEndpoint endpoint;
-    std::shared_ptr<const TlsTrust> trust;  ///< null: in the clear
+    std::shared_ptr<const TlsTrust> trust;  ///< null for http://
 };
-
-struct BlockingHttp::Ask {
-    std::string_view method;
-    const HttpCall& call;
-    http::Url url;
-    SteadyTime begun;
-    SteadyTime until;
-};
-
-namespace {
-
-bool holds_control(std::string_view text) {
-    return std::any_of(text.begin(), text.end(), [](char c) { return c >= '\0' && c < ' '; });
-}
 
 Result<http::Url, ErrorText> url_of(const std::string& text) {
-    return is_tls_url(text) ? read_tls_url(text) : http::read_url(text);
+    return http::is_tls_url(text) ? http::read_tls_url(text) : http::read_url(text);
 }
 
-std::string request_text(std::string_view method, const http::Url& url, const HttpEndpoint& place,
-                         std::string_view body) {
-    std::string text{method};
-    text += " " + url.target + " HTTP/1.1\r\nHost: " + url.place() +
-            "\r\nUser-Agent: conductord\r\nAccept-Encoding: identity\r\n";
-    if (method != "GET")
-        text += "Content-Type: application/json\r\nContent-Length: " + std::to_string(body.size()) + "\r\n";
-    bool authorized = url.authorization.empty();
-    for (const auto& [name, value] : place.fields) {
-        text += name + ": " + value + "\r\n";
-        authorized = authorized || name == "Authorization";
-    }
-    if (!authorized) text += "Authorization: " + url.authorization + "\r\n";
-    text += "\r\n";
-    text += body;
-    return text;
+Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpoint& endpoint) {
+    const auto table = "endpoints." + name;
+    if (const auto url = url_of(endpoint.url); !url) return ErrorText{table + ".url: " + url.error().text};
+    for (const auto& [field, value] : endpoint.fields)
+        if (std::ranges::any_of(value, [](unsigned char c) { return c < ' '; }))
+            return ErrorText{table + ": " + field + " contains a control character"};
+    const auto parsed = http::read_endpoint(endpoint.url, endpoint.ca);
+    if (!parsed) return ErrorText{table + ": " + parsed.error().text};
+    if (!parsed->trust && !endpoint.ca.empty())
+        return ErrorText{table + ".ca: the url is http, so there is no certificate to verify"};
+    return HttpTarget{endpoint, parsed->trust};
 }
 
 }  // namespace
 
 struct BlockingHttp::Worker {
-    Worker() : busy{asio::make_work_guard(context)} {}
+    Worker() = default;
     ~Worker() {
         context.stop();
-        if (thread.joinable()) thread.join();
+        thread.join();
     }
     Worker(const Worker&) = delete;
     Worker& operator=(const Worker&) = delete;
 
-    [[nodiscard]] std::optional<Place> place(std::string_view name) {
+    [[nodiscard]] std::optional<HttpTarget> target(std::string_view name) {
         const std::lock_guard lock{mutex};
-        const auto found = places.find(name);
-        return found == places.end() ? std::nullopt : std::optional{found->second};
+        const auto found = targets.find(name);
+        return found == targets.end() ? std::nullopt : std::optional{found->second};
     }
 
-    /// Runs `work` on the worker's thread until it has ended, is cancelled, or is late.
-    template <class Outcome>
-    Result<Outcome, HttpError> await(std::function<asio::awaitable<Outcome>()> work, const Ask& ask) {
-        const auto exchange = std::make_shared<Exchange<Outcome>>();
+    /// Runs the request on the I/O thread and waits until it completes, is cancelled or times out.
+    Result<HttpReply, HttpError> send(http::Call request, int cancel_fd, SteadyTime until) {
+        const auto exchange = std::make_shared<Exchange>();
         if (exchange->done < 0 || under_way.fetch_add(1) >= max_under_way) {
             if (exchange->done >= 0) under_way.fetch_sub(1);
             return HttpError{HttpError::Kind::unreachable, "too many exchanges under way"};
         }
-        asio::post(context, [this, exchange, work = std::move(work)]() mutable {
-            asio::co_spawn(
-                context, work(),
-                asio::bind_cancellation_slot(exchange->signal.slot(),
-                                             [this, exchange](std::exception_ptr failure, Outcome how) {
-                                                 under_way.fetch_sub(1);
-                                                 if (failure) return exchange->finish(std::nullopt);
-                                                 exchange->finish(std::move(how));
-                                             }));
+        auto completed = [this, exchange](const std::exception_ptr& failure, HttpOutcome outcome) {
+            under_way.fetch_sub(1);
+            if (failure) return exchange->finish(std::nullopt);
+            exchange->finish(std::move(outcome));
+        };
+        asio::post(context, [this, exchange, completed, request = std::move(request)]() mutable {
+            asio::co_spawn(context, client.exchange(std::move(request)),
+                           asio::bind_cancellation_slot(exchange->signal.slot(), std::move(completed)));
         });
-        const auto woken = wait(exchange->done, ask.call.cancel_fd, ask.until);
+        const auto woken = wait(exchange->done, cancel_fd, until);
         if (woken != Woken::done) {
             asio::post(context, [exchange] { exchange->signal.emit(asio::cancellation_type::terminal); });
             if (woken == Woken::late) return late();
@@ -172,66 +150,41 @@ struct BlockingHttp::Worker {
         }
         const std::lock_guard lock{exchange->mutex};
         if (!exchange->outcome) return late();
-        return std::move(*exchange->outcome);
+        auto& outcome = *exchange->outcome;
+        if (!outcome) return error_of(outcome.error());
+        return HttpReply{outcome->status, std::move(outcome->body)};
     }
 
-    std::mutex mutex;  // places may be renewed while workers ask
-    std::map<std::string, Place, std::less<>> places;
+    std::mutex mutex;  // guards `targets`, which a reload changes while plugins send requests
+    std::map<std::string, HttpTarget, std::less<>> targets;
     std::atomic<std::size_t> under_way{0};
     asio::io_context context{1};
-    http::Client client;  // after the context: its sockets live there
-    TlsClient tls;
-    asio::executor_work_guard<asio::io_context::executor_type> busy;
-    std::thread thread;
+    http::Client client;  // destroyed before the context that owns its sockets
+    asio::executor_work_guard<asio::io_context::executor_type> busy{context.get_executor()};
+    std::thread thread{[this] { context.run(); }};
 };
 
-namespace {
-
-using Places = std::map<std::string, std::pair<HttpEndpoint, std::shared_ptr<const TlsTrust>>, std::less<>>;
-
-Result<Places, ErrorText> places_of(const HttpEndpoints& endpoints) {
-    Places out;
-    for (const auto& [name, endpoint] : endpoints) {
-        const auto url = url_of(endpoint.url);
-        if (!url) return ErrorText{"endpoints." + name + ".url: " + url.error().text};
-        for (const auto& [field, value] : endpoint.fields)
-            if (holds_control(value))
-                return ErrorText{"endpoints." + name + ": " + field + " holds a control character"};
-        std::shared_ptr<const TlsTrust> trust;
-        if (is_tls_url(endpoint.url)) {
-            auto made = TlsTrust::make(endpoint.ca);
-            if (!made) return ErrorText{"endpoints." + name + ": " + made.error().text};
-            trust = std::move(*made);
-        } else if (!endpoint.ca.empty()) {
-            return ErrorText{"endpoints." + name + ".ca: the url is http, so nobody shows a certificate"};
-        }
-        out.emplace(name, std::pair{endpoint, std::move(trust)});
-    }
-    return out;
-}
-
-}  // namespace
-
 Result<std::shared_ptr<BlockingHttp>, ErrorText> BlockingHttp::make(const HttpEndpoints& endpoints) {
-    auto places = places_of(endpoints);
-    if (!places) return places.error();
-    auto worker = std::make_unique<Worker>();
-    for (auto& [name, place] : *places) worker->places.emplace(name, Place{place.first, place.second});
-    worker->thread = std::thread{[context = &worker->context] { context->run(); }};
-    return std::shared_ptr<BlockingHttp>{new BlockingHttp{std::move(worker)}};
+    auto client = std::make_shared<BlockingHttp>();
+    if (const auto added = client->renew(endpoints); !added) return added.error();
+    return client;
 }
 
-BlockingHttp::BlockingHttp(std::unique_ptr<Worker> worker) : worker_{std::move(worker)} {}
+BlockingHttp::BlockingHttp() : worker_{std::make_unique<Worker>()} {}
 BlockingHttp::~BlockingHttp() = default;
 
 Result<void, ErrorText> BlockingHttp::renew(const HttpEndpoints& endpoints) {
-    const auto places = places_of(endpoints);
-    if (!places) return places.error();
+    std::map<std::string, HttpTarget> targets;
+    for (const auto& [name, endpoint] : endpoints) {
+        auto target = target_of(name, endpoint);
+        if (!target) return target.error();
+        targets.emplace(name, std::move(*target));
+    }
     const std::lock_guard lock{worker_->mutex};
-    for (const auto& [name, place] : *places) {
-        auto& known = worker_->places.try_emplace(name, Place{place.first, place.second}).first->second;
-        // A token for another place is not for this one.
-        if (known.endpoint.url == place.first.url) known.endpoint.fields = place.first.fields;
+    for (const auto& [name, target] : targets) {
+        auto& current = worker_->targets.try_emplace(name, target).first->second.endpoint;
+        // A new URL needs a restart. Its token must not be sent to the old URL.
+        if (current.url == target.endpoint.url) current.fields = target.endpoint.fields;
     }
     return {};
 }
@@ -245,58 +198,30 @@ Result<HttpReply, HttpError> BlockingHttp::get(const HttpCall& call) {
 }
 
 Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, const HttpCall& call) {
-    const auto place = worker_->place(call.endpoint);
-    if (!place)
+    const auto target = worker_->target(call.endpoint);
+    if (!target)
         return HttpError{HttpError::Kind::no_endpoint,
                          "no endpoint named `" + std::string{call.endpoint} + "`"};
 
     const auto begun = steady_clock::now();
-    const auto until = std::min(call.deadline, begun + place->endpoint.timeout);
+    const auto until = std::min(call.deadline, begun + target->endpoint.timeout);
     if (until <= begun) return late();
 
     // Appended to a host, anything else could lead to another one and take the credentials there.
     if (!call.path.empty() && call.path.front() != '/' && call.path.front() != '?')
         return HttpError{HttpError::Kind::unreachable, "a path begins with `/` or `?`"};
-    auto url = url_of(place->endpoint.url + std::string{call.path});
+    auto url = url_of(target->endpoint.url + std::string{call.path});
     if (!url) return HttpError{HttpError::Kind::unreachable, url.error().text};
-    const Ask ask{method, call, std::move(*url), begun, until};
-    return place->trust ? by_tls(*place, ask) : in_clear(*place, ask);
-}
 
-Result<HttpReply, HttpError> BlockingHttp::in_clear(const Place& place, const Ask& ask) {
-    http::Call out{ask.url, std::string{ask.call.body}};
-    out.method = ask.method;
-    if (ask.call.body.empty()) out.fields.clear();
-    out.fields.insert(out.fields.end(), place.endpoint.fields.begin(), place.endpoint.fields.end());
-    out.limit = ask.until - ask.begun;
-    out.answer_limit = ask.call.limit;
-    if (ask.method == "GET") out.repeat = http::Repeat::once;
-
-    using Outcome = Result<http::Answer, http::Failure>;
-    auto* const worker = worker_.get();  // outlives its own thread
-    auto answered = worker->await<Outcome>([worker, out] { return worker->client.exchange(out); }, ask);
-    if (!answered) return answered.error();
-    if (!*answered) return error_of(answered->error());
-    return HttpReply{(*answered)->status, std::move((*answered)->body)};
-}
-
-// A name is looked up where lookups can be abandoned; the rest blocks here, where that is no harm.
-Result<HttpReply, HttpError> BlockingHttp::by_tls(const Place& place, const Ask& ask) {
-    const auto host = ask.url.host;
-    const auto port = ask.url.port;
-    const auto lookup = [&]() -> Result<Endpoints, HttpError> {
-        auto found = worker_->await<Result<Endpoints>>([host, port] { return resolve(host, port); }, ask);
-        if (!found) return found.error();
-        if (!*found) return HttpError{HttpError::Kind::unreachable, "lookup " + host + ": no such host"};
-        return std::move(**found);
-    };
-    TlsCall call{
-        host,           ask.url.place(), request_text(ask.method, ask.url, place.endpoint, ask.call.body),
-        ask.call.limit, ask.until,       ask.call.cancel_fd};
-    if (ask.method == "GET") call.repeat = http::Repeat::once;
-    auto answer = worker_->tls.exchange(place.trust, call, lookup);
-    if (!answer) return answer.error();
-    return HttpReply{answer->status, std::move(answer->body)};
+    http::Call request{std::move(*url), std::string{call.body}};
+    request.method = method;
+    if (call.body.empty()) request.fields.clear();
+    request.fields.insert(request.fields.end(), target->endpoint.fields.begin(), target->endpoint.fields.end());
+    request.limit = until - begun;
+    request.answer_limit = call.limit;
+    request.trust = target->trust;
+    if (method == "GET") request.repeat = http::Repeat::once;
+    return worker_->send(std::move(request), call.cancel_fd, until);
 }
 
 }  // namespace conductor::plugin

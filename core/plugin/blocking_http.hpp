@@ -29,6 +29,7 @@ public:
 
     /// Nothing but a sentence that names the endpoint where a URL cannot be asked.
     [[nodiscard]] static Result<std::shared_ptr<BlockingHttp>, ErrorText> make(const HttpEndpoints& endpoints);
+    BlockingHttp();
     ~BlockingHttp() override;
 
     /// Takes over endpoints that were not there, and the fields of those that have stayed where they were.
@@ -40,12 +41,7 @@ public:
 
 private:
     struct Worker;
-    explicit BlockingHttp(std::unique_ptr<Worker> worker);
     Result<HttpReply, HttpError> exchange(std::string_view method, const HttpCall& call);
-    struct Place;
-    struct Ask;
-    Result<HttpReply, HttpError> in_clear(const Place& place, const Ask& ask);
-    Result<HttpReply, HttpError> by_tls(const Place& place, const Ask& ask);
     std::unique_ptr<Worker> worker_;
 };
 

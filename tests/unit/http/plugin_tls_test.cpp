@@ -10,12 +10,13 @@
 #include <thread>
 #include <vector>
 
+#include "core/http/client.hpp"
 #include "core/plugin/blocking_http.hpp"
-#include "core/plugin/tls_client.hpp"
 #include "tests/unit/http/tls_server.hpp"
 
 using namespace conductor;
 using namespace conductor::plugin;
+using conductor::http::read_tls_url;
 using conductor::test::Certificate;
 using conductor::test::TlsServer;
 using namespace std::chrono_literals;
@@ -56,32 +57,6 @@ bool comes_true(const std::function<bool()>& what) {
     for (int i = 0; i < 5000 && !what(); ++i) std::this_thread::sleep_for(1ms);
     return what();
 }
-
-/// Asked without the port around it, with bounds of the test's own.
-struct Direct {
-    TlsClient client;
-    std::shared_ptr<const TlsTrust> trust;
-    std::uint16_t port;
-
-    Direct(const TlsServer& server, const Certificate& certificate, TlsKeeping keeping)
-        : client{keeping}, trust{*TlsTrust::make(certificate.file())}, port{read_tls_url(server.url())->port} {
-        ::signal(SIGPIPE, SIG_IGN);
-    }
-    std::string ask(const std::shared_ptr<const TlsTrust>& trusted) {
-        TlsCall call;
-        call.host = "127.0.0.1";
-        call.place = "127.0.0.1:" + std::to_string(port);
-        call.request = "GET / HTTP/1.1\r\nHost: x\r\n\r\n";
-        call.answer_limit = 1000;
-        call.until = std::chrono::steady_clock::now() + 10s;
-        const auto here = [this]() -> Result<Endpoints, HttpError> {
-            return Endpoints{{boost::asio::ip::make_address("127.0.0.1"), port}};
-        };
-        const auto answer = client.exchange(trusted, call, here);
-        return answer ? answer->body : answer.error().text;
-    }
-    std::string ask() { return ask(trust); }
-};
 
 std::string complaint(const std::string& url, const std::string& ca) {
     const auto made = BlockingHttp::make({{"node", HttpEndpoint{url, 5s, {}, ca}}});
@@ -173,9 +148,9 @@ TEST_CASE("a connection that the server does not keep is not kept here", "[plugi
                                         "HTTP/1.0 200 OK\r\nContent-Length: 3\r\n\r\nyes",
                                         "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes and more");
     TlsServer server{certificate, answer};
-    Direct direct{server, certificate, {}};
-    CHECK(direct.ask() == "yes");
-    CHECK(direct.client.kept() == 0);
+    const auto http = to(server.url(), certificate.file());
+    for (int i = 0; i < 2; ++i) CHECK(said(ask(*http)) == "yes");
+    CHECK(server.accepted == 2);
 }
 
 TEST_CASE("a kept connection that the server has closed meanwhile is not asked", "[plugin][tls]") {
@@ -204,37 +179,32 @@ TEST_CASE("what may have been carried out over a kept connection is not asked tw
     CHECK(server.accepted == 3);
 }
 
-TEST_CASE("connections that wait for the next exchange are bounded in number and in time", "[plugin][tls]") {
+TEST_CASE("the number of idle TLS connections to one server is limited", "[plugin][tls]") {
+    constexpr int parallel = http::Client::kept_per_place + 2;
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.together = 4}};
-    Direct direct{server, certificate, {.per_place = 2, .in_all = 8, .idle = 10s}};
-    std::vector<std::thread> askers;
+    TlsServer server{certificate, yes, {.together = parallel}};
+    const auto client = to(server.url(), certificate.file(), 20s);
+    std::vector<std::thread> callers(parallel);
     std::atomic<int> good{0};
-    for (int i = 0; i < 4; ++i) askers.emplace_back([&] { good += direct.ask() == "yes" ? 1 : 0; });
-    for (auto& one : askers) one.join();
-    CHECK(good == 4);
-    CHECK(server.accepted == 4);
-    CHECK(direct.client.kept() == 2);
-
-    Direct brief{server, certificate, {.per_place = 2, .in_all = 8, .idle = 0s}};
-    CHECK(brief.ask() == "yes");
-    CHECK(brief.ask() == "yes");
-    CHECK(server.accepted == 6);
-
-    Direct none{server, certificate, {.per_place = 2, .in_all = 0, .idle = 10s}};
-    CHECK(none.ask() == "yes");
-    CHECK(none.client.kept() == 0);
+    for (auto& caller : callers) caller = std::thread{[&] { good += said(ask(*client)) == "yes" ? 1 : 0; }};
+    for (auto& caller : callers) caller.join();
+    CHECK(good == parallel);
+    CHECK(server.accepted == parallel);
+    CHECK(comes_true([&] { return server.closed == 2; }));
 }
 
-TEST_CASE("a connection that one authority vouches for is not lent to who trusts another", "[plugin][tls]") {
+TEST_CASE("an endpoint with another CA does not reuse a verified connection", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     const Certificate other{"IP:127.0.0.1"};
     TlsServer server{certificate, yes};
-    Direct direct{server, certificate, {}};
-    CHECK(direct.ask() == "yes");
-    CHECK(direct.client.kept() == 1);
-    CHECK(direct.ask(*TlsTrust::make(other.file())).starts_with("tls: failed to verify certificate: "));
-    CHECK(direct.client.kept() == 1);
+    const auto client = to(server.url(), certificate.file());
+    REQUIRE(client->renew({{"other", {server.url(), 5s, {}, other.file()}}}).has_value());
+    CHECK(said(ask(*client)) == "yes");
+    HttpCall call;
+    call.endpoint = "other";
+    CHECK(said(client->get(call)).starts_with("tls: failed to verify certificate: "));
+    CHECK(said(ask(*client)) == "yes");
+    CHECK(server.accepted == 2);
 }
 
 TEST_CASE("what is wrong with an endpoint's authority is said with its name", "[plugin][tls]") {
