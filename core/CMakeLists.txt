@@ -1,4 +1,4 @@
-# What every one of our targets is compiled with, and the one way to declare a module.
+# The compiler flags of all targets, and the function that declares a module.
 add_library(conductor_flags INTERFACE)
 target_include_directories(conductor_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(conductor_flags INTERFACE
@@ -56,7 +56,7 @@ function(conductor_rarely_run target)
 endfunction()
 
 # conductor_module(NAME [BATCH n] SOURCES a.cpp … LINK targets …): the static library conductor_NAME. A small BATCH
-# compiles a few sources at a time: what is often touched is compiled again soon.
+# compiles a few sources at a time: a change then rebuilds less.
 function(conductor_module name)
   cmake_parse_arguments(arg "" "BATCH" "SOURCES;LINK" ${ARGN})
   if(NOT arg_BATCH)

@@ -157,7 +157,9 @@ private:
             add(critical, "unstored_blocks", leader_,
                 "The node of " + id + " publishes blocks without storing them, because it is still overridden.",
                 "Restart op-node on " + id + ".");
-        if (report.sequencing != false || !sequencing_.empty() || all_paused()) return;
+        // conductord cannot tell only while its node does not respond.
+        const bool may_sequence = report.sequencing.value_or(!leader_->conductord);
+        if (may_sequence || !sequencing_.empty() || all_paused()) return;
         if (report.paused)
             return add(critical, "leader_paused", leader_,
                        "The leader " + id + " is paused, and no sequencer produces blocks.",

@@ -80,8 +80,10 @@ awaitable<void> query_node(Calls& calls, const http::Endpoint& node, Report& rep
     report.sequencing = co_await calls.flag(node, "admin_sequencerActive");
     const auto status = co_await calls.ask(node, "optimism_syncStatus");
     const auto head = json::View::parse(status)["unsafe_l2"];
-    if (const auto number = head["number"].u64())
-        report.head = Block{*number, head["hash"].string().value_or("")};
+    const auto number = head["number"].u64();
+    const auto hash = head["hash"].string().value_or("");
+    // A node that does not know its head yet reports a hash of zeros.
+    if (number && hash.find_first_not_of("0x") != std::string::npos) report.head = Block{*number, hash};
 }
 
 awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact& contact) {

@@ -1,0 +1,1 @@
+conductor_test(cluster_view SOURCES cluster_view_test.cpp LINK conductor_cluster_view)

@@ -1,0 +1,130 @@
+// The pure parts. tests/integration/conductorctl tests the survey with real conductors.
+#include <catch2/catch.hpp>
+
+#include "core/cluster_view/diagnosis.hpp"
+#include "core/cluster_view/status_page.hpp"
+
+using namespace conductor::cluster_view;
+using Texts = std::vector<std::string>;
+
+namespace {
+
+Cluster healthy_cluster() {
+    Cluster cluster;
+    for (const std::string id : {"a", "b", "c"}) {
+        const Report report{.id = id,
+                            .leader = id == "a",
+                            .leader_id = "a",
+                            .term = 2,
+                            .health = "healthy",
+                            .sequencing = id == "a",
+                            .head = Block{100, "0x01"}};
+        cluster.members.push_back({id, "http://" + id, id + ":50050", true, true, true, report, ""});
+    }
+    return cluster;
+}
+
+Texts codes(const Cluster& cluster) {
+    Texts out;
+    for (const auto& problem : diagnose(cluster))
+        out.push_back((problem.critical ? "!" : "") + problem.code +
+                      (problem.member.empty() ? "" : " " + problem.member));
+    return out;
+}
+
+}  // namespace
+
+TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    REQUIRE(codes(cluster).empty());
+    auto& a = *cluster.members[0].report;
+    auto& b = *cluster.members[1].report;
+    auto& c = *cluster.members[2].report;
+    const auto fix = [&] { return diagnose(cluster).at(0).fix; };
+
+    SECTION("all members are paused") {
+        a.paused = b.paused = c.paused = true;
+        CHECK(codes(cluster) == Texts{"all_paused"});
+        a.sequencing = false;
+        a.health = b.health = c.health = "stalled";
+        CHECK(codes(cluster) == Texts{"!all_paused"});
+        CHECK(fix() == "conductorctl resume --all");
+    }
+    SECTION("the leader is paused") {
+        a.paused = true;
+        a.sequencing = false;
+        CHECK(codes(cluster) == Texts{"!leader_paused a"});
+    }
+    SECTION("the leader's node does not respond, and one follower is behind") {
+        a.sequencing.reset();
+        b.head->number = 100 - tolerated_lag - 1;
+        CHECK(codes(cluster) == Texts{"!no_sequencer a", "behind b"});
+        CHECK(fix() == "conductorctl transfer --to c");
+    }
+    SECTION("an op-conductor without a proxy cannot tell whether it sequences") {
+        a.sequencing.reset();
+        cluster.members[0].conductord = false;
+        CHECK(codes(cluster).empty());
+    }
+    SECTION("two members lead") {
+        b.leader = true;
+        CHECK(codes(cluster) == Texts{"!two_leaders"});
+    }
+    SECTION("an override was forgotten") {
+        c.overridden = true;
+        c.sequencing = true;
+        CHECK(codes(cluster) == Texts{"!two_sequencers c", "overridden c"});
+        CHECK(fix() == "conductorctl override off c");
+    }
+    SECTION("a leader that only the tool cannot reach is no reason for an override") {
+        cluster.members[0].report.reset();
+        cluster.members[1].report.reset();
+        CHECK(codes(cluster) == Texts{"leader_unreachable a", "unreachable a", "unreachable b"});
+        c.leader_id.clear();
+        CHECK(codes(cluster).at(0) == "!no_quorum");
+        CHECK_THAT(fix(), Catch::Contains("conductorctl override on c"));
+    }
+    SECTION("an id is safe to paste and to print") {
+        cluster.members[1].id = "b'; x\x1b";
+        b.paused = true;
+        CHECK(fix() == R"(conductorctl resume 'b'\''; x ')");
+    }
+}
+
+TEST_CASE("the last failover runs from its cause to the next start, with each event once", "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    cluster.members[2].report->events = {{1, 1, "elected", "c", ""}, {2, 1, "sequencer_started", "c", ""}};
+    cluster.members[1].report->events = {
+        {11, 1, "leader_lost", "c", ""}, {19, 2, "new_leader", "a", ""}, {90, 2, "unhealthy", "b", ""}};
+    cluster.members[0].report->events = {{10, 1, "leader_lost", "c", "timeout"},
+                                         {20, 2, "elected", "a", ""},
+                                         {25, 2, "sequencer_started", "a", ""}};
+    Texts steps;
+    for (const auto& event : last_failover(cluster)) steps.push_back(describe(event));
+    CHECK(steps == Texts{"c was lost as leader: timeout", "a was elected", "a started its sequencer"});
+    CHECK(utc_text(86'400'007) == "1970-01-02 00:00:00.007");
+}
+
+TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {
+    auto report = *healthy_cluster().members[0].report;
+    report.servers = {{"a", "a:1", true, ""}, {"b\"", "b:1", false, "http://b:2"}};
+    report.settings = {{"raft.lease-timeout", "500ms"}};
+    report.events = {{5, 2, "elected", "a", "timeout"}};
+    CHECK(read_report(to_json(report)) == report);
+    for (const auto* text : {"", "null", "[]", "{}", R"({"id":"a","leader":"yes","paused":false})"})
+        CHECK_FALSE(read_report(text));
+}
+
+TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {
+    const std::string markup{"<img src=x>"};
+    auto cluster = healthy_cluster();
+    auto& member = cluster.members[1];
+    auto& report = *member.report;
+    member.id = member.address = report.version = report.health = report.health_reason = report.not_ready =
+        markup;
+    report.events = {{1, 1, markup, markup, markup}, {2, 2, "elected", markup, markup}};
+    cluster.members[2].report.reset();
+    cluster.members[2].error = cluster.members[2].rpc = markup;
+    CHECK_THAT(status_page(cluster, markup, 0),
+               Catch::Contains("&#60;img src=x&#62;") && !Catch::Contains("<img"));
+}
