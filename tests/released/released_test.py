@@ -1,0 +1,146 @@
+#!/usr/bin/python3
+"""Everything that version 0.1 (commit 93d3dcc) offered and stored must keep working.
+
+The folder 0.1 is a record of that version and never changes: its flags, TOML keys, RPC methods, metrics and log events,
+the sources of its SDK, and a data directory that it wrote (sole voter seq-1, paused, head 15)."""
+import json
+import os
+import re
+import socket
+import subprocess
+import tempfile
+import time
+import unittest
+import urllib.request
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+RECORD = ROOT / "tests/released/0.1"
+BIN = Path(os.environ.get("CONDUCTOR_BIN", ROOT / "build/release/bin"))
+EXAMPLES = ["disk_space.cpp", "node_peers.cpp", "load.c", "memory_driver.cpp", "preferred.cpp", "devnet.cpp"]
+
+
+def recorded(name):
+    return (RECORD / name).read_text().splitlines()
+
+
+def run(*command, **variables):
+    return subprocess.run(command, env={"PATH": os.environ["PATH"], **variables}, stdout=subprocess.PIPE,
+                          stderr=subprocess.STDOUT, text=True, timeout=300)
+
+
+def free_ports(count):
+    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
+    ports = [each.getsockname()[1] for each in sockets]
+    for each in sockets:
+        each.close()
+    return ports
+
+
+def fetch(port, path, body=None):
+    request = urllib.request.Request(f"http://127.0.0.1:{port}{path}", body, {"Content-Type": "application/json"})
+    with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(request, timeout=30) as response:
+        return response.read().decode()
+
+
+class Released(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
+        for archive in ("data-1.tar.gz", "sdk-sources.tar.gz"):
+            subprocess.run(["tar", "-xf", RECORD / archive, "--no-same-owner", "-C", cls.work], check=True)
+        os.umask(0o022)  # the daemon refuses a library that other users may write
+        (cls.work / "plugins").mkdir()
+        for source in EXAMPLES:
+            compiler = ["gcc"] if source.endswith(".c") else ["g++", "-std=c++17", "-fno-gnu-unique"]
+            subprocess.run([*compiler, "-shared", "-fPIC", "-fvisibility=hidden", "-Iinclude", f"examples/{source}",
+                            "-Wl,-z,now,-z,relro,-z,nodelete,--version-script=plugin.map",
+                            "-o", f"plugins/{Path(source).stem}.so"], cwd=cls.work, check=True)
+
+    def start(self, *command):
+        process = subprocess.Popen([str(word) for word in command], env={}, stdout=subprocess.DEVNULL)
+        self.addCleanup(process.wait)
+        self.addCleanup(process.kill)
+        return process
+
+    def eventually(self, check):
+        """Repeats the assertions of `check` until they hold, for 60 s at most."""
+        deadline = time.monotonic() + 60
+        while time.monotonic() < deadline:
+            try:
+                return check()
+            except (OSError, AssertionError):
+                time.sleep(0.1)
+        return check()
+
+    def test_flags_and_variables_accept_their_old_defaults(self):
+        refusal = "not defined|Unknown env var|could not parse|invalid value"
+        check = (BIN / "conductord", "--check-config", "--config=")
+        self.assertRegex(run(*check, "--no-such-flag=1").stdout, refusal)
+        self.assertRegex(run(*check, OP_CONDUCTOR_NO_SUCH_VARIABLE="1").stdout, refusal)
+        for line in recorded("flags.txt"):
+            flag, default, variable = re.fullmatch(r"(--[^ (]+)(?: value)?(?:\(default: (.*?)\))?(?:\(\$(\w+)\))?", line).groups()
+            if flag in ("--check-config", "--config", "--help", "--version"):
+                continue
+            value = "1" if default is None else default.strip('"')
+            with self.subTest(flag):
+                self.assertNotRegex(run(*check, f"{flag}={value}").stdout, refusal)
+                if variable:
+                    self.assertNotRegex(run(*check, **{variable: value}).stdout, refusal)
+
+    def test_toml_keys_are_valid(self):
+        done = run(BIN / "conductord", "--check-config", f"--config={RECORD / 'keys.toml'}")
+        self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_log_events_are_in_the_code_and_in_the_manual(self):
+        code = "".join(path.read_text() for folder in ("core", "plugins") for path in (ROOT / folder).rglob("*pp"))
+        manual = (ROOT / "docs/log-events.md").read_text()
+        self.assertEqual([event for event in recorded("events.txt") if f'"{event}"' not in code], [])
+        events = {*recorded("events.txt"), *re.findall(r'\{"event",\s*"(\w+)"', code)}
+        self.assertEqual(sorted(event for event in events if f"`{event}`" not in manual), [])
+
+    def test_old_plugins_of_every_kind_pass_validation(self):
+        for name in (Path(source).stem for source in EXAMPLES):
+            options = ["--set", "path=/"] if name == "disk_space" else []
+            done = run(BIN / "conductorctl", "plugin", "validate", self.work / f"plugins/{name}.so", *options)
+            self.assertEqual(done.returncode, 0, done.stdout)
+
+    def test_old_data_opens_and_every_method_and_metric_is_served(self):
+        rpc, raft, metrics, node, engine, control = free_ports(6)
+        config = self.work / "conductord.toml"
+        config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/plugins"]\n'
+                          '[[health]]\nname = "disk"\nplugin = "org.example.disk-space"\n'
+                          'options = { path = "/", min_free = "1MiB" }\n')
+        self.start(BIN / "simnode", "--cl-port", node, "--el-port", engine, "--control-port", control,
+                   "--conductor", f"http://127.0.0.1:{rpc}", "--genesis-time", 1780000000)
+        daemon = self.start(
+            BIN / "conductord", f"--config={config}", "--raft.server.id=seq-1", f"--raft.storage.dir={self.work}/d",
+            "--paused.persist", "--rpc.addr=127.0.0.1", f"--rpc.port={rpc}", "--rpc.enable-admin", f"--consensus.port={raft}",
+            f"--node.rpc=http://127.0.0.1:{node}", f"--execution.rpc=http://127.0.0.1:{engine}",
+            "--healthcheck.interval=1", "--healthcheck.unsafe-interval=5", "--healthcheck.min-peer-count=1",
+            "--metrics.enabled", "--metrics.addr=127.0.0.1", f"--metrics.port={metrics}")
+
+        def call(method):
+            return json.loads(fetch(rpc, "/", json.dumps({"jsonrpc": "2.0", "id": 1, "method": method}).encode()))
+
+        def missing_metrics():
+            return set(recorded("metrics.txt")) - set(re.findall("# TYPE (.*)", fetch(metrics, "/metrics")))
+
+        self.eventually(lambda: self.assertTrue(call("conductor_leader")["result"]))
+        self.eventually(lambda: self.assertIn('unsafe_head_number{source="fsm"} 15\n', fetch(metrics, "/metrics")))
+        self.assertTrue(call("conductor_paused")["result"])
+        self.eventually(lambda: self.assertIn(("org.example.disk-space", "healthy"), [
+            (check["plugin"], check["verdict"]) for check in call("conductor_healthReport")["result"]["checks"]]))
+        for command in ("plugin list", "profile list", "profile show op-mainnet", "profile diff op-mainnet", "reload"):
+            done = run(BIN / "conductorctl", *command.split(), CONDUCTORCTL_RPC=f"http://127.0.0.1:{rpc}")
+            self.assertEqual(done.returncode, 0, done.stdout)
+        for method in recorded("methods.txt"):
+            if method != "conductor_stop":
+                self.assertNotEqual(call(method).get("error", {}).get("code"), -32601, method)
+        self.eventually(lambda: self.assertEqual(missing_metrics(), set()))
+        call("conductor_stop")
+        self.assertEqual(daemon.wait(60), 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
