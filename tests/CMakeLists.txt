@@ -1,5 +1,5 @@
-# A test runs about once for each time it is compiled; what runs for hours (bench, sim) says -O2 again. Where a test
-# failed Catch2 says itself; the sanitizers' presets keep line numbers.
+# A test runs about once for each compilation, so it is barely optimised; bench and sim set -O2 themselves. Catch2 prints
+# the line of a failure without debug information. The sanitizer presets keep line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g0>")
 set(CONDUCTOR_NOT_OPTIMISED $<$<CONFIG:RelWithDebInfo>:-O0>)
 
@@ -12,7 +12,7 @@ add_library(conductor_test_main INTERFACE)
 target_link_libraries(conductor_test_main INTERFACE Catch2::Catch2WithMain conductor_test_checkout conductor_flags)
 target_compile_definitions(conductor_test_main INTERFACE CATCH_CONFIG_FAST_COMPILE)
 
-# What tests of whole programs share: child processes, HTTP.
+# For tests of whole programs: child processes, HTTP.
 add_library(conductor_test_support STATIC support/conductor_daemon.cpp support/daemon_process.cpp support/http_client.cpp
   support/notify_socket.cpp
   support/simnode_process.cpp)
@@ -25,7 +25,7 @@ target_link_libraries(conductor_test_blocks PUBLIC conductor_payload ZLIB::ZLIB)
 add_library(conductor_test_account STATIC support/commit_account.cpp)
 target_link_libraries(conductor_test_account PUBLIC conductor_test_support conductor_test_blocks conductor_storage)
 
-# Whole groups of them, and what goes wrong between their hosts.
+# Clusters of real daemons, and faults between their hosts.
 add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
 conductor_unity(conductor_test_sites 0)
@@ -33,7 +33,7 @@ conductor_unity(conductor_test_sites 0)
 # conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
 # Its sources are compiled as one unit, since reading Catch2 and Asio costs more than compiling a test; so names in
-# anonymous namespaces are the program's, and what two files need stands in a header of theirs.
+# anonymous namespaces are the program's, and shared helpers belong in a header.
 function(conductor_test name)
   cmake_parse_arguments(arg "COMPUTES" "" "SOURCES;LINK;LABELS" ${ARGN})
   add_executable(test_${name} ${arg_SOURCES})
@@ -43,7 +43,7 @@ function(conductor_test name)
   endif()
   target_link_libraries(test_${name} PRIVATE conductor_test_main ${arg_LINK})
   add_test(NAME ${name} COMMAND test_${name} "~[slow]")
-  # This ends a hang and judges no speed: machines are slow, or busy with something else.
+  # The timeout only ends a hang. It is long because a machine may be slow or busy.
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "${arg_LABELS}")
 endfunction()
 

@@ -1,4 +1,4 @@
-// Comments and pages cite only what is in this tree. A reader must be able to look up every page, heading and
+// Comments and pages cite only pages of this tree. A reader must be able to look up every page, heading and
 // number that a sentence names.
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -15,15 +15,6 @@ using conductor::pattern::matches;
 using conductor::pattern::replaced;
 
 namespace {
-
-// Folders whose comments still cite section numbers of documents that are not here. Take a folder out when its
-// comments are clean. Never add one.
-const std::vector<std::string> not_clean_yet{
-    "core/config/",    "core/control/", "core/daemon/",      "core/http/",         "core/metrics/",
-    "core/payload/",   "core/plugin/",  "core/peer_status/", "core/raft/",         "core/rpc/",
-    "core/runtime/",   "plugins/",      "tests/bench/",      "tests/integration/", "tests/model/",
-    "tests/scenario/", "tests/sim/",    "tests/simnode/",    "tests/support/",     "tests/unit/",
-};
 
 // Recorded answers, and headers that are frozen.
 bool is_foreign(const std::string& path) {
@@ -58,7 +49,7 @@ std::set<std::string> listed_numbers() {
     return numbers;
 }
 
-// What this line cites and a reader cannot find.
+// The citations of this line that have no target.
 std::vector<std::string> lost_citations(const SourceFile& file, const std::string& line,
                                         const std::set<std::string>& listed) {
     std::vector<std::string> found;
@@ -135,26 +126,17 @@ std::string without_code(const std::string& text) {
 TEST_CASE("no comment or page cites a number that this tree does not explain", "[architecture][citations]") {
     const auto listed = listed_numbers();
     std::vector<std::string> lost;
-    std::set<std::string> still_needed;
     for (const auto& file : all_texts()) {
-        const auto allowed = std::ranges::find_if(
-            not_clean_yet, [&](const std::string& folder) { return file.path.starts_with(folder); });
         bool example = false;  // between ``` of a page
         for (std::size_t i = 0; i < file.lines.size(); ++i) {
             if (file.lines[i].starts_with("```")) example = !example;
             if (example) continue;
-            for (const auto& citation : lost_citations(file, file.lines[i], listed)) {
-                if (allowed != not_clean_yet.end())
-                    still_needed.insert(*allowed);
-                else
-                    lost.push_back(file.path + ":" + std::to_string(i + 1) + ": " + citation);
-            }
+            for (const auto& citation : lost_citations(file, file.lines[i], listed))
+                lost.push_back(file.path + ":" + std::to_string(i + 1) + ": " + citation);
         }
     }
     CAPTURE(lost);
     CHECK(lost.empty());
-    for (const auto& folder : not_clean_yet)
-        if (!still_needed.contains(folder)) WARN(folder << " is clean: take it out of not_clean_yet");
 }
 
 TEST_CASE("every page and heading of docs that a comment or page names exists", "[architecture][citations]") {

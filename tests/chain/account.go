@@ -2,7 +2,7 @@ package main
 
 import "time"
 
-// account compares every block of every node, stops all conductors in order, and so ends the story.
+// account compares every block of every node, stops all conductors in order.
 func (g *Group) account() {
 	height := g.hosts[0].height()
 	for _, h := range g.hosts[1:] {

@@ -51,7 +51,7 @@ func (h *Host) raftFolder() string { return h.stage.path("raft-" + h.id) }
 
 func (h *Host) leads() bool { return h.conductor.runs() && says(h.conductorURL(), "conductor_leader") }
 
-// tell is an operator's order to the conductor.
+// tell makes an operator's call to the conductor.
 func (h *Host) tell(order string, params ...any) {
 	ask[any](h.conductorURL(), "conductor_"+order, params...)
 }

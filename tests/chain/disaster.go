@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// disaster: two of three hosts are gone, and the third goes on alone, on the word of an operator. Then they come back.
+// disaster: two of three hosts are gone, and the third continues alone under an override. Then they come back.
 func (g *Group) disaster() {
 	last := g.sequencer()
 	lost := slices.DeleteFunc(slices.Clone(g.hosts), func(h *Host) bool { return h == last })
@@ -24,7 +24,7 @@ func (g *Group) disaster() {
 	}
 	say("disaster: %s and %s are gone, conductors, op-node and op-geth", lost[0].id, lost[1].id)
 	begin := time.Now()
-	g.stage.await(last.id+" to give up", patience, func() bool { return !last.leads() && !last.sequences() })
+	g.stage.await(last.id+" to give up", timeLimit, func() bool { return !last.leads() && !last.sequences() })
 	say("  %s has no quorum: after %.1f s it leads no more and has stopped its node", last.id, time.Since(begin).Seconds())
 	last.engine.stop() // it remembers the refused block, and would make the same again
 	last.startEngine()
@@ -60,7 +60,7 @@ func (g *Group) override(h *Host) {
 func (g *Group) undo(h *Host) {
 	head := ask[string](h.nodeURL(), "admin_stopSequencer")
 	g.step("  undone: its op-node is started again; conductor_overrideLeader [false] and conductor_resume", func() {
-		h.node.stop() // only so does it forget its override
+		h.node.stop() // only a restart ends its override
 		g.revive(h)
 		h.tell("overrideLeader", false)
 		h.tell("resume")
@@ -73,10 +73,10 @@ func (g *Group) undo(h *Host) {
 	say("  the chain goes on above what was made under the override")
 }
 
-// grow awaits blocks of a sequencer that no group stands behind.
+// grow awaits blocks of a sequencer that runs without a cluster.
 func (g *Group) grow(h *Host) {
 	const blocks = 5
 	from := h.height()
-	g.stage.await("blocks of "+h.id, patience, func() bool { return h.height() >= from+blocks })
+	g.stage.await("blocks of "+h.id, timeLimit, func() bool { return h.height() >= from+blocks })
 	say("  %s sequences: blocks %d to %d", h.id, from+1, from+blocks)
 }

@@ -9,12 +9,12 @@ import (
 )
 
 // The least that op-node needs to be a sequencer: every fork from the first block on, no deposits, no batcher, and one
-// contract on L1, which says by its storage who signs the blocks that nodes send to each other.
+// contract on L1, which holds the signer of the blocks that nodes send to each other.
 
 type object = map[string]any
 
 const (
-	// The first account of the mnemonic "test test … junk", known to everybody.
+	// The first account of the mnemonic "test test … junk", a public test key.
 	signer    = "f39fd6e51aad88f6f4ce6ab8827279cfffb92266"
 	signerKey = "ac0974bec39a17e36ba4a6b4d238ff944bacb478cbed5efcae784d7bf4f2ff80"
 
@@ -101,7 +101,7 @@ func (s *Stage) write(name string, content any) string {
 	return s.path(name)
 }
 
-// Block is what an execution engine says of one.
+// Block is a block as an execution engine reports it.
 type Block struct {
 	Number, Timestamp, Size quantity
 	Hash                    string

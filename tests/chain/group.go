@@ -13,13 +13,13 @@ type Group struct {
 	witness Witness
 }
 
-const patience = 40 * time.Second // for whatever the group has to do by itself, on a busy machine
+const timeLimit = 40 * time.Second // for any automatic reaction of the cluster, on a busy machine
 
 // found lets the first conductor begin a group of its own, and takes in the others, all as op-conductor's runbook says.
 func (g *Group) found() {
 	leader := g.hosts[0]
 	leader.startConductor(true, "OP_CONDUCTOR_RAFT_BOOTSTRAP=true")
-	g.stage.await("a group of one", patience, leader.leads)
+	g.stage.await("a group of one", timeLimit, leader.leads)
 	ask[any](leader.nodeURL(), "admin_startSequencer", leader.newest().Hash)
 	for _, h := range g.hosts[1:] {
 		h.startConductor(true)
@@ -28,10 +28,10 @@ func (g *Group) found() {
 	for _, h := range g.hosts {
 		h.tell("resume")
 	}
-	g.stage.await("the chain to reach the present", patience, func() bool {
+	g.stage.await("the chain to reach the present", timeLimit, func() bool {
 		return time.Since(leader.newest().time()) < 2*blockTime*time.Second
 	})
-	g.stage.await("the others to follow", patience, func() bool { return g.follows(leader.height()) })
+	g.stage.await("the others to follow", timeLimit, func() bool { return g.follows(leader.height()) })
 	say("a group of %s, and a chain without a gap", strings.Join(g.stage.members, ", "))
 }
 
@@ -39,10 +39,10 @@ func (g *Group) has(kind string) bool {
 	return slices.ContainsFunc(g.hosts, func(h *Host) bool { return h.kind == kind })
 }
 
-// leaderBut awaits one that is not `old`.
+// leaderBut waits for a leader other than `old`.
 func (g *Group) leaderBut(old *Host) *Host {
 	var found *Host
-	g.stage.await("a leader", patience, func() bool {
+	g.stage.await("a leader", timeLimit, func() bool {
 		for _, h := range g.hosts {
 			if h != old && h.leads() {
 				found = h
@@ -64,7 +64,7 @@ func (g *Group) step(what string, do func()) {
 		do()
 		leader = g.sequencer()
 		from = leader.height()
-		g.stage.await("new blocks on every node", patience, func() bool { return g.follows(from + blocks) })
+		g.stage.await("new blocks on every node", timeLimit, func() bool { return g.follows(from + blocks) })
 	})
 	say("  %s sequences, blocks %d to %d are on every node; the newest was never older than %.2f s", leader.id, from+1,
 		from+blocks, age.Seconds())
@@ -73,10 +73,10 @@ func (g *Group) step(what string, do func()) {
 	}
 }
 
-// sequencer awaits that there is one, and where the leader is.
+// sequencer waits until exactly one node sequences, and on the leader's host.
 func (g *Group) sequencer() *Host {
 	var found *Host
-	g.stage.await("one sequencer, where the leader is", patience, func() bool {
+	g.stage.await("one sequencer, where the leader is", timeLimit, func() bool {
 		found = nil
 		for _, h := range g.hosts {
 			if !h.conductor.runs() || !h.node.runs() {
@@ -95,7 +95,7 @@ func (g *Group) sequencer() *Host {
 	return found
 }
 
-// follows: whether every host that is whole has that block, and is called healthy; who is not gives the lead back.
+// follows: whether every running host has that block and is healthy; an unhealthy one would return leadership.
 func (g *Group) follows(height uint64) bool {
 	for _, h := range g.hosts {
 		if h.node.runs() && h.engine.runs() && h.height() < height {

@@ -6,14 +6,14 @@ import (
 	"time"
 )
 
-// Host is what stands on one machine: a sequencer, that is op-node above its op-geth, and its conductor.
+// Host is one machine: a sequencer, that is op-node above its op-geth, and its conductor.
 type Host struct {
 	id, kind  string // of the conductor
 	mixed     bool   // whether op-conductors are in the group, or will be
 	stage     *Stage
 	l1        string
 	peers     string // where each conductor answers
-	witnessed string // where its own does, for op-node
+	witnessed string // the URL that its op-node uses for the conductor
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
@@ -28,8 +28,8 @@ func (s *Stage) host(id, l1 string) *Host {
 func (h *Host) nodeURL() string { return url(h.nodeRPC) }
 
 func (h *Host) startNode() {
-	// Without a boot node op-node takes those of OP Mainnet; this one is nobody.
-	const nobody = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
+	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
+	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
 		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
 	own := h.stage.path("node-" + h.id)
 	if err := os.MkdirAll(own, 0o755); err != nil {
@@ -41,7 +41,7 @@ func (h *Host) startNode() {
 		"--l2="+url(h.engineAuth), "--l2.jwt-secret="+h.stage.path("jwt"), "--l2.enginekind=geth",
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
-		"--p2p.bootnodes="+nobody, "--p2p.ban.peers=false", "--p2p.priv.path="+own+"/p2p-key",
+		"--p2p.bootnodes="+unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path="+own+"/p2p-key",
 		"--p2p.discovery.path="+own+"/discovery", "--p2p.peerstore.path="+own+"/peers", "--p2p.sequencer.key="+signerKey,
 		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
 		"--conductor.enabled", "--conductor.rpc="+h.witnessed,
@@ -54,7 +54,7 @@ func (h *Host) sequences() bool { return says(h.nodeURL(), "admin_sequencerActiv
 
 func (h *Host) everything() []*Process { return []*Process{h.conductor, h.node, h.engine} }
 
-// revive starts whatever does not run of these hosts.
+// revive starts the stopped processes of these hosts.
 func (g *Group) revive(hosts ...*Host) {
 	for _, h := range hosts {
 		if !h.engine.runs() {

@@ -3,7 +3,7 @@ package main
 import "time"
 
 // load keeps some transactions in every engine's pool. Each gets all of them from here: pools do not tell each other, and
-// whoever leads next has to know what the last leader has not taken.
+// the next leader needs those that the last one has not included.
 func (g *Group) load() {
 	for _, h := range g.hosts {
 		go func() {
@@ -21,7 +21,7 @@ func (g *Group) burst() {
 	}
 }
 
-// fill sees to it that so many transactions wait; new ones have so many bytes. What fails is made good the next time.
+// fill sees to it that so many transactions wait; new ones have so many bytes. The next call repeats a failed one.
 func (h *Host) fill(waiting uint64, bytes int) {
 	included, err := h.transactions("latest")
 	sent, missing := h.transactions("pending")

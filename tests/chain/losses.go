@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// loseTheLeader kills parts of the leading host without a word, and brings them back.
+// loseTheLeader kills parts of the leading host with SIGKILL, and restarts them.
 func (g *Group) loseTheLeader() {
 	for _, loss := range []struct {
 		what string

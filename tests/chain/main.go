@@ -1,5 +1,5 @@
-// Chain lets conductord do its work where it will do it: beside three real op-node with their op-geth, on a chain of its
-// own above an L1 of its own, in one group with op-conductor. It tells what happens, a line an event, and ends with 0
+// Chain runs conductord beside three real op-node with their op-geth, on a chain of its
+// own above an L1 of its own, in one group with op-conductor. It prints a line for each event, and ends with 0
 // only if every wait was short enough and all nodes have one and the same chain.
 package main
 

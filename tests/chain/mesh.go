@@ -7,7 +7,7 @@ import (
 )
 
 // connect makes op-nodes and engines know each other; blocks travel between the former, and gaps are filled by both.
-// What is connected already stays so.
+// Existing connections stay.
 func (g *Group) connect() {
 	for _, from := range g.hosts {
 		for _, to := range g.hosts {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// What operators do on purpose, while blocks flow.
+// Planned operations, while blocks flow.
 
 // migrate exchanges one conductor after another, by the steps of docs/install.md.
 func (g *Group) migrate(become []string) {
@@ -47,7 +47,7 @@ func (g *Group) exchange(h *Host, kind string) {
 	h.tell("resume")
 }
 
-// handRound gives the lead to each in turn, and so back to whom it came from; each time while large blocks are made.
+// handRound transfers leadership to each member in turn, and back to the first; each time while large blocks are made.
 func (g *Group) handRound() {
 	first := g.sequencer()
 	for i := range g.hosts {
@@ -56,7 +56,7 @@ func (g *Group) handRound() {
 		g.step(fmt.Sprintf("%s hands the lead to %s", from.id, to.id), func() {
 			g.burst()
 			from.tell("transferLeaderToServer", to.id, to.raftAddress())
-			g.stage.await(to.id+" to lead", patience, to.leads)
+			g.stage.await(to.id+" to lead", timeLimit, to.leads)
 		})
 	}
 }

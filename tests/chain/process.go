@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Process is one life of a program. All lives of one name write to one log.
+// Process is one run of a program. All runs of one name write to one log.
 type Process struct {
 	name  string
 	cmd   *exec.Cmd

@@ -25,7 +25,7 @@ func (s *Stage) open() {
 	s.lastPort = 10000 + os.Getpid()*31%20000 // runs beside each other look in different places
 }
 
-// close ends everything; nobody wants what is written from here on.
+// close ends everything; later output is discarded.
 func (s *Stage) close(keep bool) {
 	for _, p := range s.processes {
 		p.kill()
@@ -54,7 +54,7 @@ func url(port int) string     { return "http://" + address(port) }
 func (s *Stage) path(name string) string    { return filepath.Join(s.dir, name) }
 func (s *Stage) program(name string) string { return filepath.Join(s.programs, name) }
 
-// await fails when `done` does not come true in time, or a process ends that nobody asked to.
+// await fails when `done` does not come true in time, or a process ends unexpectedly.
 func (s *Stage) await(what string, limit time.Duration, done func() bool) {
 	for end := time.Now().Add(limit); !done(); time.Sleep(50 * time.Millisecond) {
 		for _, p := range s.processes {
@@ -68,7 +68,7 @@ func (s *Stage) await(what string, limit time.Duration, done func() bool) {
 	}
 }
 
-// printLogs shows how the logs end of those who decide: conductors and op-nodes.
+// printLogs prints the last log lines of the conductors and op-nodes.
 func (s *Stage) printLogs() {
 	const lines, columns = 6, 240
 	logs, _ := filepath.Glob(s.path("*-seq-?.log"))

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// surprise: what no plan has, and nobody is lost by.
+// surprise causes unplanned faults that lose no host.
 func (g *Group) surprise() {
 	old := g.sequencer()
 	g.step(fmt.Sprintf("admin_stopSequencer at the op-node of %s, which leads", old.id), func() {

@@ -11,7 +11,7 @@ func say(format string, arguments ...any) {
 	fmt.Printf("%6.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, arguments...))
 }
 
-// failure ends the story from wherever it is told: what has gone wrong once makes all that follows meaningless.
+// failure ends the run at once, because later steps depend on earlier ones.
 type failure string
 
 func fail(format string, arguments ...any) { panic(failure(fmt.Sprintf(format, arguments...))) }

@@ -2,7 +2,7 @@ package main
 
 import "time"
 
-// oldestHead is the greatest age that the newest block of the chain had while `during` ran, for somebody who asks every
+// oldestHead is the greatest age that the newest block of the chain had while `during` ran, for a client that asks every
 // node. In a healthy chain that is one block's time.
 func (g *Group) oldestHead(during func()) time.Duration {
 	end, oldest := make(chan struct{}), make(chan time.Duration)
@@ -32,7 +32,7 @@ func (g *Group) ageOfHead() time.Duration {
 		}
 	}
 	if newest.IsZero() {
-		return 0 // nobody has answered; the next look will tell
+		return 0 // no node has responded yet
 	}
 	return time.Since(newest)
 }

@@ -66,7 +66,7 @@ func (w *Witness) hear(h *Host, question, answer []byte) {
 	w.blocks = append(w.blocks, block)
 }
 
-// check compares what was acknowledged, up to this height, with the chain of a host, and returns how many blocks it was.
+// check compares the acknowledged blocks, up to this height, with the chain of a host, and returns how many blocks it was.
 func (w *Witness) check(h *Host, height uint64) int {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
