@@ -107,7 +107,7 @@ groups:
         annotations:
           summary: 'The node of {{ $labels.instance }} publishes blocks without storing them; restart op-node'
       - alert: StorageAlmostFull
-        expr: op_conductor_storage_free_bytes < 0.1 * op_conductor_storage_log_bytes or op_conductor_storage_free_bytes < 32 * 2^20
+        expr: op_conductor_storage_free_bytes < 0.1 * op_conductor_storage_log_bytes or op_conductor_storage_free_bytes < 16 * 2^20
         for: 1m
         labels: {severity: warning}
         annotations:
