@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.hpp"
 #include "core/config/validate.hpp"
 
 namespace conductor::config {

@@ -1,5 +1,5 @@
-// The effective configuration as one JSON text, for the log and the admin RPC. No secret leaves: URLs are
-// masked, plugin options are left out. Pure.
+// The effective configuration as JSON, for the log and the admin RPC. It contains no secrets: URLs are masked
+// and plugin options are omitted. Pure.
 #pragma once
 
 #include <string>

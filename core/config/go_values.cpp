@@ -7,18 +7,12 @@
 #include "core/base/check.hpp"
 #include "core/base/go_duration.hpp"
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::config {
 namespace {
 
 constexpr std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
-
-std::string lower(std::string_view text) {
-    std::string out{text};
-    for (auto& c : out)
-        if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return out;
-}
 
 ValueError strconv(std::string_view function, std::string_view kind, std::string_view text, bool in_range) {
     const std::string what = in_range ? "invalid syntax" : "value out of range";
@@ -30,64 +24,37 @@ ValueError generic(std::string text) {
     return {{}, text, text};
 }
 
-int digit_of(char c) noexcept {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'z') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'Z') return c - 'A' + 10;
-    return 99;
-}
-
-// Underscores stand between digits, or between a base prefix and a digit, and only where the base is a prefix's
-// business, which it always is here.
-bool underscores_in_place(std::string_view text, bool prefixed) noexcept {
-    char before = prefixed ? '0' : '^';
-    for (const char c : text) {
-        if (c == '_') {
-            if (before != '0') return false;
-            before = '_';
-        } else {
-            before = '0';
-        }
-    }
-    return before != '_';
-}
-
 enum class Magnitude : std::uint8_t { fine, syntax, range };
 
 Magnitude parse_magnitude(std::string_view text, std::uint64_t& value) {
     std::uint64_t base = 10;
-    bool prefixed = false;
     if (text.starts_with('0') && text.size() > 1) {
-        const char mark = lower(text.substr(1, 1)).front();
+        const char mark = text::lower(text.substr(1, 1)).front();
         base = mark == 'x' ? 16 : mark == 'b' ? 2 : 8;
-        prefixed = true;
         const bool letter = mark == 'x' || mark == 'b' || mark == 'o';
         if (letter && text.size() < 3) return Magnitude::syntax;
         text.remove_prefix(letter ? 2 : 1);
     }
-    bool too_large = false;
     value = 0;
     for (const char c : text) {
         if (c == '_') continue;
-        const auto digit = static_cast<std::uint64_t>(digit_of(c));
+        const auto digit = static_cast<std::uint64_t>(text::hex_digit(c));  // -1 exceeds every base
         if (digit >= base) return Magnitude::syntax;
-        // Go stops at the first digit too many, whatever follows.
-        if (too_large || value > (most - digit) / base) return Magnitude::range;
+        // Go reports an overflow even if an invalid character follows.
+        if (value > (most - digit) / base) return Magnitude::range;
         value = value * base + digit;
     }
-    const bool any_digit = std::ranges::any_of(text, [](char c) { return c != '_'; });
-    if ((!any_digit && !prefixed) || !underscores_in_place(text, prefixed)) return Magnitude::syntax;
-    return Magnitude::fine;
+    // An underscore must stand between two digits, or between the base prefix and a digit.
+    const bool misplaced = text.ends_with('_') || text.find("__") != std::string_view::npos ||
+                           (base == 10 && text.starts_with('_'));
+    return text.empty() || misplaced ? Magnitude::syntax : Magnitude::fine;
 }
 
 Result<Value, ValueError> parse_choice(const Option& option, std::string_view text) {
     const bool any_case = option.name == "log.level";
-    const auto word = any_case ? lower(text) : std::string{text};
-    for (auto rest = option.choices; !rest.empty();) {
-        const auto choice = rest.substr(0, rest.find(' '));
+    const auto word = any_case ? text::lower(text) : std::string{text};
+    for (const auto choice : text::split(option.choices, ' '))
         if (choice == word) return Value{word};
-        rest.remove_prefix(std::min(rest.size(), choice.size() + 1));
-    }
     if (option.name == "log.level") return generic("unknown level: " + std::string{text});
     if (option.name == "log.format") return generic("unrecognized log-format: " + go_quote(text));
     if (option.name == "pprof.type") return generic("unknown profile type: " + go_quote(text));
@@ -104,7 +71,7 @@ Result<Value, ValueError> parse_seconds(std::string_view text) {
     }
     const auto go = parse_go_duration(text);
     if (go && go->count() >= 0) return Value{*go};
-    return bare.error();  // Go knows numbers only, and its complaint is the one to give
+    return bare.error();  // op-conductor accepts only numbers, so use its error text
 }
 
 Result<Value, ValueError> parse_duration(std::string_view text) {
@@ -113,15 +80,10 @@ Result<Value, ValueError> parse_duration(std::string_view text) {
     return Value{*value};
 }
 
-std::vector<std::string> split(std::string_view text) {
+std::vector<std::string> parse_list(std::string_view text) {
     std::vector<std::string> out;
-    while (!text.empty()) {
-        auto word = text.substr(0, text.find(','));
-        text.remove_prefix(std::min(text.size(), word.size() + 1));
-        while (word.starts_with(' ')) word.remove_prefix(1);
-        while (word.ends_with(' ')) word.remove_suffix(1);
-        if (!word.empty()) out.emplace_back(word);
-    }
+    for (const auto part : text::split(text, ','))
+        if (const auto word = text::trim(part); !word.empty()) out.emplace_back(word);
     return out;
 }
 
@@ -210,7 +172,7 @@ Result<Value, ValueError> parse_value(const Option& option, std::string_view tex
         case Type::choice:
             return parse_choice(option, text);
         case Type::list:
-            return Value{split(text)};
+            return Value{parse_list(text)};
     }
     CONDUCTOR_CHECK(false && "a type outside the enumeration");
     return Value{};
@@ -229,9 +191,7 @@ std::string write_value(const Option& option, const Value& value) {
             return std::to_string(time->count() / second);
         return go_duration(*time);
     }
-    std::string out;
-    for (const auto& word : std::get<std::vector<std::string>>(value)) out += (out.empty() ? "" : ",") + word;
-    return out;
+    return text::join(std::get<std::vector<std::string>>(value), ",");
 }
 
 }  // namespace conductor::config

@@ -1,5 +1,5 @@
-// Values as Go's command lines read them: base prefixes and underscores in numbers, Go durations, Go booleans;
-// and the complaints of Go's strconv, because operators' tools grep for them. Pure; any thread.
+// Parses option values as Go does: base prefixes and underscores in numbers, Go's durations and booleans.
+// Errors have the texts of Go's strconv, because operators' tools match them. Pure; any thread.
 #pragma once
 
 #include <chrono>
@@ -14,20 +14,19 @@
 
 namespace conductor::config {
 
-/// The word `auto`: the value follows from others.
+/// `auto`: the value is derived from other options.
 struct Auto {
     friend bool operator==(Auto, Auto) noexcept = default;
 };
 
-/// seconds, duration: nanoseconds; size, count: uint64; choice: text, in lower case where case does not matter.
+/// `seconds` and `duration` are nanoseconds, `size` and `count` are uint64, a `choice` is a string.
 using Value = std::variant<std::string, bool, std::int64_t, std::uint64_t, std::chrono::nanoseconds, Auto,
                            std::vector<std::string>>;
 
 struct ValueError {
-    std::string kind;  ///< `uint64 value`; empty for what Go calls a generic flag
-    std::string
-        reason;  ///< as the environment's complaint ends: `strconv.ParseUint: parsing "1s": invalid syntax`
-    std::string brief;  ///< as the flag's complaint ends: `parse error`
+    std::string kind;    ///< `uint64 value`; empty for Go's generic flags
+    std::string reason;  ///< for a variable: `strconv.ParseUint: parsing "1s": invalid syntax`
+    std::string brief;   ///< for a flag: `parse error`
 };
 
 /// `1`, `-0x10`, `0b1`, `1_000`, `017`.
@@ -38,10 +37,10 @@ struct ValueError {
 /// `512`, `64KiB`, `1GiB`.
 [[nodiscard]] Result<std::uint64_t, ValueError> parse_size(std::string_view text);
 
-/// `text` as the type of `option` asks.
+/// Parses `text` according to the type of `option`.
 [[nodiscard]] Result<Value, ValueError> parse_value(const Option& option, std::string_view text);
 
-/// As one would write it behind the flag; parse_value of it gives `value` again.
+/// The value in command line syntax; the inverse of parse_value().
 [[nodiscard]] std::string write_value(const Option& option, const Value& value);
 
 }  // namespace conductor::config

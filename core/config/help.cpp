@@ -1,10 +1,8 @@
 #include "core/config/help.hpp"
 
-#include <algorithm>
-
-#include "core/base/go_duration.hpp"
 #include "core/base/go_text.hpp"
-#include "core/config/go_values.hpp"
+#include "core/base/text.hpp"
+#include "core/config/options.hpp"
 
 namespace conductor::config {
 namespace {
@@ -19,28 +17,6 @@ void pad(std::string& out, std::string_view text, std::size_t width) {
     if (text.size() < width) out.append(width - text.size(), ' ');
 }
 
-// Words of each line of `text`, in lines of at most text_width.
-void wrap(std::string& out, std::string_view text) {
-    constexpr std::string_view indent = "          ";
-    std::string line;
-    const auto flush = [&] {
-        out += indent;
-        out += line;
-        out += '\n';
-        line.clear();
-    };
-    while (!text.empty()) {
-        const auto end = std::min(text.find_first_of(" \n"), text.size());
-        const auto word = text.substr(0, end);
-        if (!line.empty() && line.size() + 1 + word.size() > text_width) flush();
-        if (!line.empty() && !word.empty()) line += ' ';
-        line += word;
-        if (end < text.size() && text[end] == '\n') flush();
-        text.remove_prefix(std::min(text.size(), end + 1));
-    }
-    if (!line.empty()) flush();
-}
-
 void entry(std::string& out, const std::string& names, const std::string& shown_default,
            const std::string& variable, std::string_view text) {
     out += "   \n    ";
@@ -49,7 +25,7 @@ void entry(std::string& out, const std::string& names, const std::string& shown_
     pad(out, shown_default.empty() ? "" : "(default: " + shown_default + ")", default_column);
     if (!variable.empty()) out += " ($" + variable + ")";
     out += '\n';
-    wrap(out, text);
+    out += wrapped(text, "          ", text_width);
 }
 
 std::string shown_default(const Option& option) {
@@ -60,15 +36,24 @@ std::string shown_default(const Option& option) {
 
 std::string text_of(const Option& option, const std::vector<std::string>& networks) {
     std::string out{option.help};
-    if (option.name == "network" && !networks.empty()) {
-        out += " Available networks: ";
-        for (const auto& network : networks) out += (&network == &networks.front() ? "" : ", ") + network;
-    }
+    if (option.name == "network" && !networks.empty()) out += " Available networks: " + text::join(networks);
     if (!option.inert.empty()) out += "\nNo effect: " + std::string{option.inert} + ".";
     return out;
 }
 
 }  // namespace
+
+std::string wrapped(std::string_view paragraphs, const std::string& indent, std::size_t width) {
+    std::vector<std::string> lines;
+    for (const auto paragraph : text::split(paragraphs, '\n')) {
+        lines.emplace_back();
+        for (const auto word : text::split(paragraph, ' ')) {
+            if (!lines.back().empty() && lines.back().size() + 1 + word.size() > width) lines.emplace_back();
+            lines.back().append(lines.back().empty() ? "" : " ").append(word);
+        }
+    }
+    return indent + text::join(lines, "\n" + indent) + "\n";
+}
 
 std::string help_text(std::string_view version, const std::vector<std::string>& networks) {
     const std::string name{program};
@@ -76,7 +61,7 @@ std::string help_text(std::string_view version, const std::vector<std::string>& 
         "NAME:\n   " + name + " - keeps an OP Stack sequencer highly available\n\nUSAGE:\n   " + name +
         " [global options] command [command options]\n\nVERSION:\n   " + std::string{version} +
         "\n\nDESCRIPTION:\n   One " + name +
-        " runs beside one sequencer; together they keep exactly one of them producing blocks.\n\n"
+        " runs next to each sequencer. The cluster lets exactly one of them produce blocks.\n\n"
         "COMMANDS:\n   help, h  Shows a list of commands or help for one command\n\nGLOBAL OPTIONS:\n";
     for (const auto& option : options()) {
         const auto names = "--" + std::string{option.name} + (option.type == Type::boolean ? "" : " value");

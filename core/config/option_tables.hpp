@@ -1,4 +1,4 @@
-// The two halves of the option table, for options.cpp alone. Pure.
+// The two parts of the option table; options.cpp merges them. Pure.
 #pragma once
 
 #include <span>

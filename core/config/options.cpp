@@ -1,14 +1,13 @@
 #include "core/config/options.hpp"
 
 #include <algorithm>
+#include <vector>
 
-#include "core/base/check.hpp"
 #include "core/config/option_tables.hpp"
 
 namespace conductor::config {
-namespace {
 
-const std::vector<Option>& all() {
+std::span<const Option> options() noexcept {
     static const auto table = [] {
         std::vector<Option> out{go_options().begin(), go_options().end()};
         out.insert(out.end(), our_options().begin(), our_options().end());
@@ -18,21 +17,9 @@ const std::vector<Option>& all() {
     return table;
 }
 
-}  // namespace
-
-std::span<const Option> options() noexcept {
-    return all();
-}
-
 const Option* find_option(std::string_view name) noexcept {
-    const auto found = std::ranges::lower_bound(all(), name, {}, &Option::name);
-    return found != all().end() && found->name == name ? &*found : nullptr;
-}
-
-std::size_t index_of(const Option& option) noexcept {
-    const auto* known = find_option(option.name);
-    CONDUCTOR_CHECK(known != nullptr);
-    return static_cast<std::size_t>(known - all().data());
+    const auto found = std::ranges::lower_bound(options(), name, {}, &Option::name);
+    return found != options().end() && found->name == name ? &*found : nullptr;
 }
 
 std::string variable_of(const Option& option) {

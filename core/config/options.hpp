@@ -1,15 +1,12 @@
-// The one table of all options: what a flag, a variable or a key of the file may say, of which type, with which
-// default, and what it is for. Parsing, help, the dump and the example file are all driven by it; an option
-// that is not here does not exist. Pure; any thread.
+// The table of all options, with type, default and help text. Flags, variables, TOML keys, --help and the
+// reference pages are derived from it. Pure; any thread.
 #pragma once
 
-#include <cstddef>
 #include <cstdint>
 #include <optional>
 #include <span>
 #include <string>
 #include <string_view>
-#include <vector>
 
 namespace conductor::config {
 
@@ -18,45 +15,51 @@ enum class Type : std::uint8_t {
     boolean,
     integer,           ///< Go's int
     count,             ///< Go's uint64
-    duration,          ///< Go's notation
+    duration,          ///< Go's notation: `1m30s`
     duration_or_auto,  ///< the same, or the word `auto`
-    seconds,           ///< a bare number of seconds as in Go, or Go's notation; whole seconds are not required
+    seconds,           ///< a number of seconds as in op-conductor, or a duration
     size,              ///< bytes, a bare number or one with B, KiB, MiB, GiB, TiB
     choice,            ///< one of the option's `choices`
-    list,              ///< words with commas between
+    list,              ///< comma-separated strings
 };
 
 enum class Need : std::uint8_t {
     optional,
     required,
-    required_by_go,  ///< must be set under compat=go; otherwise the default serves and is logged
+    required_by_go,  ///< must be set under compat=go; otherwise the default is used and logged
 };
 
-struct Option {
-    std::string_view name{};  ///< `raft.heartbeat-timeout`
-    Type type{Type::text};
+/// The properties that only a few options have.
+struct OptionTraits {
     Need need{Need::optional};
-    std::string_view fallback{};                    ///< the default, as one would write it behind the flag
-    std::optional<std::string_view> go_fallback{};  ///< the default under compat=go, where it differs
+    std::optional<std::string_view> go_fallback{};  ///< the default under compat=go, if it differs
     std::string_view unit{};
-    std::string_view choices{};  ///< with blanks between
-    std::string_view inert{};    ///< why it has no effect; empty: it has one
+    std::string_view choices{};  ///< separated by spaces
+    std::string_view inert{};    ///< if the option has no effect: the reason
     bool has_variable{true};
-    std::string_view alias_of{};  ///< the option that it sets; empty: itself
+    std::string_view alias_of{};  ///< the option that this name sets
     bool in_file{true};
-    std::string_view help{};
+    bool positive{false};  ///< a duration, count or size that must be above 0
+};
+
+struct Option : OptionTraits {
+    constexpr Option(std::string_view flag, Type of_type, std::string_view default_text,
+                     std::string_view help_text, const OptionTraits& traits = {})
+        : OptionTraits{traits}, name{flag}, type{of_type}, fallback{default_text}, help{help_text} {}
+
+    std::string_view name;  ///< `raft.heartbeat-timeout`
+    Type type;
+    std::string_view fallback;  ///< the default, in command line syntax
+    std::string_view help;
 };
 
 /// All options, sorted by name. Lives as long as the program.
 [[nodiscard]] std::span<const Option> options() noexcept;
 [[nodiscard]] const Option* find_option(std::string_view name) noexcept;
-/// Its place in options(). `option` must be one of them.
-[[nodiscard]] std::size_t index_of(const Option& option) noexcept;
 
-/// `OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT`; empty where there is none.
+/// `OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT`; empty if the option has no variable.
 [[nodiscard]] std::string variable_of(const Option& option);
-/// `raft.heartbeat-timeout`; differs from the name where TOML needs the name for a table. Empty: not in the
-/// file.
+/// The TOML key: the option's name, unless a table has that name. Empty if files cannot set the option.
 [[nodiscard]] std::string file_key_of(const Option& option);
 
 }  // namespace conductor::config

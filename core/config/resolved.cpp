@@ -2,20 +2,9 @@
 
 #include <array>
 
+#include "core/base/check.hpp"
+
 namespace conductor::config {
-namespace {
-
-// The default as a value. An empty text stands for "none" where the type has no such value of its own.
-Value fallback_of(const Option& option, bool compat_go) {
-    const auto text = compat_go && option.go_fallback ? *option.go_fallback : option.fallback;
-    if (text.empty() && option.type == Type::choice) return Value{std::string{}};
-    if (text.empty() && option.type == Type::seconds) return Value{std::chrono::nanoseconds{0}};
-    auto value = parse_value(option, text);
-    CONDUCTOR_CHECK(value.has_value());
-    return std::move(*value);
-}
-
-}  // namespace
 
 std::string_view source_name(Source source) noexcept {
     constexpr std::array<std::string_view, 5> names{"default", "profile", "file", "variable", "flag"};
@@ -23,11 +12,21 @@ std::string_view source_name(Source source) noexcept {
 }
 
 Resolved::Resolved(bool compat_go) {
-    for (const auto& option : options()) items_.push_back({fallback_of(option, compat_go), Source::fallback});
+    for (const auto& option : options()) {
+        const auto written = compat_go ? option.go_fallback.value_or(option.fallback) : option.fallback;
+        const auto parsed = parse_value(option, written);
+        CONDUCTOR_CHECK(parsed.has_value() || written.empty());  // a choice may have no default
+        items_[option.name].value = parsed ? *parsed : Value{};
+    }
+}
+
+const Resolved::Item& Resolved::item(std::string_view name) const {
+    CONDUCTOR_CHECK(items_.contains(name));
+    return items_.at(name);
 }
 
 void Resolved::set(const Option& option, Value value, Source source) {
-    auto& item = items_[index_of(option)];
+    auto& item = items_[option.name];
     if (source < item.source) return;
     item = {std::move(value), source};
 }

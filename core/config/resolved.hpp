@@ -2,11 +2,11 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include "core/base/check.hpp"
 #include "core/base/clock.hpp"
 #include "core/config/go_values.hpp"
 #include "core/config/options.hpp"
@@ -24,8 +24,8 @@ public:
     /// Counts if nobody of a higher rank has spoken; among equals the last one does.
     void set(const Option& option, Value value, Source source);
 
-    [[nodiscard]] const Value& value(std::string_view name) const { return items_[place(name)].value; }
-    [[nodiscard]] Source source(std::string_view name) const { return items_[place(name)].source; }
+    [[nodiscard]] const Value& value(std::string_view name) const { return item(name).value; }
+    [[nodiscard]] Source source(std::string_view name) const { return item(name).source; }
     /// Anybody has spoken; a default alone does not count.
     [[nodiscard]] bool given(std::string_view name) const { return source(name) != Source::fallback; }
     [[nodiscard]] bool is_auto(std::string_view name) const {
@@ -54,13 +54,10 @@ private:
         Value value;
         Source source{Source::fallback};
     };
-    static std::size_t place(std::string_view name) {
-        const auto* option = find_option(name);
-        CONDUCTOR_CHECK(option != nullptr);  // a misspelt name is our bug
-        return index_of(*option);
-    }
+    /// Ends the process if `name` is not an option.
+    [[nodiscard]] const Item& item(std::string_view name) const;
 
-    std::vector<Item> items_;
+    std::map<std::string_view, Item> items_;
 };
 
 }  // namespace conductor::config

@@ -1,16 +1,16 @@
 #include "core/config/toml.hpp"
 
 namespace conductor::config {
-// toml++ 3.3 asserts where a table's name begins with what no name may contain: an error of the file, not of
-// ours.
-[[noreturn]] static void toml_lost();
+// toml++ 3.3 asserts if a table name begins with an invalid character. Report that as a syntax error.
+[[noreturn]] static void toml_assertion_failed();
 }  // namespace conductor::config
 
 #define TOML_EXCEPTIONS 0
 #define TOML_HEADER_ONLY 1
-#define TOML_ASSERT(condition) (static_cast<bool>(condition) ? void() : ::conductor::config::toml_lost())
-// Its tables of white space and letters call it unreachable that a character of their first part is neither,
-// as with `\xc7\xa8` outside of a string: there, where only a bool is asked for, that means no.
+#define TOML_ASSERT(condition) \
+    (static_cast<bool>(condition) ? void() : ::conductor::config::toml_assertion_failed())
+// toml++ marks some characters that are neither whitespace nor letters as unreachable, such as `\xc7\xa8`
+// outside a string. Make these predicates return false instead.
 #include <toml++/impl/preprocessor.h>
 #pragma push_macro("TOML_UNREACHABLE")
 #undef TOML_UNREACHABLE
@@ -27,7 +27,7 @@ namespace conductor::config {
 namespace conductor::config {
 namespace {
 
-struct TomlLost {};
+struct TomlAssertion {};
 
 Place place_of(const toml::source_region& region, const std::string& file) {
     return {file, region.begin.line, region.begin.column};
@@ -66,29 +66,29 @@ TomlNode convert(const toml::node& node, const std::string& file) {
     return out;
 }
 
-bool loses_parser(std::string_view text) {
+bool parser_asserts(std::string_view text) {
     try {
         static_cast<void>(toml::parse(text));
-    } catch (const TomlLost&) {
+    } catch (const TomlAssertion&) {
         return true;
     }
     return false;
 }
 
-/// The line from 1 where toml++ gives up: as many lines as do no harm, and one.
-std::uint32_t lost_line(std::string_view text) {
+/// The number of the first line at which toml++ asserts.
+std::uint32_t asserting_line(std::string_view text) {
     std::vector<std::size_t> ends;
     for (std::size_t at = 0; at < text.size(); ++at)
         if (text[at] == '\n') ends.push_back(at + 1);
     const auto harmless = std::ranges::partition_point(
-        ends, [&](std::size_t bytes) { return !loses_parser(text.substr(0, bytes)); });
+        ends, [&](std::size_t bytes) { return !parser_asserts(text.substr(0, bytes)); });
     return static_cast<std::uint32_t>(harmless - ends.begin()) + 1;
 }
 
 }  // namespace
 
-static void toml_lost() {
-    throw TomlLost{};
+static void toml_assertion_failed() {
+    throw TomlAssertion{};
 }
 
 std::string to_string(const Place& place) {
@@ -113,8 +113,8 @@ Result<TomlTable, ErrorText> parse_toml(std::string_view text, const std::string
             return ErrorText{to_string(place_of(parsed.error().source(), file)) + ": " +
                              std::string{parsed.error().description()}};
         return convert_table(parsed.table(), file);
-    } catch (const TomlLost&) {
-        return ErrorText{to_string({file, lost_line(text), 1}) + ": here this is no TOML; is a name missing?"};
+    } catch (const TomlAssertion&) {
+        return ErrorText{to_string({file, asserting_line(text), 1}) + ": invalid TOML; is a name missing?"};
     }
 }
 

@@ -1,5 +1,5 @@
-// A TOML file as a tree that knows where each value stands, so that every complaint can say file, line and
-// column. The parser behind it (toml++) is seen by toml.cpp alone. Pure: text comes in.
+// A TOML file as a tree in which every value has its file, line and column, for error messages. Only toml.cpp
+// includes the parser, toml++. Pure.
 #pragma once
 
 #include <cstdint>
@@ -41,7 +41,7 @@ struct TomlNode {
     [[nodiscard]] const T* as() const noexcept {
         return std::get_if<T>(&content);
     }
-    /// `a string`, `an integer`, … for complaints.
+    /// `a string`, `an integer`, … for error messages.
     [[nodiscard]] std::string_view kind() const noexcept;
 };
 
@@ -51,7 +51,7 @@ struct TomlEntry {
     TomlNode node;
 };
 
-/// `file` is only named in places and complaints.
+/// `file` is not opened; it is the name used in places and errors.
 [[nodiscard]] Result<TomlTable, ErrorText> parse_toml(std::string_view text, const std::string& file);
 
 }  // namespace conductor::config

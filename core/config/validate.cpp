@@ -4,10 +4,10 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 
 #include "core/base/go_duration.hpp"
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::config {
 namespace {
@@ -139,11 +139,8 @@ public:
     }
 
     void ours(const std::vector<PeerRpc>& peers) {
-        for (const std::string_view name :
-             {"node.rpc-timeout", "execution.rpc-timeout", "healthcheck.timeout", "control.retry-min",
-              "control.retry-max", "raft.transfer-timeout", "raft.apply-timeout", "storage.stall-timeout",
-              "peers.poll-interval", "peers.poll-timeout"})
-            above_zero(name);
+        for (const auto& option : options())
+            if (option.positive) above_zero(option.name);
         // To Go, 0 is no limit; without these checks it is nothing at all.
         if (values_.flag("rollup-boost.enabled") || values_.flag("rollup-boost.next-enabled"))
             above_zero("rollup-boost.healthcheck-timeout");
@@ -250,10 +247,8 @@ bool is_network(std::string_view text) {
     const bool v4 = inet_pton(AF_INET, address.c_str(), bytes.data()) == 1;
     if (!v4 && inet_pton(AF_INET6, address.c_str(), bytes.data()) != 1) return false;
     if (slash == std::string_view::npos) return true;
-    unsigned bits = 0;
-    const auto digits = text.substr(slash + 1);
-    const auto [end, error] = std::from_chars(digits.data(), digits.data() + digits.size(), bits);
-    return error == std::errc{} && end == digits.data() + digits.size() && bits <= (v4 ? 32U : 128U);
+    const auto bits = text::to_integer<unsigned>(text.substr(slash + 1));
+    return bits && *bits <= (v4 ? 32U : 128U);
 }
 
 }  // namespace conductor::config

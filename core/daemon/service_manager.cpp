@@ -6,12 +6,12 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <charconv>
 #include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
 
+#include "core/base/text.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -20,9 +20,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto look_period = 1s;
-// One that misses many of our looks is gone, not slow.
-constexpr std::string_view prolonged = "EXTEND_TIMEOUT_USEC=30000000";
+constexpr auto status_period = 1s;
+// Sent every second during startup, so the start fails only if the core thread hangs for 30 s.
+constexpr std::string_view extend_timeout = "EXTEND_TIMEOUT_USEC=30000000";
 
 std::string take_variable(const char* name) {
     const char* value = std::getenv(name);
@@ -31,19 +31,12 @@ std::string take_variable(const char* name) {
     return out;
 }
 
-std::optional<long long> number_in(std::string_view text) {
-    long long value = 0;
-    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
-    if (error != std::errc{} || end != text.data() + text.size() || value <= 0) return std::nullopt;
-    return value;
-}
-
 struct Address {
     sockaddr_un name{};
     socklen_t size{0};
 };
 
-/// Nothing where the text names no such socket: AF_VSOCK and relative paths are not spoken.
+/// Empty for AF_VSOCK addresses and relative paths, which are not supported.
 std::optional<Address> address_of(std::string_view text) {
     Address out;
     if (text.size() < 2 || text.size() >= sizeof out.name.sun_path) return std::nullopt;
@@ -52,7 +45,7 @@ std::optional<Address> address_of(std::string_view text) {
     std::memcpy(out.name.sun_path, text.data(), text.size());
     const bool abstract = text.front() == '@';
     if (abstract) out.name.sun_path[0] = '\0';
-    // A name without a file ends where its length says, a path with its zero byte.
+    // The size of a path includes its final zero byte; an abstract name has none.
     out.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + text.size() + (abstract ? 0 : 1));
     return out;
 }
@@ -62,18 +55,18 @@ std::optional<Address> address_of(std::string_view text) {
 ServiceSocket ServiceSocket::from_environment() {
     ServiceSocket out;
     out.address = take_variable("NOTIFY_SOCKET");
-    const auto period = number_in(take_variable("WATCHDOG_USEC"));
-    const auto for_whom = take_variable("WATCHDOG_PID");
-    const bool for_us = for_whom.empty() || number_in(for_whom) == static_cast<long long>(::getpid());
-    if (period && for_us) out.watchdog = std::chrono::microseconds{*period};
+    const auto period = text::to_integer<long long>(take_variable("WATCHDOG_USEC"));
+    const auto watched_pid = take_variable("WATCHDOG_PID");
+    const bool for_us = watched_pid.empty() || text::to_integer<pid_t>(watched_pid) == ::getpid();
+    if (period && *period > 0 && for_us) out.watchdog = std::chrono::microseconds{*period};
     return out;
 }
 
 ServiceManager::ServiceManager(boost::asio::io_context& core, ServiceSocket socket)
-    : socket_{std::move(socket)}, feed_timer_{core}, look_timer_{core} {
+    : socket_{std::move(socket)}, watchdog_timer_{core}, status_timer_{core} {
     if (socket_.address.empty()) return;
     if (!address_of(socket_.address)) {
-        logging::warn("NOTIFY_SOCKET names no socket, the service manager is told nothing",
+        logging::warn("NOTIFY_SOCKET is not a Unix socket address, not notifying the service manager",
                       {{"address", socket_.address}});
         return;
     }
@@ -87,8 +80,8 @@ ServiceManager::~ServiceManager() {
 void ServiceManager::open(std::function<std::string()> status) {
     if (fd_ < 0) return;
     status_ = std::move(status);
-    look();
-    if (socket_.watchdog) feed();
+    report_status();
+    if (socket_.watchdog) ping_watchdog();
 }
 
 void ServiceManager::ready() {
@@ -97,7 +90,7 @@ void ServiceManager::ready() {
     send("READY=1");
 }
 
-// The time is for Type=notify-reload (systemd 253), which tells an old READY from a new one by it.
+// Type=notify-reload (systemd 253) needs the timestamp to tell a new READY from an old one.
 void ServiceManager::reloading() {
     if (!ready_ || stopping_ || reloading_) return;
     reloading_ = true;
@@ -117,32 +110,32 @@ void ServiceManager::stopping() {
 }
 
 void ServiceManager::end() {
-    feed_timer_.cancel();
-    look_timer_.cancel();
+    watchdog_timer_.cancel();
+    status_timer_.cancel();
     if (fd_ >= 0) ::close(fd_);
     fd_ = -1;
 }
 
-void ServiceManager::feed() {
+void ServiceManager::ping_watchdog() {
     send("WATCHDOG=1");
-    feed_timer_.expires_after(*socket_.watchdog / 2);
-    feed_timer_.async_wait([this](const auto& error) {
-        if (!error && fd_ >= 0) feed();
+    watchdog_timer_.expires_after(*socket_.watchdog / 2);
+    watchdog_timer_.async_wait([this](const auto& error) {
+        if (!error && fd_ >= 0) ping_watchdog();
     });
 }
 
-void ServiceManager::look() {
+void ServiceManager::report_status() {
     if (!stopping_) {
         auto now = status_();
-        // One line: a second one would be a message of its own.
+        // systemd would read a second line as another message.
         std::ranges::replace(now, '\n', ' ');
-        if (now != told_) send("STATUS=" + now);
-        told_ = std::move(now);
-        if (!ready_) send(prolonged);
+        if (now != last_status_) send("STATUS=" + now);
+        last_status_ = std::move(now);
+        if (!ready_) send(extend_timeout);
     }
-    look_timer_.expires_after(look_period);
-    look_timer_.async_wait([this](const auto& error) {
-        if (!error && fd_ >= 0) look();
+    status_timer_.expires_after(status_period);
+    status_timer_.async_wait([this](const auto& error) {
+        if (!error && fd_ >= 0) report_status();
     });
 }
 
@@ -151,9 +144,8 @@ void ServiceManager::send(std::string_view message) {
     const auto to = address_of(socket_.address);
     const auto* name = reinterpret_cast<const sockaddr*>(&to->name);
     if (::sendto(fd_, message.data(), message.size(), MSG_NOSIGNAL, name, to->size) >= 0) return;
-    if (complained_) return;
-    complained_ = true;
-    logging::warn("the service manager cannot be told",
+    if (std::exchange(warned_, true)) return;
+    logging::warn("cannot notify the service manager",
                   {{"address", socket_.address}, {"err", std::strerror(errno)}});
 }
 

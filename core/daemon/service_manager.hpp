@@ -1,8 +1,6 @@
-// What the service manager that started us is told: that we are up, what we are doing, that we are leaving, and
-// that the core thread still turns. The protocol is systemd's sd_notify(3): one datagram a message to the
-// socket that NOTIFY_SOCKET names. Without that variable nothing is ever sent. A message that cannot be sent at
-// once is dropped: we never wait for our own supervisor. Core thread; from_environment() before there are
-// threads.
+// Reports readiness, status, reloads and shutdown to systemd, and pings its watchdog. The protocol is
+// sd_notify(3): one datagram per message to NOTIFY_SOCKET, if that is set. A message that cannot be sent at
+// once is dropped. Core thread; call from_environment() before any thread starts.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -15,41 +13,38 @@
 
 namespace conductor::daemon {
 
-/// Where to, and how often the watchdog wants to be fed.
 struct ServiceSocket {
-    std::string address;  ///< a path, or '@' and a name without a file; empty: nobody listens
+    std::string address;  ///< a path, or '@' and an abstract name; empty without a service manager
     std::optional<std::chrono::microseconds> watchdog;
 
-    /// Takes NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID out of the environment: what we start must not speak
-    /// in our name. A watchdog that is meant for another process, or is no number above zero, is none.
+    /// Reads and unsets NOTIFY_SOCKET, WATCHDOG_USEC and WATCHDOG_PID, so that child processes do not use them.
+    /// Ignores a watchdog that is meant for another process or has no positive period.
     [[nodiscard]] static ServiceSocket from_environment();
 };
 
 class ServiceManager {
 public:
-    /// `core` is fed for: its thread is the only one that keeps the watchdog quiet.
+    /// The watchdog is pinged from `core`, so it fires if the core thread hangs.
     ServiceManager(boost::asio::io_context& core, ServiceSocket socket);
     ~ServiceManager();
     ServiceManager(const ServiceManager&) = delete;
     ServiceManager& operator=(const ServiceManager&) = delete;
 
-    /// From now on the watchdog is fed twice within its period, and every second `status` is asked for one
-    /// line, which is sent when it has changed. Until ready() each second also prolongs the start-up, which may
-    /// take as long as its options say, as long as the core thread turns.
+    /// Starts to ping the watchdog twice per period. Calls `status` every second and sends the line if it has
+    /// changed. Until ready(), also extends systemd's start timeout every second.
     void open(std::function<std::string()> status);
     void ready();
-    /// The configuration is read again, until reloaded(). While nobody has been told that we are up this says
-    /// nothing.
+    /// Reports a reload, which lasts until reloaded(). Does nothing before ready().
     void reloading();
     void reloaded();
-    /// Feeding goes on until end(): a shut-down that hangs is a hang.
+    /// The pings continue until end(), so the watchdog also covers the shutdown.
     void stopping();
     /// Nothing is sent any more.
     void end();
 
 private:
-    void feed();
-    void look();
+    void ping_watchdog();
+    void report_status();
     void send(std::string_view message);
 
     const ServiceSocket socket_;
@@ -57,11 +52,11 @@ private:
     bool ready_{false};
     bool reloading_{false};
     bool stopping_{false};
-    bool complained_{false};
+    bool warned_{false};
     std::function<std::string()> status_;
-    std::string told_;
-    boost::asio::steady_timer feed_timer_;
-    boost::asio::steady_timer look_timer_;
+    std::string last_status_;
+    boost::asio::steady_timer watchdog_timer_;
+    boost::asio::steady_timer status_timer_;
 };
 
 }  // namespace conductor::daemon

@@ -15,14 +15,14 @@ AllowCheck::AllowCheck(boost::asio::io_context& core, const config::RaftSettings
 void AllowCheck::meet(const std::vector<consensus::Server>& servers) {
     for (const auto& server : servers) {
         const auto same = [&](const auto& old) { return old.id == server.id && old.address == server.address; };
-        if (server.id != self_ && std::ranges::none_of(met_, same))
-            tasks_.spawn(core_.get_executor(), judge(server));
+        if (server.id != self_ && std::ranges::none_of(known_, same))
+            tasks_.spawn(core_.get_executor(), check(server));
     }
-    met_ = servers;
+    known_ = servers;
 }
 
-// A name that cannot be looked up is not judged: whoever dials the member says so.
-boost::asio::awaitable<void> AllowCheck::judge(consensus::Server server) {
+// Skips a name that does not resolve: the transport logs that when it dials the member.
+boost::asio::awaitable<void> AllowCheck::check(consensus::Server server) {
     const auto place = transport::split_address(server.address);
     if (!place) co_return;
     const auto found = co_await resolve(place->host, place->port);

@@ -1,6 +1,6 @@
-// Whether `raft.allow-cidr` shuts members out: a connection from elsewhere is closed unread, so such a member
-// asks for votes and feeds logs in vain (conductor.md 1.6.8). Names are looked up once, when a member comes.
-// Core thread.
+// Warns if `raft.allow-cidr` excludes a cluster member. Connections from such a member are closed unread, so it
+// can neither get this member's vote nor replicate to it. A host name is resolved once, when the member is
+// added. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -18,18 +18,18 @@ class AllowCheck {
 public:
     AllowCheck(boost::asio::io_context& core, const config::RaftSettings& raft);
 
-    /// Warns of each member that is new, or has moved, and has no address inside the networks.
+    /// Checks each member that is new or has a new address.
     void meet(const std::vector<consensus::Server>& servers);
-    /// Before this object goes.
+    /// Must complete before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> judge(consensus::Server server);
+    boost::asio::awaitable<void> check(consensus::Server server);
 
     boost::asio::io_context& core_;
     ServerId self_;
     transport::AllowList allowed_;
-    std::vector<consensus::Server> met_;
+    std::vector<consensus::Server> known_;
     TaskGroup tasks_;
 };
 
