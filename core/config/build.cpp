@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/check.hpp"
+#include "core/base/text.hpp"
 #include "core/config/validate.hpp"
 
 namespace conductor::config {
@@ -11,26 +11,20 @@ namespace {
 using namespace std::chrono_literals;
 
 std::uint16_t port(const Resolved& values, std::string_view name) {
-    const auto number = values.integer(name);
-    CONDUCTOR_CHECK(number >= 0);
-    CONDUCTOR_CHECK(number <= 65535);
-    return static_cast<std::uint16_t>(number);
+    return static_cast<std::uint16_t>(std::clamp<std::int64_t>(values.integer(name), 0, 65535));
+}
+
+// op-conductor needs brackets around an IPv6 address in consensus.addr.
+std::string listen_host(const Resolved& values, std::string_view name) {
+    return std::string{text::trim(values.text(name), "[]")};
 }
 
 std::size_t megabytes(const Resolved& values, std::string_view name) {
-    return static_cast<std::size_t>(values.integer(name)) * 1024 * 1024;
+    return static_cast<std::size_t>(std::min(values.integer(name), largest_body_mb)) * 1024 * 1024;
 }
 
 Duration or_auto(const Resolved& values, std::string_view name, Duration automatic) {
     return values.is_auto(name) ? automatic : values.duration(name);
-}
-
-// An operator may write centuries; they must not turn negative.
-Duration times(Duration value, int factor) {
-    return value > Duration::max() / factor ? Duration::max() : value * factor;
-}
-Duration plus(Duration value, Duration more) {
-    return value > Duration::max() - more ? Duration::max() : value + more;
 }
 
 RaftSettings raft(const Resolved& v) {
@@ -57,8 +51,7 @@ RaftSettings raft(const Resolved& v) {
 
 HealthSettings health(const Resolved& v) {
     HealthSettings out;
-    // Some intervals later must still be a time.
-    out.interval = std::min<Duration>(v.duration("healthcheck.interval"), 24h * 365 * 10);
+    out.interval = v.duration("healthcheck.interval");
     out.unsafe_interval = v.duration("healthcheck.unsafe-interval");
     out.safe_interval = v.duration("healthcheck.safe-interval");
     out.safe_enabled = v.flag("healthcheck.safe-enabled");
@@ -84,16 +77,16 @@ HealthSettings health(const Resolved& v) {
 }
 
 ControlSettings control(const Resolved& v) {
-    const auto time_limit = times(v.duration("healthcheck.unsafe-interval"), 3);
+    const auto time_limit = 3 * v.duration("healthcheck.unsafe-interval");
     ControlSettings out;
     out.paused = v.flag("paused");
     out.paused_persist = v.flag("paused.persist");
     out.paused_yield_leadership = v.flag("paused.yield-leadership");
     out.shutdown_transfer_leadership = v.flag("shutdown.transfer-leadership");
-    out.fencing = v.flag("control.fencing");
+    out.fencing = v.flag("control.warn-active-sequencer");
     out.retry_min = v.duration("control.retry-min");
     out.retry_max = v.duration("control.retry-max");
-    out.startup_grace = or_auto(v, "control.startup-grace", plus(times(election_timeout_of(v), 2), 1s));
+    out.startup_grace = or_auto(v, "control.startup-grace", 2 * election_timeout_of(v) + 1s);
     out.catchup_timeout = or_auto(v, "control.catchup-timeout", time_limit);
     out.recovery_grace = or_auto(v, "control.recovery-grace", std::max<Duration>(30s, time_limit));
     out.stop_soft_timeout = v.duration("control.stop-soft-timeout");
@@ -116,14 +109,35 @@ CommitSettings commit(const Resolved& v) {
 
 RpcSettings rpc(const Resolved& v) {
     RpcSettings out;
-    out.addr = v.text("rpc.addr");
+    out.addr = listen_host(v, "rpc.addr");
     out.port = port(v, "rpc.port");
     out.enable_admin = v.flag("rpc.enable-admin");
     out.enable_proxy = v.flag("rpc.enable-proxy");
+    out.status_page = v.flag("rpc.status-page");
     out.json_body_limit = megabytes(v, "rpc.http-body-limit-mb");
     out.binary_body_limit = megabytes(v, "rpc.binary-body-limit-mb");
     out.cors_origins = v.list("rpc.cors-origins");
     out.proxy_methods = v.list("proxy.methods");
+    return out;
+}
+
+RelaySettings relay(const Resolved& v) {
+    RelaySettings out;
+    out.urls = builder_urls(v);
+    out.addr = listen_host(v, "websocket.addr");
+    out.port = port(v, "websocket.server-port");
+    out.skip_when_slow = v.text("websocket.slow-client") == "skip";
+    out.ca = v.text("rollupboost.ws-ca");
+    out.max_message_size = v.count("rollupboost.ws-max-message-size");
+    out.force_text = v.flag("websocket.force-text");
+    out.compression = v.flag("websocket.compression");
+    out.replay_block = v.flag("websocket.replay-block");
+    out.leader_only = v.flag("websocket.leader-only");
+    out.client_queue = v.count("websocket.client-queue");
+    out.max_clients = v.count("websocket.max-clients");
+    out.max_clients_per_address = v.count("websocket.max-clients-per-address");
+    out.ping_interval = v.duration("websocket.ping-interval");
+    out.pong_timeout = v.duration("websocket.pong-timeout");
     return out;
 }
 
@@ -185,8 +199,14 @@ LogSettings log_settings(const Resolved& values, bool output_is_terminal) {
 
 Settings build(const Resolved& v, const FileContents& file, const LogSettings& log) {
     Settings out;
+    out.values = v;
+    if (v.text("healthcheck.execution-p2p-rpc-url").empty())
+        out.values.set("healthcheck.execution-p2p-rpc-url", v.text("execution.rpc"));
+    if (v.text("healthcheck.execution-p2p-check-api").empty())
+        out.values.set("healthcheck.execution-p2p-check-api", "net");
     out.compat_go = v.text("compat") == "go";
-    out.consensus = {v.text("consensus.addr"), port(v, "consensus.port"), v.text("consensus.advertised")};
+    out.consensus = {listen_host(v, "consensus.addr"), port(v, "consensus.port"),
+                     v.text("consensus.advertised")};
     out.raft = raft(v);
     out.storage = {v.duration("storage.lock-wait"), v.duration("storage.stall-timeout"),
                    v.count("storage.retain-bytes"), v.flag("storage.give-up-unreadable")};
@@ -196,9 +216,8 @@ Settings build(const Resolved& v, const FileContents& file, const LogSettings& l
     out.control = control(v);
     out.commit = commit(v);
     out.rpc = rpc(v);
-    // A port that nobody will open may be any number.
-    out.metrics = {v.flag("metrics.enabled"), v.text("metrics.addr"),
-                   v.flag("metrics.enabled") ? port(v, "metrics.port") : std::uint16_t{0}};
+    out.relay = relay(v);
+    out.metrics = {v.flag("metrics.enabled"), listen_host(v, "metrics.addr"), port(v, "metrics.port")};
     out.peers = {{}, v.duration("peers.poll-interval"), v.duration("peers.poll-timeout")};
     out.plugins = plugins(v, file);
     out.network = network(v);

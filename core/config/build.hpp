@@ -1,4 +1,4 @@
-// The last step: judged values become Settings. Pure.
+// Fills the typed members of Settings from the effective options. Pure.
 #pragma once
 
 #include "core/config/resolved.hpp"
@@ -8,8 +8,8 @@ namespace conductor::config {
 
 [[nodiscard]] LogSettings log_settings(const Resolved& values, bool output_is_terminal);
 
-/// `values` must have passed validate(); `file` gives the tables. Peers and rollup configuration come from
-/// elsewhere and stay empty.
+/// If `values` has not passed validate(), numbers that are out of range are clamped. The caller adds the peers
+/// and the rollup configuration.
 [[nodiscard]] Settings build(const Resolved& values, const FileContents& file, const LogSettings& log);
 
 }  // namespace conductor::config

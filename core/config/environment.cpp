@@ -1,24 +1,42 @@
 #include "core/config/environment.hpp"
 
-#include <set>
+#include <algorithm>
 
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
+#include "core/config/raw_value.hpp"
 
 namespace conductor::config {
 namespace {
 
-constexpr std::string_view variable_prefix = "OP_CONDUCTOR";  // without underscore, as Go looks for strays
+constexpr std::string_view variable_prefix = "OP_CONDUCTOR";  // without underscore, as in op-conductor
 
-bool counts_when_empty(Type type) noexcept {
-    return type == Type::text || type == Type::boolean;
+// For a Service NAME, Kubernetes sets NAME_PORT=tcp://…, NAME_PORT_8547_TCP[_ADDR|_PORT|_PROTO],
+// NAME_SERVICE_HOST and NAME_SERVICE_PORT[_…] in every pod. Returns NAME, or "" for any other variable.
+std::string linked_service(const std::string& name, const std::string& value, const Environment& environment) {
+    const auto is_protocol = [](const std::string& word) {
+        return word == "tcp" || word == "udp" || word == "sctp";
+    };
+    const auto words = text::split(name, '_');
+    std::string service;
+    for (std::size_t i = 1; i < words.size(); ++i) {
+        service.append(i == 1 ? "" : "_").append(words[i - 1]);
+        if (words[i] == "SERVICE" && environment.contains(service + "_SERVICE_HOST")) return service;
+        if (words[i] != "PORT") continue;
+        if (i + 1 == words.size() && is_protocol(value.substr(0, value.find("://")))) return service;
+        if (i + 2 < words.size() && is_protocol(text::lower(words[i + 2]))) return service;
+    }
+    return {};
 }
 
-Value empty_value(Type type) {
-    return type == Type::boolean ? Value{false} : Value{std::string{}};
+// Also true if an env file has left a byte order mark, `export ` or indentation before the name.
+bool has_our_prefix(const std::string& name) {
+    const auto at = name.find(variable_prefix);
+    return at == 0 || (at != std::string::npos && name[at - 1] != '_' && !text::is_letter(name[at - 1]));
 }
 
-std::string complaint(const Option& option, const std::string& name, const std::string& text,
-                      const ValueError& why) {
+std::string parse_error(const Option& option, const std::string& name, const std::string& text,
+                        const ValueError& why) {
     const auto source = " from environment variable " + go_quote(name);
     const auto middle =
         why.kind.empty() ? source + " as value for flag " : " as " + why.kind + source + " for flag ";
@@ -29,26 +47,29 @@ std::string complaint(const Option& option, const std::string& name, const std::
 
 Variables read_environment(const Environment& environment) {
     Variables out;
-    std::set<std::string, std::less<>> known;
+    Environment ours;
+    for (const auto& [name, value] : environment) {
+        if (!has_our_prefix(name)) continue;
+        auto service = text::lower(linked_service(name, value, environment));
+        std::ranges::replace(service, '_', '-');
+        if (service.empty())
+            ours.emplace(name, value);
+        else
+            out.services.insert(service);
+    }
     for (const auto& option : options()) {
         const auto name = variable_of(option);
-        if (name.empty()) continue;
-        known.insert(name);
-        const auto found = environment.find(name);
-        if (found == environment.end()) continue;
-        const auto& text = found->second;
-        if (text.empty()) {
-            if (counts_when_empty(option.type)) out.set.push_back({&option, empty_value(option.type)});
-            continue;
-        }
-        auto value = parse_value(option, text);
-        if (value)
-            out.set.push_back({&option, std::move(*value)});
+        const auto found = ours.extract(name);
+        if (!found) continue;
+        auto written = check_raw_value(option, name, found.mapped(), out.malformed);
+        if (written.empty() && option.type == Type::boolean) written = "false";
+        if (written.empty() && option.type != Type::text && option.name != "rollupboost.ws-url") continue;
+        if (auto value = parse_value(option, written))
+            out.set.push_back({&option, std::move(*value), Source::variable, name});
         else
-            out.problems.push_back(complaint(option, name, text, value.error()));
+            out.problems.push_back(parse_error(option, name, written, value.error()));
     }
-    for (const auto& [name, value] : environment)
-        if (name.starts_with(variable_prefix) && !known.contains(name)) out.unknown.push_back(name);
+    for (const auto& [name, value] : ours) out.unknown.push_back(name);
     return out;
 }
 

@@ -1,26 +1,23 @@
-// The environment as options: `OP_CONDUCTOR_A_B_C` is option `a.b-c`. Pure: the variables come in as text.
+// Reads options from environment variables: `OP_CONDUCTOR_A_B_C` sets option `a.b-c`. Pure.
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
-#include "core/config/go_values.hpp"
-#include "core/config/options.hpp"
+#include "core/config/resolved.hpp"
 
 namespace conductor::config {
 
 using Environment = std::map<std::string, std::string, std::less<>>;
 
-struct SetVariable {
-    const Option* option;
-    Value value;
-};
-
 struct Variables {
-    std::vector<SetVariable> set;
-    std::vector<std::string> problems;  ///< Go's texts, in the order of the options
-    std::vector<std::string> unknown;   ///< names alone: a value may be a secret
+    std::vector<Assignment> set;
+    std::vector<std::string> problems;   ///< values that do not parse, with op-conductor's texts
+    std::vector<std::string> malformed;  ///< from check_raw_value()
+    std::vector<std::string> unknown;    ///< only the names: a value may be a secret
+    std::set<std::string> services;      ///< Kubernetes Services whose variables were ignored
 };
 
 /// An empty value sets a text to "" and a boolean to false; for any other type it counts as unset.

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/base/go_text.hpp"
+#include "core/base/near_name.hpp"
 #include "core/config/tables.hpp"
 
 namespace conductor::config {
@@ -66,41 +67,37 @@ private:
 
     static bool begins_a_key(const std::string& key) {
         return std::ranges::any_of(options(),
-                                   [&](const Option& o) { return file_key_of(o).starts_with(key + "."); }) ||
-               key == "peers";
-    }
-
-    // The name of a flag that is called otherwise in a file, because another table has its name there.
-    static std::string elsewhere(const std::string& key) {
-        const auto* option = find_option(key);
-        const auto name = option == nullptr ? std::string{} : file_key_of(*option);
-        return name.empty() || name == key ? std::string{} : "; in a file that is " + go_quote(name);
+                                   [&](const Option& o) { return file_key_of(o).starts_with(key + "."); });
     }
 
     void unknown(const std::string& key, const Place& place) {
         std::vector<std::string> names{"health", "driver", "transfer", "endpoints"};
         for (const auto& option : options())
             if (auto name = file_key_of(option); !name.empty()) names.push_back(std::move(name));
-        const auto hint = elsewhere(key);
-        into_.problems.push_back(to_string(place) + ": unknown key " + go_quote(key) +
-                                 (hint.empty() ? suggestion(key, names) : hint));
+        // `network` and `paused` are tables in a file, so these two options have other keys.
+        const auto* flag = find_option(key);
+        const auto renamed = flag == nullptr ? std::string{} : file_key_of(*flag);
+        into_.rejected.insert(renamed.empty() ? near_name(key, names).value_or("") : renamed);
+        into_.problems.push_back(
+            to_string(place) + ": unknown key " + go_quote(key) +
+            (renamed.empty() ? suggestion(key, names) : "; in a file that is " + go_quote(renamed)));
     }
 
-    void complain(const Option& option, const Place& place, const std::string& what) {
+    void report(const Option& option, const Place& place, const std::string& what) {
+        into_.rejected.insert(file_key_of(option));
         into_.problems.push_back(to_string(place) + ": " + file_key_of(option) + ": " + what);
     }
 
     void read_option(const Option& option, const TomlEntry& entry) {
         const auto& node = entry.node;
         const auto keep = [&](Value value) {
-            into_.options.push_back({&option, std::move(value), node.place});
+            into_.options.push_back(
+                {&option, std::move(value), Source::file, to_string(node.place) + ": " + file_key_of(option)});
         };
         const auto wrong = [&](const TomlNode& at) {
-            complain(option, at.place, "wants " + wanted(option) + ", has " + std::string{at.kind()});
+            report(option, at.place, "expected " + wanted(option) + ", got " + std::string{at.kind()});
         };
-        if (option.type == Type::list) {
-            const auto* items = node.as<TomlArray>();
-            if (items == nullptr) return wrong(node);
+        if (const auto* items = node.as<TomlArray>(); items != nullptr && option.type == Type::list) {
             std::vector<std::string> words;
             for (const auto& item : *items) {
                 const auto* word = item.as<std::string>();
@@ -122,9 +119,10 @@ private:
         auto value = parse_value(option, text);
         if (!value) {
             const auto& reason = value.error().reason;
-            const bool says_all = option.type == Type::choice;
-            return complain(option, node.place,
-                            says_all ? reason : go_quote(text) + " is not " + wanted(option) + ": " + reason);
+            const bool lists_choices = option.type == Type::choice;
+            return report(
+                option, node.place,
+                lists_choices ? reason : go_quote(text) + " is not " + wanted(option) + ": " + reason);
         }
         keep(std::move(*value));
     }
@@ -137,19 +135,11 @@ private:
 void read_file(FileContents& into, std::string_view text, const std::string& file) {
     const auto table = parse_toml(text, file);
     if (!table) {
+        into.incomplete = true;
         into.problems.push_back(table.error().text);
         return;
     }
     Reader{into}.read(*table, "");
-}
-
-Result<PeerRpc, ErrorText> parse_peer(std::string_view item) {
-    const auto bad = ErrorText{"invalid peers rpc: " + go_quote(item)};
-    const auto equals = item.find('=');
-    if (equals == std::string_view::npos || equals == 0) return bad;
-    PeerRpc out{std::string{item.substr(0, equals)}, std::string{item.substr(equals + 1)}, {}, {}};
-    if (!is_http_url(out.url)) return bad;
-    return out;
 }
 
 }  // namespace conductor::config

@@ -1,20 +1,20 @@
-// The options and tables of the TOML files. `a.b-c` is key `b-c` of table `[a]`; tables that are no options are
-// those of plugins, their endpoints and the peers. Everything is judged, nothing is loaded: whether a plugin
-// exists and knows an option is found out by who loads it, with the places kept here. Pure.
+// Reads the TOML files. Option `a.b-c` is key `b-c` of table `[a]`; further tables describe plugins, their
+// endpoints and the peers. The plugin host checks later whether a plugin exists and accepts its options, and
+// uses the places kept here in its errors. Pure.
 #pragma once
 
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "core/base/clock.hpp"
-#include "core/config/go_values.hpp"
-#include "core/config/options.hpp"
+#include "core/config/resolved.hpp"
 #include "core/config/toml.hpp"
 
 namespace conductor::config {
 
-/// One plugin at work: `[[health]]`, `[driver]`, `[transfer]`.
+/// An instance of a plugin: `[[health]]`, `[driver]` or `[transfer]`.
 struct PluginInstance {
     std::string name;    ///< `[a-z0-9-]{1,63}`, unique
     std::string plugin;  ///< the id in the library's note
@@ -32,7 +32,7 @@ struct PluginInstance {
     Place plugin_place;  ///< of the id
 };
 
-/// `[endpoints.NAME]`: where an address and its secrets live; plugins see the name.
+/// `[endpoints.NAME]`: a URL and its credentials. Plugins see only the name.
 struct Endpoint {
     std::string name;
     std::string url;
@@ -42,7 +42,7 @@ struct Endpoint {
     Place place;
 };
 
-/// The RPC of another conductor; conductor 1.7.1.
+/// The RPC endpoint of another conductor.
 struct PeerRpc {
     std::string id;
     std::string url;
@@ -51,26 +51,19 @@ struct PeerRpc {
     friend bool operator==(const PeerRpc&, const PeerRpc&) = default;
 };
 
-struct FileOption {
-    const Option* option;
-    Value value;
-    Place place;
-};
-
 struct FileContents {
-    std::vector<FileOption> options;  ///< a later file's after an earlier's; the last one counts
+    std::vector<Assignment> options;  ///< in the order of the files; the last one counts
     std::vector<PluginInstance> health;
     std::optional<PluginInstance> driver;
     std::optional<PluginInstance> transfer;
     std::vector<Endpoint> endpoints;
     std::vector<PeerRpc> peers;
-    std::vector<std::string> problems;  ///< each with file, line and column, in their order
+    std::vector<std::string> problems;            ///< each with file, line and column
+    std::set<std::string, std::less<>> rejected;  ///< keys that were set with a wrong value or spelling
+    bool incomplete{false};                       ///< a file could not be read or parsed
 };
 
-/// Adds one file to what earlier ones said.
+/// Adds one file to the contents of the earlier ones.
 void read_file(FileContents& into, std::string_view text, const std::string& file);
-
-/// `id=url`; the complaint is `invalid peers rpc: "x"`.
-[[nodiscard]] Result<PeerRpc, ErrorText> parse_peer(std::string_view item);
 
 }  // namespace conductor::config

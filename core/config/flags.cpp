@@ -3,102 +3,84 @@
 #include <algorithm>
 
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
+#include "core/config/raw_value.hpp"
 
 namespace conductor::config {
 namespace {
 
-struct Word {
-    std::string name;
-    std::optional<std::string> value;
-};
-
-const Option* resolve(const Option* option) {
-    return option != nullptr && !option->alias_of.empty() ? find_option(option->alias_of) : option;
-}
-
-void keep(std::vector<GivenFlag>& given, const Option* option, Value value) {
-    const auto before = std::ranges::find(given, option, &GivenFlag::option);
-    if (before == given.end()) {
-        given.push_back({option, std::move(value)});
-    } else if (option->type == Type::list) {
-        auto& all = std::get<std::vector<std::string>>(before->value);
-        const auto& more = std::get<std::vector<std::string>>(value);
-        all.insert(all.end(), more.begin(), more.end());
-    } else {
-        before->value = std::move(value);
+void add_flag(std::vector<Assignment>& given, const Option& option, Value value) {
+    const auto before = std::ranges::find(given, &option, &Assignment::option);
+    if (before != given.end()) {
+        if (auto* list = std::get_if<std::vector<std::string>>(&value)) {
+            const auto& earlier = std::get<std::vector<std::string>>(before->value);
+            list->insert(list->begin(), earlier.begin(), earlier.end());
+        }
+        given.erase(before);
     }
+    given.push_back({&option, std::move(value), Source::flag, "--" + std::string{option.name}});
 }
 
-// `-help`, `-h`, `-version`, `-v`: no options of the table, as nothing else may set them.
-bool* switch_of(Flags& flags, std::string_view name) {
-    if (name == "help" || name == "h") return &flags.help;
-    if (name == "version" || name == "v") return &flags.version;
-    return nullptr;
-}
+// Removes one flag and its value from `words`. Returns the error, if any.
+std::optional<std::string> take_flag(std::span<const std::string>& words, Flags& out) {
+    // --help and --version are not in the option table, because only the command line can set them.
+    static constexpr Option plain_switch{"", Type::boolean, "false", ""};
+    const auto& word = words.front();
+    words = words.subspan(1);
+    const auto equals = word.find('=');
+    const auto name = word.substr(0, equals).substr(word[1] == '-' ? 2 : 1);
+    if (name.empty() || name.front() == '-') return "bad flag syntax: " + word;
+    const bool help = name == "help" || name == "h";
+    const auto* option = help || name == "version" || name == "v" ? &plain_switch : find_option(name);
+    if (option == nullptr) return "flag provided but not defined: -" + name;
 
-std::optional<std::string> set_boolean(bool& target, const Word& word) {
-    const auto value = parse_bool(word.value.value_or("true"));
-    if (!value)
-        return "invalid boolean value " + go_quote(*word.value) + " for -" + word.name + ": parse error";
-    target = *value;
+    const bool boolean = option->type == Type::boolean;
+    std::string written = equals == std::string::npos ? "true" : word.substr(equals + 1);
+    if (equals == std::string::npos && !boolean) {
+        if (words.empty()) return "flag needs an argument: -" + name;
+        written = words.front();
+        words = words.subspan(1);
+    }
+    auto value = parse_value(*option, check_raw_value(*option, "--" + name, written, out.malformed));
+    if (!value && boolean)
+        return "invalid boolean value " + go_quote(written) + " for -" + name + ": parse error";
+    if (!value) return "invalid value " + go_quote(written) + " for flag -" + name + ": " + value.error().brief;
+    if (option == &plain_switch)
+        (help ? out.help : out.version) = std::get<bool>(*value);
+    else
+        add_flag(out.given, *option, std::move(*value));
     return std::nullopt;
+}
+
+bool is_flag(const std::string& word) {
+    return word.size() > 1 && word.front() == '-' && word != "--";
+}
+
+std::string stray_message(const std::string& word, const Flags& flags) {
+    auto out = "unexpected argument " + quoted_value(word);
+    const auto* last = flags.given.empty() ? nullptr : &flags.given.back();
+    if (last != nullptr) out += " after " + last->origin;
+    out += flags.flags_ignored ? ": all flags after it are ignored" : ": it is ignored";
+    if (last == nullptr) return out;
+    if (last->option->type == Type::boolean && parse_bool(word)) out += "; write " + last->origin + "=" + word;
+    if (last->option->name.starts_with("consensus.ad"))
+        out += "; give one address (`hostname -i` may print several)";
+    return out;
 }
 
 }  // namespace
 
 Flags parse_flags(std::span<const std::string> words) {
     Flags out;
-    while (!words.empty()) {
-        const auto& text = words.front();
-        if (text.size() < 2 || text.front() != '-') {
-            // The only command there is; everything else is ignored, as Go's program does.
-            if (text == "help" || text == "h") out.help = true;
-            return out;
-        }
-        if (text == "--") return out;
-        Word word{text.substr(text[1] == '-' ? 2 : 1), {}};
-        if (word.name.empty() || word.name.front() == '-' || word.name.front() == '=') {
-            out.problem = "bad flag syntax: " + text;
-            return out;
-        }
-        words = words.subspan(1);
-        if (const auto equals = word.name.find('='); equals != std::string::npos) {
-            word.value = word.name.substr(equals + 1);
-            word.name.resize(equals);
-        }
-        if (auto* target = switch_of(out, word.name)) {
-            out.problem = set_boolean(*target, word);
-            if (out.problem) return out;
-            continue;
-        }
-        const auto* option = resolve(find_option(word.name));
-        if (option == nullptr) {
-            out.problem = "flag provided but not defined: -" + word.name;
-            return out;
-        }
-        if (option->type == Type::boolean) {
-            bool value = false;
-            out.problem = set_boolean(value, word);
-            if (out.problem) return out;
-            keep(out.given, option, Value{value});
-            continue;
-        }
-        if (!word.value) {
-            if (words.empty()) {
-                out.problem = "flag needs an argument: -" + word.name;
-                return out;
-            }
-            word.value = words.front();
-            words = words.subspan(1);
-        }
-        auto value = parse_value(*option, *word.value);
-        if (!value) {
-            out.problem = "invalid value " + go_quote(*word.value) + " for flag -" + word.name + ": " +
-                          value.error().brief;
-            return out;
-        }
-        keep(out.given, option, std::move(*value));
-    }
+    while (!out.problem && !words.empty() && is_flag(words.front())) out.problem = take_flag(words, out);
+    if (words.empty() || (words.size() == 1 && words.front() == "--")) return out;
+    out.help = out.help || words.front() == "help" || words.front() == "h";
+    out.flags_ignored = std::ranges::any_of(words, is_flag);
+    out.stray = stray_message(words.front(), out);
+    // A command that was meant as a check must never start the daemon.
+    for (const auto& word : words)
+        if (const auto flag = text::trim(word, "-"); flag == "check-config" || flag == "check-config=true")
+            add_flag(out.given, *find_option("check-config"), Value{true});
     return out;
 }
 

@@ -1,5 +1,5 @@
-// The command line as urfave/cli v2 on Go's flag package reads it: `-x` and `--x`, `--x=v` and `--x v`,
-// booleans without a value, `--` and the first word that is no flag end the flags, the rest is ignored. Pure.
+// Parses the command line as op-conductor (urfave/cli v2) does: `-x` or `--x`, `--x=v` or `--x v`, and booleans
+// without a value. The flags end at `--` or at the first argument that is not a flag. Pure.
 #pragma once
 
 #include <optional>
@@ -7,21 +7,18 @@
 #include <string>
 #include <vector>
 
-#include "core/config/go_values.hpp"
-#include "core/config/options.hpp"
+#include "core/config/resolved.hpp"
 
 namespace conductor::config {
 
-struct GivenFlag {
-    const Option* option;  ///< aliases are resolved
-    Value value;           ///< lists given several times are joined, of all else the last one counts
-};
-
 struct Flags {
-    std::vector<GivenFlag> given;
+    std::vector<Assignment> given;  ///< a repeated list is joined; of other options the last one counts
     bool help{false};
     bool version{false};
-    std::optional<std::string> problem;  ///< Go's text; parsing ended there
+    std::optional<std::string> problem;  ///< op-conductor's text; parsing ended there
+    std::vector<std::string> malformed;  ///< from check_raw_value()
+    std::string stray;                   ///< if arguments are left over: a message that names the first
+    bool flags_ignored{false};           ///< there are flags among the arguments that are left over
 };
 
 /// `words` without the program's name.

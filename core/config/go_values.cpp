@@ -62,22 +62,21 @@ Result<Value, ValueError> parse_choice(const Option& option, std::string_view te
 }
 
 Result<Value, ValueError> parse_seconds(std::string_view text) {
-    // Seconds in 2^63 ns: 292 years. Go takes any uint64, and nobody sees the end of either.
-    constexpr std::uint64_t longest = 9'223'372'036;
+    constexpr std::uint64_t longest = longest_duration / std::chrono::seconds{1};
     const auto bare = parse_uint(text);
     if (bare) {
         const auto seconds = static_cast<std::int64_t>(std::min(*bare, longest));
         return Value{std::chrono::nanoseconds{std::chrono::seconds{seconds}}};
     }
     const auto go = parse_go_duration(text);
-    if (go && go->count() >= 0) return Value{*go};
+    if (go && go->count() >= 0) return Value{std::min(*go, longest_duration)};
     return bare.error();  // op-conductor accepts only numbers, so use its error text
 }
 
 Result<Value, ValueError> parse_duration(std::string_view text) {
     const auto value = parse_go_duration(text);
     if (!value) return ValueError{"duration value", value.error().text, "parse error"};
-    return Value{*value};
+    return Value{std::clamp(*value, -longest_duration, longest_duration)};
 }
 
 std::vector<std::string> parse_list(std::string_view text) {

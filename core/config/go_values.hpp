@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <compare>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -16,12 +17,15 @@ namespace conductor::config {
 
 /// `auto`: the value is derived from other options.
 struct Auto {
-    friend bool operator==(Auto, Auto) noexcept = default;
+    friend auto operator<=>(Auto, Auto) noexcept = default;
 };
 
 /// `seconds` and `duration` are nanoseconds, `size` and `count` are uint64, a `choice` is a string.
 using Value = std::variant<std::string, bool, std::int64_t, std::uint64_t, std::chrono::nanoseconds, Auto,
                            std::vector<std::string>>;
+
+/// Longer durations are cut to this, so that a point in time plus three times any option cannot overflow.
+inline constexpr std::chrono::nanoseconds longest_duration = std::chrono::hours{24 * 365 * 70};
 
 struct ValueError {
     std::string kind;    ///< `uint64 value`; empty for Go's generic flags

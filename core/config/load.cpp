@@ -3,12 +3,14 @@
 #include <algorithm>
 
 #include "core/base/go_text.hpp"
-#include "core/base/json_scan.hpp"
-#include "core/base/masked_url.hpp"
+#include "core/base/json_view.hpp"
+#include "core/base/text.hpp"
+#include "core/config/addresses.hpp"
 #include "core/config/build.hpp"
 #include "core/config/dump.hpp"
 #include "core/config/flags.hpp"
 #include "core/config/help.hpp"
+#include "core/config/raw_value.hpp"
 #include "core/config/validate.hpp"
 
 namespace conductor::config {
@@ -21,51 +23,64 @@ HeldLine application_failed(const std::string& message) {
     return {Level::crit, "Application failed", {{"message", message}}};
 }
 
-template <class Given>
-const Value* value_of(const std::vector<Given>& given, std::string_view name) {
-    const Value* found = nullptr;
-    for (const auto& item : given)
-        if (item.option->name == name) found = &item.value;
-    return found;
-}
+constexpr const char* while_reading = "failed to read config: ";
 
 class Loading {
 public:
     Loading(std::span<const std::string> words, const Dependencies& deps)
         : deps_{deps}, variables_{read_environment(deps.environment)}, flags_{parse_flags(words)} {
         out_.log.color = deps.output_is_terminal;
+        apply_sources();
+        for (const auto& problem : variables_.malformed) problems_.push_back({while_reading, problem});
+        for (const auto& problem : flags_.malformed) problems_.push_back({while_reading, problem});
     }
 
     Loaded run() {
-        if (!usage_problem().empty()) return refuse_usage();
+        if (!variables_.problems.empty() || flags_.problem) return refuse_usage();
         if (flags_.help) return finish({0, help_text(deps_.version, deps_.networks), {}});
         if (flags_.version) return finish({0, version_text(deps_.version), {}});
 
-        read_files();
-        Resolved values{is_go()};
-        gather(values);
-        out_.log = log_settings(values, deps_.output_is_terminal);
-        const auto peers = peers_of(values);
-        for (auto& problem : validate(values, is_go(), peers)) problems_.push_back(std::move(problem));
+        auto settings = read_settings();
+        find_problems(settings);
+        log_remarks();
+        settings.network.rollup_config = read_rollup_config();
+        out_.log = settings.log;
+        out_.effective = effective_json(values_, file_, settings.peers.rpc);
         for (const auto& problem : problems_) out_.problems.push_back(problem.wrapper + problem.text);
-        say_what_was_assumed(values);
-        const auto rollup = read_rollup_config(values);
-        out_.effective = effective_json(values, file_, peers);
 
-        const bool check = values.flag("check-config");
-        if (!problems_.empty())
-            return check ? report_check()
-                         : finish({1, {}, application_failed("failed to setup: " + joined(problems_))});
-        auto settings = build(values, file_, out_.log);
-        settings.peers.rpc = peers;
-        settings.network.rollup_config = rollup;
-        if (check) {
-            out_.checked = std::move(settings);
-            return report_check();
+        if (values_.flag("check-config")) {
+            if (problems_.empty()) out_.checked = std::move(settings);
+            return finish(check_result(out_.problems));
         }
+        if (!problems_.empty())
+            return finish({1, {}, application_failed("failed to setup: " + joined(problems_))});
         out_.lines.push_back({Level::info, "effective configuration", {{"config", out_.effective}}});
         out_.outcome = std::move(settings);
         return std::move(out_);
+    }
+
+    Settings read_settings() {
+        read_files();
+        apply_sources();
+        if (is_go()) {
+            values_ = Resolved{true};
+            apply_sources();
+        } else {
+            take_id_from_prefix();
+        }
+        apply_profile();
+        auto settings = build(values_, file_, log_settings(values_, deps_.output_is_terminal));
+        settings.peers.rpc = peers();
+        settings.network.unknown = unknown_network_;
+        return settings;
+    }
+
+    /// The problems found while reading. Variables come first, as in op-conductor.
+    [[nodiscard]] std::vector<std::string> input_problems() const {
+        auto all = variables_.problems;
+        if (flags_.problem) all.push_back(*flags_.problem);
+        for (const auto& problem : problems_) all.push_back(problem.text);
+        return all;
     }
 
 private:
@@ -74,171 +89,173 @@ private:
         return std::move(out_);
     }
 
-    // The environment first, as urfave/cli applies it before it looks at the words.
-    [[nodiscard]] std::string usage_problem() const {
-        std::string out;
-        for (const auto& problem : variables_.problems) out += (out.empty() ? "" : "; ") + problem;
-        if (flags_.problem) out += (out.empty() ? "" : "; ") + *flags_.problem;
-        return out;
+    void warn(std::string message, decltype(HeldLine::fields) fields) {
+        out_.lines.push_back({Level::warn, std::move(message), std::move(fields)});
     }
 
     Loaded refuse_usage() {
-        const auto problem = usage_problem();
+        if (values_.flag("check-config")) return finish(check_result(input_problems()));
+        const auto problem = text::join(input_problems(), "; ");
         return finish({1, "Incorrect Usage: " + problem + "\n\n" + help_text(deps_.version, deps_.networks),
                        application_failed(problem)});
     }
 
-    [[nodiscard]] const Value* early(std::string_view name) const {
-        if (const auto* value = value_of(flags_.given, name)) return value;
-        if (const auto* value = value_of(variables_.set, name)) return value;
-        return value_of(file_.options, name);
-    }
+    [[nodiscard]] bool is_go() const { return values_.text("compat") == "go"; }
 
-    [[nodiscard]] bool is_go() const {
-        const auto* compat = early("compat");
-        return compat != nullptr && std::get<std::string>(*compat) == "go";
+    void apply_sources() {
+        for (const auto& assignment : file_.options) values_.set(assignment);
+        for (const auto& assignment : variables_.set) values_.set(assignment);
+        for (const auto& assignment : flags_.given) values_.set(assignment);
     }
 
     void read_files() {
-        const auto* given = early("config");
-        const auto path =
-            given != nullptr ? std::get<std::string>(*given) : std::string{find_option("config")->fallback};
+        const auto& path = values_.text("config");
         if (path.empty()) return;
-        if (given == nullptr && !deps_.files.exists(path)) return;
-        read_one(path);
-        const auto slash = path.rfind('/');
-        const auto directory = (slash == std::string::npos ? "" : path.substr(0, slash + 1)) + "conf.d";
+        const bool readable = (!values_.given("config") && !deps_.files.exists(path)) || read_one(path);
+        const auto directory = path.substr(0, path.rfind('/') + 1) + "conf.d";  // npos + 1 is 0
+        if (readable && deps_.files.exists(directory)) {
+            const auto opened = deps_.files.read(directory);
+            if (!opened && opened.error().text != "is a directory") cannot_open(directory, opened.error());
+        }
         auto names = deps_.files.list(directory);
         std::ranges::sort(names);
         for (const auto& name : names)
             if (name.ends_with(".toml")) read_one(directory + "/" + name);
-        for (const auto& problem : file_.problems) problems_.push_back({"failed to read config: ", problem});
+        for (const auto& problem : file_.problems) problems_.push_back({while_reading, problem});
     }
 
-    void read_one(const std::string& path) {
-        const auto text = deps_.files.read(path);
-        if (text)
-            read_file(file_, text->text, path);
+    bool read_one(const std::string& path) {
+        const auto content = deps_.files.read(path);
+        if (content)
+            read_file(file_, content->text, path);
         else
-            file_.problems.push_back("open " + path + ": " + text.error().text);
+            cannot_open(path, content.error());
+        return content.has_value();
     }
 
-    void gather(Resolved& values) {
-        for (const auto& item : file_.options) values.set(*item.option, item.value, Source::file);
-        for (const auto& item : variables_.set) values.set(*item.option, item.value, Source::variable);
-        for (const auto& item : flags_.given) values.set(*item.option, item.value, Source::flag);
-        if (!is_go()) take_id_from_prefix(values);
-        apply_profile(values);
+    void cannot_open(const std::string& path, const ErrorText& error) {
+        file_.incomplete = true;
+        file_.problems.push_back("open " + path + ": " + error.text);
     }
 
-    // op-conductor's runbook names this variable, which its program never reads.
-    void take_id_from_prefix(Resolved& values) {
-        constexpr std::string_view name = "RAFT_SERVER_ID_PREFIX";
-        if (values.given("raft.server.id")) return;
-        const auto found = deps_.environment.find(name);
-        if (found == deps_.environment.end() || found->second.empty()) return;
-        values.set(*find_option("raft.server.id"), Value{found->second}, Source::variable);
-        out_.lines.push_back(
-            {Level::warn,
-             "OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id",
-             {{"id", found->second}}});
+    // op-conductor's runbook sets this variable, although op-conductor does not read it.
+    void take_id_from_prefix() {
+        const auto found = deps_.environment.find("RAFT_SERVER_ID_PREFIX");
+        if (values_.given("raft.server.id") || found == deps_.environment.end() || found->second.empty())
+            return;
+        const auto* option = find_option("raft.server.id");
+        std::vector<std::string> malformed;
+        const auto id = check_raw_value(*option, found->first, found->second, malformed);
+        for (const auto& problem : malformed) problems_.push_back({while_reading, problem});
+        values_.set({option, Value{id}, Source::variable, found->first});
+        warn("OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id", {{"id", id}});
     }
 
-    void apply_profile(Resolved& values) {
-        const auto& network = values.text("network");
+    void apply_profile() {
+        const auto network = values_.text("network");
         if (network.empty() || !deps_.profile) return;
         const auto profile = deps_.profile(network);
-        if (!profile) {
-            problems_.push_back({"failed to read config: failed to load rollup config: ",
-                                 "invalid network: " + go_quote(network) +
-                                     (profile.error().text.empty() ? "" : "; " + profile.error().text)});
-            return;
-        }
-        for (const auto& [name, text] : *profile) {
+        if (!profile) return profile_failed(network, profile.error().text);
+        for (const auto& [name, written] : *profile) {
+            const auto origin = "profile " + go_quote(network) + ": " + name;
             const auto* option = find_option(name);
-            auto value = option == nullptr ? Result<Value, ValueError>{ValueError{{}, "no such option", {}}}
-                                           : parse_value(*option, text);
-            if (value)
-                values.set(*option, std::move(*value), Source::profile);
+            if (option == nullptr)
+                problems_.push_back({while_reading, origin + ": no such option"});
+            else if (const auto value = parse_value(*option, written))
+                values_.set({option, *value, Source::profile, origin});
             else
-                problems_.push_back({"failed to read config: ", "profile " + go_quote(network) + ": " + name +
-                                                                    ": " + value.error().reason});
+                problems_.push_back({while_reading, origin + ": " + value.error().reason});
         }
     }
 
-    // A flag or variable replaces the file's list as a whole, so that one place says who the peers are.
-    [[nodiscard]] std::vector<PeerRpc> peers_of(const Resolved& values) const {
-        if (!values.given("peers.rpc")) return file_.peers;
+    static bool profile_sets(const std::string& name) { return name.starts_with("healthcheck."); }
+
+    // An unknown network is an error only if the operator relies on its profile for required options.
+    void profile_failed(const std::string& network, const std::string& reason) {
+        unknown_network_ = deps_.unknown_network && deps_.unknown_network(network);
+        if (unknown_network_ && std::ranges::none_of(missing_options(values_), profile_sets))
+            return warn("unknown network, continuing without its profile",
+                        {{"network", network}, {"hint", reason}, {"event", "network_unknown"}});
+        file_.rejected.emplace("network.profile");
+        problems_.push_back({"failed to read config: failed to load rollup config: ",
+                             "invalid network: " + go_quote(network) + (reason.empty() ? "" : "; " + reason)});
+    }
+
+    // A flag or variable replaces the whole list of the files.
+    [[nodiscard]] std::vector<PeerRpc> peers() const {
+        if (!values_.given("peers.rpc")) return file_.peers;
         std::vector<PeerRpc> out;
-        for (const auto& item : values.list("peers.rpc"))
+        for (const auto& item : values_.list("peers.rpc"))
             if (auto peer = parse_peer(item)) out.push_back(std::move(*peer));
         return out;
     }
 
-    void say_what_was_assumed(const Resolved& values) {
+    // Omits the problems that only follow from an earlier one.
+    void find_problems(const Settings& settings) {
+        std::vector<Problem> found;
+        for (const auto& name : missing_options(values_))
+            if (!file_.rejected.contains(name) &&
+                !(profile_sets(name) && file_.rejected.contains("network.profile")))
+                found.push_back(
+                    {"failed to read config: missing required flags: ", "flag " + name + " is required"});
+        for (auto& problem : validate(values_, settings.peers.rpc)) found.push_back(std::move(problem));
+
+        // op-conductor starts despite a stray argument if the options before it suffice.
+        if (flags_.flags_ignored && (!found.empty() || values_.flag("check-config")))
+            return problems_.push_back({while_reading, flags_.stray});
+        if (!flags_.stray.empty())
+            warn("ignoring the rest of the command line", {{"err", flags_.stray}, {"event", "stray_argument"}});
+        if (!file_.incomplete) problems_.insert(problems_.end(), found.begin(), found.end());
+    }
+
+    void log_remarks() {
+        if (!variables_.services.empty())
+            warn(
+                "ignoring the variables that Kubernetes sets for Services; enableServiceLinks: false removes "
+                "them",
+                {{"services", text::join(variables_.services, ",")}, {"event", "service_links_ignored"}});
         for (const auto& name : variables_.unknown)
-            out_.lines.push_back(
-                {Level::warn, "Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", name}}});
+            warn("Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", name}});
+        const Resolved defaults;
         for (const auto& option : options()) {
-            const auto now = write_value(option, values.value(option.name));
-            if (!option.inert.empty() && values.given(option.name) && now != plain_default(option))
-                out_.lines.push_back(
-                    {Level::warn,
-                     "option has no effect",
-                     {{"option", std::string{option.name}}, {"why", std::string{option.inert}}}});
-            if (option.need == Need::required_by_go && !values.given(option.name) && !is_go())
+            const std::string name{option.name};
+            if (!option.inert.empty() && values_.value(name) != defaults.value(name))
+                warn("option has no effect", {{"option", name}, {"why", std::string{option.inert}}});
+            if (name.ends_with("body-limit-mb") && values_.integer(name) > largest_body_mb)
+                warn("body limit is reduced to 256 MB", {{"option", name}});
+            if (option.need == Need::required_by_go && !values_.given(name) && !is_go() && problems_.empty())
                 out_.lines.push_back({Level::info,
-                                      "option is not set, its default serves",
-                                      {{"option", std::string{option.name}}, {"value", now}}});
+                                      "option is not set, using its default",
+                                      {{"option", name}, {"value", std::string{option.fallback}}}});
         }
     }
 
-    static std::string plain_default(const Option& option) {
-        const auto value = parse_value(option, option.fallback);
-        return value ? write_value(option, *value) : std::string{option.fallback};
-    }
-
-    // Serves for checks that only warn, so neither its absence nor its contents stop a start.
-    std::string read_rollup_config(const Resolved& values) {
-        const auto& path = values.text("rollup.config");
+    // Only checks that warn use the rollup configuration, so a missing or invalid file does not stop the start.
+    std::string read_rollup_config() {
+        const auto& path = values_.text("rollup.config");
         if (path.empty()) return {};
-        if (!values.text("network").empty()) {
+        if (!values_.text("network").empty() && !unknown_network_) {
             out_.lines.push_back(
                 {Level::error,
                  "Cannot configure network and rollup-config at the same time, the rollup config is "
                  "ignored",
-                 {{"network", values.text("network")}, {"rollup_config", path}}});
+                 {{"network", values_.text("network")}, {"rollup_config", path}}});
             return {};
         }
-        auto text = deps_.files.read(path);
-        const auto warn = [&](const std::string& why) {
-            out_.lines.push_back({Level::warn, "rollup config is not used", {{"path", path}, {"err", why}}});
-        };
-        if (!text) {
-            warn("failed to read rollup config: open " + path + ": " + text.error().text);
-            return {};
-        }
-        const auto value = json::first_value(text->text);
-        if (!value || value->kind != json::Kind::object) {
-            warn("failed to decode rollup config: not a JSON object");
-            return {};
-        }
-        return std::move(text->text);
-    }
-
-    Loaded report_check() {
-        std::string text;
-        for (const auto& problem : problems_) text += problem.wrapper + problem.text + "\n";
-        const auto count = problems_.size();
-        text += count == 0 ? "the configuration is valid\n"
-                           : std::to_string(count) + (count == 1 ? " problem\n" : " problems\n");
-        return finish({count == 0 ? 0 : 1, std::move(text), {}});
+        auto content = deps_.files.read(path);
+        if (content && json::View::parse(content->text).is_object()) return std::move(content->text);
+        const auto error = content ? "failed to decode rollup config: not a JSON object"
+                                   : "failed to read rollup config: open " + path + ": " + content.error().text;
+        warn("rollup config is not used", {{"path", path}, {"err", error}});
+        return {};
     }
 
     const Dependencies& deps_;
     const Variables variables_;
     const Flags flags_;
     FileContents file_;
+    Resolved values_;
+    bool unknown_network_{false};
     std::vector<Problem> problems_;
     Loaded out_{{}, {}, Exit{}, {}, {}, {}};
 };
@@ -247,6 +264,19 @@ private:
 
 Loaded load(std::span<const std::string> words, const Dependencies& deps) {
     return Loading{words, deps}.run();
+}
+
+Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems) {
+    Loading loading{{}, deps};
+    auto settings = loading.read_settings();
+    for (auto& problem : loading.input_problems()) problems.push_back(std::move(problem));
+    return settings;
+}
+
+Exit check_result(const std::vector<std::string>& problems) {
+    if (problems.empty()) return {0, "the configuration is valid\n", {}};
+    const auto count = std::to_string(problems.size()) + (problems.size() == 1 ? " problem\n" : " problems\n");
+    return {1, text::join(problems, "\n") + "\n" + count, {}};
 }
 
 }  // namespace conductor::config

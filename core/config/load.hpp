@@ -1,6 +1,5 @@
-// From words, variables and files to one Settings, or to the way in which the program must end. Reads no
-// process state: what surrounds it comes in, what it has to say comes out, so that every start and every
-// refusal is a test.
+// Turns arguments, variables and files into Settings, or into the output and exit code with which the program
+// must end. load() gets all its input as arguments and returns its log lines, so that tests need no process.
 #pragma once
 
 #include <functional>
@@ -18,7 +17,7 @@
 
 namespace conductor::config {
 
-/// Option name → value as one would write it behind the flag: defaults of a network.
+/// The defaults of a network: option name → value in command line syntax.
 using Profile = std::map<std::string, std::string, std::less<>>;
 
 struct FileText {
@@ -26,8 +25,9 @@ struct FileText {
 };
 
 struct Files {
-    /// The whole file; a complaint that names the reason alone, `no such file or directory`.
+    /// The whole file. An error is only the reason, such as `no such file or directory`.
     std::function<Result<FileText, ErrorText>(const std::string& path)> read;
+    /// False only if the path is known to be absent.
     std::function<bool(const std::string& path)> exists;
     /// Names in a directory, in any order; none when it cannot be read.
     std::function<std::vector<std::string>(const std::string& directory)> list;
@@ -36,8 +36,10 @@ struct Files {
 struct Dependencies {
     Environment environment;
     Files files;
-    /// The network's profile, or a complaint when no provider knows the name. Null: names go unchecked.
+    /// The profile of a network. If null, network names are not checked.
     std::function<Result<Profile, ErrorText>(const std::string& network)> profile;
+    /// Called if `profile` fails: true if no provider knows the name, false if its profile is invalid.
+    std::function<bool(const std::string& network)> unknown_network;
     std::vector<std::string> networks;  ///< for --help
     std::string version;
     bool output_is_terminal{false};
@@ -54,14 +56,18 @@ struct Loaded {
     LogSettings log;                       ///< how everything below is to be logged
     std::vector<logging::HeldLine> lines;  ///< log these first, whatever the outcome
     std::variant<Settings, Exit> outcome;
-    std::optional<Settings> checked;    ///< of a good `--check-config`: what is left to be looked at
-    std::vector<std::string> problems;  ///< of the configuration, each alone, as the outcome has them together
-    std::string
-        effective;  ///< JSON: each option's value and who set it, secrets masked; empty if that never was known
+    std::optional<Settings> checked;    ///< set if `--check-config` has found no problem so far
+    std::vector<std::string> problems;  ///< the problems in `outcome`, one by one
+    std::string effective;              ///< from effective_json(); empty after a usage error
 };
 
 /// `words` without the program's name. Bounded by the sizes of the files.
 [[nodiscard]] Loaded load(std::span<const std::string> words, const Dependencies& deps);
+
+/// The settings as far as they can be read, for tools. Nothing is validated and no option is required.
+[[nodiscard]] Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems);
+/// The result of `--check-config`.
+[[nodiscard]] Exit check_result(const std::vector<std::string>& problems);
 
 /// The real disk: files up to 16 MiB, blocking.
 [[nodiscard]] Files disk_files();

@@ -39,7 +39,9 @@ struct OptionTraits {
     bool has_variable{true};
     std::string_view alias_of{};  ///< the option that this name sets
     bool in_file{true};
-    bool positive{false};  ///< a duration, count or size that must be above 0
+    bool positive{false};      ///< a duration that must be above 0
+    std::string_view least{};  ///< lowest allowed value, in command line syntax
+    std::string_view most{};   ///< highest allowed value
 };
 
 struct Option : OptionTraits {

@@ -112,21 +112,19 @@ constexpr Option go_table[]{
            "Full URL including path for the rollup-boost health endpoint (e.g., "
            "'http://localhost:8080/healthz'). Required when rollup-boost.next-enabled is true."),
     Option("rollup.config", Type::text, "", "Rollup chain parameters"),
-    Option("rollupboost.ws-url", Type::text, "",
-           "WebSocket URL for the rollup boost to listen for payload streams.",
-           {.inert = "the flashblocks relay does not exist yet"}),
+    Option("rollupboost.ws-url", Type::list, "",
+           "WebSocket URL for the rollup boost to listen for payload streams."),
     Option("rpc.addr", Type::text, "0.0.0.0", "rpc listening address"),
     Option("rpc.enable-admin", Type::boolean, "false", "Enable the admin API"),
     Option("rpc.enable-proxy", Type::boolean, "true", "Enable the RPC proxy to underlying sequencer services"),
     Option("rpc.http-body-limit-mb", Type::integer, "32",
-           "HTTP request body size limit in MB for RPC server (min: 5MB, max: 256MB)",
+           "HTTP request body size limit in MB for RPC server (min: 1MB, max: 256MB)",
            {.go_fallback = "5", .unit = "MB"}),
     Option("rpc.port", Type::integer, "8545", "rpc listening port"),
     Option("supervisor.rpc", Type::text, "", "HTTP provider URL for supervisor",
            {.inert = "this program has no supervisor health check"}),
     Option("websocket.server-port", Type::integer, "8546",
-           "Port for the conductor to run a WebSocket server that pushes payload streams out.",
-           {.inert = "the flashblocks relay does not exist yet"}),
+           "Port for the conductor to run a WebSocket server that pushes payload streams out."),
 };
 
 }  // namespace

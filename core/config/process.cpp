@@ -1,10 +1,11 @@
-// The two places where the real process and its disk are looked at.
+// The real files and environment for load().
 #include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
 #include <fstream>
 
+#include "core/base/text.hpp"
 #include "core/config/load.hpp"
 
 extern "C" char** environ;
@@ -14,18 +15,13 @@ namespace {
 
 constexpr std::uintmax_t largest_file = 16 * 1024 * 1024;
 
-std::string lower_first(std::string text) {
-    if (!text.empty() && text[0] >= 'A' && text[0] <= 'Z') text[0] = static_cast<char>(text[0] - 'A' + 'a');
-    return text;
-}
-
 Result<FileText, ErrorText> read_disk(const std::string& path) {
-    std::error_code error;
-    if (std::filesystem::is_directory(path, error)) return ErrorText{"is a directory"};
     errno = 0;
     std::ifstream in{path, std::ios::binary};
-    if (!in) return ErrorText{lower_first(std::strerror(errno))};
-    // Read by measure: a pipe or a device has no size to ask for, and may never end.
+    if (!in) return ErrorText{text::lower(std::strerror(errno))};
+    std::error_code error;
+    if (std::filesystem::is_directory(path, error)) return ErrorText{"is a directory"};
+    // Read in parts: a pipe or a device has no size, and may never end.
     std::string text;
     std::string part(64 * 1024, '\0');
     while (in.read(part.data(), static_cast<std::streamsize>(part.size())) || in.gcount() > 0) {
@@ -52,7 +48,7 @@ Files disk_files() {
     out.read = read_disk;
     out.exists = [](const std::string& path) {
         std::error_code error;
-        return std::filesystem::exists(path, error);
+        return std::filesystem::symlink_status(path, error).type() != std::filesystem::file_type::not_found;
     };
     out.list = list_disk;
     return out;

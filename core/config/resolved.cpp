@@ -16,19 +16,26 @@ Resolved::Resolved(bool compat_go) {
         const auto written = compat_go ? option.go_fallback.value_or(option.fallback) : option.fallback;
         const auto parsed = parse_value(option, written);
         CONDUCTOR_CHECK(parsed.has_value() || written.empty());  // a choice may have no default
-        items_[option.name].value = parsed ? *parsed : Value{};
+        items_[option.name] = {&option, parsed ? *parsed : Value{}, Source::fallback, std::string{option.name}};
     }
 }
 
-const Resolved::Item& Resolved::item(std::string_view name) const {
+const Assignment& Resolved::item(std::string_view name) const {
     CONDUCTOR_CHECK(items_.contains(name));
     return items_.at(name);
 }
 
-void Resolved::set(const Option& option, Value value, Source source) {
-    auto& item = items_[option.name];
-    if (source < item.source) return;
-    item = {std::move(value), source};
+void Resolved::set(const Assignment& assignment) {
+    const auto& option = *assignment.option;
+    auto& current = items_[option.alias_of.empty() ? option.name : option.alias_of];
+    if (assignment.source >= current.source) current = assignment;
+}
+
+void Resolved::set(std::string_view name, std::string_view written) {
+    const auto* option = item(name).option;
+    const auto parsed = parse_value(*option, written);
+    CONDUCTOR_CHECK(parsed.has_value());
+    set({option, *parsed, Source::flag, std::string{name}});
 }
 
 }  // namespace conductor::config

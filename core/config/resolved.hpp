@@ -1,4 +1,5 @@
-// What each option is in the end, and who said so: flag, variable, file, profile, default, in this order. Pure.
+// The effective value of every option, read by name, and where it was set. A flag takes precedence over a
+// variable, then come the TOML files, the network profile and the default. Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,17 +17,31 @@ namespace conductor::config {
 enum class Source : std::uint8_t { fallback, profile, file, variable, flag };
 [[nodiscard]] std::string_view source_name(Source source) noexcept;
 
+/// One occurrence of an option: a flag, a variable or a key.
+struct Assignment {
+    const Option* option{nullptr};
+    Value value;
+    Source source{Source::fallback};
+    std::string
+        origin;  ///< as the user wrote it: `--rpc.port`, `OP_CONDUCTOR_RPC_PORT`, `a.toml:3:8: rpc.port`
+};
+
 class Resolved {
 public:
-    /// All defaults; those of Go where `compat_go`.
+    /// Starts with the defaults; with op-conductor's if `compat_go`.
     explicit Resolved(bool compat_go);
+    Resolved() : Resolved{false} {}
 
-    /// Counts if nobody of a higher rank has spoken; among equals the last one does.
-    void set(const Option& option, Value value, Source source);
+    /// Ignored if a source of higher precedence has set the option. An alias sets the option that it stands
+    /// for.
+    void set(const Assignment& assignment);
+    /// Sets the option as the flag `--name=written` would. Name and value must be valid.
+    void set(std::string_view name, std::string_view written);
 
     [[nodiscard]] const Value& value(std::string_view name) const { return item(name).value; }
     [[nodiscard]] Source source(std::string_view name) const { return item(name).source; }
-    /// Anybody has spoken; a default alone does not count.
+    [[nodiscard]] const std::string& origin(std::string_view name) const { return item(name).origin; }
+    /// False if the option only has its default.
     [[nodiscard]] bool given(std::string_view name) const { return source(name) != Source::fallback; }
     [[nodiscard]] bool is_auto(std::string_view name) const {
         return std::holds_alternative<Auto>(value(name));
@@ -50,14 +65,10 @@ public:
     }
 
 private:
-    struct Item {
-        Value value;
-        Source source{Source::fallback};
-    };
     /// Ends the process if `name` is not an option.
-    [[nodiscard]] const Item& item(std::string_view name) const;
+    [[nodiscard]] const Assignment& item(std::string_view name) const;
 
-    std::map<std::string_view, Item> items_;
+    std::map<std::string_view, Assignment> items_;
 };
 
 }  // namespace conductor::config

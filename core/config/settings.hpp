@@ -1,5 +1,6 @@
-// Everything the daemon may ask of its configuration, judged and typed. Values only: a Settings that exists is
-// valid. Names follow the options; a member that says nothing else means what the option's help says.
+// The validated configuration. A part of the daemon reads its options by name from `Settings::values`. The
+// typed members hold the tables of the TOML files, derived values, and options that several parts need; each is
+// named after its option.
 #pragma once
 
 #include <cstddef>
@@ -49,7 +50,7 @@ struct RaftSettings {
     bool fast_failover{true};
     bool empty_snapshots{false};
     std::uint64_t max_message_size{0};    ///< bytes; more than any body of a commit
-    std::vector<std::string> allow_cidr;  ///< valid networks; empty: everybody
+    std::vector<std::string> allow_cidr;  ///< valid networks; empty: all
 };
 
 struct StorageSettings {
@@ -117,10 +118,29 @@ struct RpcSettings {
     std::uint16_t port{0};  ///< 0: the system chooses
     bool enable_admin{false};
     bool enable_proxy{true};
+    bool status_page{true};
     std::size_t json_body_limit{0};    ///< bytes
     std::size_t binary_body_limit{0};  ///< bytes
     std::vector<std::string> cors_origins;
     std::vector<std::string> proxy_methods;
+};
+
+struct RelaySettings {
+    std::vector<std::string> urls;
+    std::string ca;
+    std::size_t max_message_size{};
+    std::string addr;
+    std::uint16_t port{};
+    bool force_text{};
+    bool compression{};
+    bool replay_block{};
+    bool leader_only{};
+    std::size_t client_queue{};
+    std::size_t max_clients{};
+    std::size_t max_clients_per_address{};
+    Duration ping_interval{};
+    Duration pong_timeout{};
+    bool skip_when_slow{};
 };
 
 struct MetricsSettings {
@@ -150,13 +170,15 @@ struct PluginSettings {
 
 struct NetworkSettings {
     std::string profile;                             ///< empty: none
+    bool unknown{false};                             ///< no provider knows `profile`
     std::string rollup_config_path;                  ///< empty: none
     std::string rollup_config;                       ///< its text; empty where it could not be read
     std::map<std::string, std::uint64_t> overrides;  ///< fork → unix seconds, only those that were set
 };
 
 struct Settings {
-    bool compat_go{false};  ///< for the rules that have no option of their own: 5.5.7, 5.5.8, AddVoter
+    Resolved values;
+    bool compat_go{false};  ///< for the rules that have no option of their own
     ConsensusSettings consensus;
     RaftSettings raft;
     StorageSettings storage;
@@ -166,6 +188,7 @@ struct Settings {
     ControlSettings control;
     CommitSettings commit;
     RpcSettings rpc;
+    RelaySettings relay;
     MetricsSettings metrics;
     PeersSettings peers;
     PluginSettings plugins;

@@ -1,26 +1,26 @@
 #include "core/config/tables.hpp"
 
 #include <algorithm>
-#include <map>
 
 #include "core/base/go_duration.hpp"
 #include "core/base/go_text.hpp"
 #include "core/base/near_name.hpp"
-#include "core/base/url_scheme.hpp"
+#include "core/base/text.hpp"
+#include "core/config/addresses.hpp"
 
 namespace conductor::config {
 namespace {
 
-// The keys of one table, taken one by one; what nobody took is unknown.
+// Reads the keys of one table. finish() reports the keys that were not read as unknown.
 class Keys {
 public:
-    /// `what` opens each complaint: `health "data-disk"`.
+    /// `what` is the prefix of each error: `health "data-disk"`.
     Keys(FileContents& into, std::string what, const TomlTable& table, const Place& place)
         : into_{into}, what_{std::move(what)}, table_{table}, place_{place} {}
 
     void rename(std::string what) { what_ = std::move(what); }
 
-    void complain(const Place& place, const std::string& text) {
+    void report(const Place& place, const std::string& text) {
         into_.problems.push_back(to_string(place) + ": " + what_ + ": " + text);
     }
 
@@ -36,17 +36,24 @@ public:
         if (node == nullptr) return nullptr;
         const auto* value = node->as<T>();
         if (value == nullptr)
-            complain(node->place,
-                     key + ": wants " + std::string{wanted} + ", has " + std::string{node->kind()});
+            report(node->place,
+                   key + ": expected " + std::string{wanted} + ", got " + std::string{node->kind()});
         return value;
     }
 
     std::string text(const std::string& key, bool required) {
-        if (required && table_.find(key) == nullptr) complain(place_, "missing " + go_quote(key));
+        if (required && table_.find(key) == nullptr) report(place_, "missing " + go_quote(key));
         const auto* value = take<std::string>(key, "a string");
         if (value == nullptr) return {};
-        if (required && value->empty()) complain(table_.find(key)->node.place, key + ": must not be empty");
+        if (required && value->empty()) report(table_.find(key)->node.place, key + ": must not be empty");
         return *value;
+    }
+
+    std::string url() {
+        auto value = text("url", true);
+        if (const auto error = url_error(value); !value.empty() && !error.empty())
+            report(table_.find("url")->node.place, "url: " + error);
+        return value;
     }
 
     std::optional<std::string> one_of(const std::string& key, const std::vector<std::string>& words) {
@@ -55,7 +62,7 @@ public:
         if (std::ranges::find(words, *value) != words.end()) return *value;
         std::string all;
         for (const auto& word : words) all += (all.empty() ? "" : ", ") + go_quote(word);
-        complain(table_.find(key)->node.place, key + ": " + go_quote(*value) + " is none of " + all);
+        report(table_.find(key)->node.place, key + ": " + go_quote(*value) + " is not one of " + all);
         return std::nullopt;
     }
 
@@ -63,8 +70,8 @@ public:
         const auto* value = take<std::string>(key, "a duration in quotes, like \"500ms\"");
         if (value == nullptr) return std::nullopt;
         const auto read = parse_go_duration(*value);
-        if (read && read->count() > 0) return *read;
-        complain(table_.find(key)->node.place, key + ": " + go_quote(*value) + " is not a duration above 0");
+        if (read && read->count() > 0) return std::min(*read, longest_duration);
+        report(table_.find(key)->node.place, key + ": " + go_quote(*value) + " is not a duration above 0");
         return std::nullopt;
     }
 
@@ -72,18 +79,16 @@ public:
         const auto* value = take<std::int64_t>(key, "an integer");
         if (value == nullptr) return std::nullopt;
         if (*value >= 1) return static_cast<std::uint64_t>(*value);
-        complain(table_.find(key)->node.place, key + ": must be 1 or more");
+        report(table_.find(key)->node.place, key + ": must be 1 or more");
         return std::nullopt;
     }
 
     void finish() {
         for (const auto& entry : table_.entries) {
             if (std::ranges::find(known_, entry.key) != known_.end()) continue;
-            std::string all;
-            for (const auto& key : known_) all += (all.empty() ? "" : ", ") + key;
             const auto near = suggestion(entry.key, known_);
-            complain(entry.key_place, "unknown option " + go_quote(entry.key) + (near.empty() ? ";" : near) +
-                                          " it accepts: " + all);
+            report(entry.key_place, "unknown option " + go_quote(entry.key) + (near.empty() ? ";" : near) +
+                                        " it accepts: " + text::join(known_));
         }
     }
 
@@ -95,13 +100,6 @@ private:
     std::vector<std::string> known_;
 };
 
-bool is_instance_name(std::string_view name) noexcept {
-    constexpr std::size_t longest = 63;
-    return !name.empty() && name.size() <= longest && std::ranges::all_of(name, [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-    });
-}
-
 PluginInstance read_instance(FileContents& into, std::string_view kind, const TomlTable& table,
                              const Place& place) {
     PluginInstance out;
@@ -112,7 +110,7 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
     if (!is_health && out.name.empty()) out.name = kind;
     keys.rename(std::string{kind} + " " + go_quote(out.name));
     if (!out.name.empty() && !is_instance_name(out.name))
-        keys.complain(place, "a name has 1 to 63 of a-z, 0-9 and -");
+        keys.report(place, "a name has 1 to 63 of a-z, 0-9 and -");
     out.plugin = keys.text("plugin", true);
     if (const auto* entry = table.find("plugin")) out.plugin_place = entry->node.place;
     out.timeout = keys.duration("timeout");
@@ -121,7 +119,7 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
         out.interval = keys.duration("interval");
         out.on_unknown = keys.one_of("on_unknown", {"hold", "unhealthy", "healthy"});
         if (out.on_unknown == "healthy" && out.role == "gate")
-            keys.complain(table.find("on_unknown")->node.place, "on_unknown: \"healthy\" is for advice only");
+            keys.report(table.find("on_unknown")->node.place, "on_unknown: \"healthy\" is for advice only");
         out.hold_for = keys.duration("hold_for");
         out.fault_cooldown = keys.duration("fault_cooldown");
         out.failures_to_unhealthy = keys.count("failures_to_unhealthy");
@@ -129,7 +127,7 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
     }
     if (const auto* sum = keys.take<std::string>("sha256", "a string")) {
         const bool hex = sum->size() == 64 && sum->find_first_not_of("0123456789abcdef") == std::string::npos;
-        if (!hex) keys.complain(table.find("sha256")->node.place, "sha256: wants 64 digits 0-9, a-f");
+        if (!hex) keys.report(table.find("sha256")->node.place, "sha256: expected 64 digits 0-9, a-f");
         out.sha256 = *sum;
     }
     if (const auto* options = keys.take<TomlTable>("options", "a table")) out.options = *options;
@@ -138,11 +136,11 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
 }
 
 void wrong_shape(FileContents& into, const std::string& key, const TomlNode& node, std::string_view wanted) {
-    into.problems.push_back(to_string(node.place) + ": " + key + ": wants " + std::string{wanted} + ", has " +
-                            std::string{node.kind()});
+    into.problems.push_back(to_string(node.place) + ": " + key + ": expected " + std::string{wanted} +
+                            ", got " + std::string{node.kind()});
 }
 
-// The tables of an array of tables; anything else is complained about.
+// The elements of an array of tables. Reports any other type.
 std::vector<const TomlNode*> tables_of(FileContents& into, const std::string& key, const TomlNode& node) {
     std::vector<const TomlNode*> out;
     const auto wanted = "tables, [[" + key + "]]";
@@ -187,7 +185,7 @@ void read_endpoints(FileContents& into, const TomlNode& node) {
             continue;
         }
         Keys keys{into, "endpoint " + go_quote(entry.key), *inner, entry.key_place};
-        Endpoint endpoint{entry.key, keys.text("url", true), {}, {}, {}, entry.key_place};
+        Endpoint endpoint{entry.key, keys.url(), {}, {}, {}, entry.key_place};
         endpoint.timeout = keys.duration("timeout");
         endpoint.ca = keys.text("ca", false);
         endpoint.token_file = keys.text("token_file", false);
@@ -201,12 +199,9 @@ void read_peers(FileContents& into, const TomlNode& node) {
     for (const auto* item : tables_of(into, "peers.rpc", node)) {
         const auto& table = *item->as<TomlTable>();
         Keys keys{into, "peers.rpc", table, item->place};
-        PeerRpc peer{keys.text("id", true), keys.text("url", true), keys.text("ca", false),
-                     keys.text("token_file", false)};
-        if (const auto* url = table.find("url"); url != nullptr && !peer.url.empty() && !is_http_url(peer.url))
-            keys.complain(url->node.place, "invalid peers rpc: " + go_quote(peer.id + "=" + peer.url));
+        PeerRpc peer{keys.text("id", true), keys.url(), keys.text("ca", false), keys.text("token_file", false)};
         if (!peer.id.empty() && std::ranges::find(into.peers, peer.id, &PeerRpc::id) != into.peers.end())
-            keys.complain(item->place, "id " + go_quote(peer.id) + " is listed twice");
+            keys.report(item->place, "id " + go_quote(peer.id) + " is listed twice");
         keys.finish();
         into.peers.push_back(std::move(peer));
     }
@@ -235,16 +230,11 @@ std::string suggestion(const std::string& word, const std::vector<std::string>& 
     return near ? "; did you mean " + go_quote(*near) + "?" : "";
 }
 
-bool is_http_url(std::string_view text) noexcept {
-    for (const std::string_view scheme : {"http://", "https://"})
-        if (has_scheme(text, scheme)) {
-            const auto authority =
-                text.substr(scheme.size(), text.find_first_of("/?#", scheme.size()) - scheme.size());
-            const auto host = authority.substr(authority.rfind('@') + 1);  // npos + 1 is 0
-            return !host.empty() && host.front() != ':' &&
-                   text.find_first_of(" \t\r\n") == std::string_view::npos;
-        }
-    return false;
+bool is_instance_name(std::string_view name) noexcept {
+    constexpr std::size_t longest = 63;
+    return !name.empty() && name.size() <= longest && std::ranges::all_of(name, [](char c) {
+        return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
+    });
 }
 
 }  // namespace conductor::config

@@ -1,4 +1,4 @@
-// The tables of the file that are no options: plugins, endpoints, peers. For file.cpp. Pure.
+// Reads the TOML tables that are not options: plugins, endpoints and peers. Pure.
 #pragma once
 
 #include <string>
@@ -9,13 +9,13 @@
 
 namespace conductor::config {
 
-/// Whether `key`, dotted from the top, names such a table; if so, it is read into `into`.
+/// If the dotted `key` names such a table, reads it into `into` and returns true.
 [[nodiscard]] bool read_special_table(FileContents& into, const std::string& key, const TomlEntry& entry);
 
 /// `; did you mean "x"?` or nothing.
 [[nodiscard]] std::string suggestion(const std::string& word, const std::vector<std::string>& names);
 
-/// `http://` or `https://` and a host.
-[[nodiscard]] bool is_http_url(std::string_view text) noexcept;
+/// 1 to 63 characters of a-z, 0-9 and `-`.
+[[nodiscard]] bool is_instance_name(std::string_view name) noexcept;
 
 }  // namespace conductor::config

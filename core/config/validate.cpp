@@ -1,13 +1,12 @@
 #include "core/config/validate.hpp"
 
-#include <arpa/inet.h>
-
 #include <algorithm>
-#include <array>
 
 #include "core/base/go_duration.hpp"
 #include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
+#include "core/base/ip_network.hpp"
+#include "core/config/addresses.hpp"
+#include "core/config/raw_value.hpp"
 
 namespace conductor::config {
 namespace {
@@ -15,39 +14,23 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr std::int64_t last_port = 65535;
-constexpr std::int64_t largest_body_mb = 256;
 constexpr std::uint64_t largest_body = largest_body_mb << 20U;
 constexpr std::string_view in_config = "failed to create conductor: invalid config: ";
 constexpr std::string_view in_health =
     "failed to create conductor: invalid config: invalid health check config: ";
 constexpr std::string_view in_raft =
     "failed to create conductor: failed to initialize consensus: failed to create raft consensus: failed to "
-    "create "
-    "raft: ";
+    "create raft: ";
 constexpr std::string_view in_relay =
     "failed to create conductor: failed to initialize flashblocks handler: failed to create flashblocks "
     "handler: ";
 
 class Validation {
 public:
-    Validation(const Resolved& values, bool compat_go) : values_{values}, compat_go_{compat_go} {}
-
-    void required() {
-        // Go's order, which is that of its list of required flags.
-        for (const std::string_view name :
-             {"consensus.addr", "consensus.port", "raft.server.id", "raft.storage.dir", "node.rpc",
-              "execution.rpc", "healthcheck.interval", "healthcheck.unsafe-interval",
-              "healthcheck.min-peer-count"}) {
-            const auto need = find_option(name)->need;
-            const bool wanted = need == Need::required || (need == Need::required_by_go && compat_go_);
-            if (wanted && !given(name))
-                problems_.push_back({"failed to read config: missing required flags: ",
-                                     "flag " + std::string{name} + " is required"});
-        }
-    }
+    explicit Validation(const Resolved& values) : values_{values} {}
 
     void conductor() {
-        if (given("consensus.addr") || !compat_go_) not_empty("consensus.addr", "missing consensus address");
+        not_empty("consensus.addr", "missing consensus address");
         port("consensus.port", "invalid RPC port");
         not_empty("raft.server.id", "missing raft server ID");
         not_empty("raft.storage.dir", "missing raft storage directory");
@@ -84,8 +67,6 @@ public:
                  "only one of RollupBoostPartialHealthinessToleranceLimit or "
                  "RollupBoostPartialHealthinessToleranceIntervalSeconds found to be defined. Either "
                  "define both of them or none."});
-        at_least_one("healthcheck.failures-to-unhealthy");
-        at_least_one("healthcheck.successes-to-healthy");
     }
 
     void servers() {
@@ -95,13 +76,13 @@ public:
         port("rpc.port", "invalid rpc config: invalid RPC port");
         body_limit("rpc.http-body-limit-mb", "HTTP body limit");
         body_limit("rpc.binary-body-limit-mb", "binary body limit");
-        if (!values_.text("rollupboost.ws-url").empty() && values_.integer("websocket.server-port") < 0)
-            add(in_relay,
-                "WebSocket server port invalid: " + std::to_string(values_.integer("websocket.server-port")),
+        const auto relay_port = values_.integer("websocket.server-port");
+        if (!builder_urls(values_).empty() && (relay_port < 0 || relay_port > last_port))
+            add(in_relay, "WebSocket server port invalid: " + std::to_string(relay_port),
                 "websocket.server-port");
     }
 
-    // The library's own limits; it would refuse them only after the nodes have been waited for.
+    // The limits of hashicorp/raft.
     void raft() {
         constexpr auto least = 5ms;
         const auto heartbeat = values_.duration("raft.heartbeat-timeout");
@@ -138,29 +119,50 @@ public:
         if (values_.duration(name) <= 0s) add(in_config, "must be a duration above 0", name);
     }
 
+    void addresses() {
+        std::vector<std::string_view> urls{"node.rpc", "execution.rpc", "healthcheck.execution-p2p-rpc-url"};
+        if (values_.flag("rollup-boost.next-enabled")) urls.emplace_back("rollup-boost.next-healthcheck-url");
+        for (const auto name : urls)
+            if (!values_.text(name).empty()) add_as_written(name, url_error(values_.text(name)));
+        for (const auto& url : builder_urls(values_))
+            add_as_written("rollupboost.ws-url", url_error(url, "ws"));
+        for (const auto& item : values_.list("peers.rpc"))
+            if (const auto peer = parse_peer(item); !peer) add_as_written("peers.rpc", peer.error().text);
+        for (const auto name : listen_options(values_)) add_as_written(name, host_error(values_.text(name)));
+        if (const auto& address = values_.text("consensus.advertised");
+            address.find_first_of("/, ") != std::string::npos)
+            add_as_written("consensus.advertised",
+                           quoted_value(address) + " must be one HOST:PORT, without scheme");
+    }
+
+    void range(const Option& option) {
+        const auto& value = values_.value(option.name);
+        if (option.positive) above_zero(option.name);
+        if (values_.is_auto(option.name)) return;
+        if (!option.least.empty() && value < *parse_value(option, option.least))
+            add(in_config, "must be " + std::string{option.least} + " or more", option.name);
+        if (!option.most.empty() && value > *parse_value(option, option.most))
+            add(in_config, "must be " + std::string{option.most} + " or less", option.name);
+    }
+
     void ours(const std::vector<PeerRpc>& peers) {
-        for (const auto& option : options())
-            if (option.positive) above_zero(option.name);
-        // To Go, 0 is no limit; without these checks it is nothing at all.
+        for (const auto& option : options()) range(option);
+        const auto& id = values_.text("raft.server.id");
+        if (id.find('/') != std::string::npos || id == "." || id == "..")
+            add_as_written(
+                "raft.server.id",
+                go_quote(id) + R"( names the data directory, so it must not contain "/" or be "." or "..")");
+        // op-conductor reads 0 as "no timeout". Accept that only if the check is off.
         if (values_.flag("rollup-boost.enabled") || values_.flag("rollup-boost.next-enabled"))
             above_zero("rollup-boost.healthcheck-timeout");
-        for (const std::string_view name :
-             {"control.startup-grace", "control.catchup-timeout", "control.recovery-grace"})
-            if (!values_.is_auto(name) && values_.duration(name) < 0s)
-                add(in_config, "must not be negative", name);
-        for (const std::string_view name : {"control.stop-soft-timeout", "storage.lock-wait"})
-            if (values_.duration(name) < 0s) add(in_config, "must not be negative", name);
         if (values_.duration("control.retry-min") > values_.duration("control.retry-max"))
             add(in_config, "is larger than control.retry-max", "control.retry-min");
-        // Or a block that a leader has accepted would never reach this member.
+        // Otherwise a block that the leader has accepted could never reach this member.
         if (values_.count("raft.max-message-size") <= largest_body)
             add(in_config, "must be above 256MiB, the largest body of a commit", "raft.max-message-size");
         for (const auto& network : values_.list("raft.allow-cidr"))
-            if (!is_network(network))
+            if (!IpNetwork::parse(network))
                 add(in_config, go_quote(network) + " is not a network", "raft.allow-cidr");
-        for (const auto& item : values_.list("peers.rpc"))
-            if (const auto peer = parse_peer(item); !peer)
-                problems_.push_back({std::string{in_config}, peer.error().text});
         for (auto peer = peers.begin(); peer != peers.end(); ++peer)
             if (std::find_if(peers.begin(), peer, [&](const PeerRpc& p) { return p.id == peer->id; }) != peer)
                 add(in_config, "id " + go_quote(peer->id) + " is listed twice", "peers.rpc");
@@ -175,10 +177,14 @@ private:
         problems_.push_back({std::string{wrapper}, text + " (" + std::string{option} + ")"});
     }
 
-    // An option that nobody set is already called missing by required().
+    /// Unless `error` is empty, reports it under the flag, variable or key that set the option.
+    void add_as_written(std::string_view name, const std::string& error) {
+        if (!error.empty()) problems_.push_back({std::string{in_config}, values_.origin(name) + ": " + error});
+    }
+
+    // missing_options() covers options that are not set.
     void not_empty(std::string_view name, const std::string& text) {
-        const bool asked = given(name) || find_option(name)->need == Need::required_by_go;
-        if (asked && values_.text(name).empty()) add(in_config, text, name);
+        if (given(name) && values_.text(name).empty()) add(in_config, text, name);
     }
 
     void port(std::string_view name, const std::string& text) {
@@ -188,14 +194,9 @@ private:
     }
 
     void body_limit(std::string_view name, const std::string& what) {
-        constexpr std::int64_t least = 5;
         const auto limit = values_.integer(name);
-        if (limit < least || limit > largest_body_mb)
-            add(in_config, what + " must be between 5MB and 256MB, got " + std::to_string(limit) + "MB", name);
-    }
-
-    void at_least_one(std::string_view name) {
-        if (values_.count(name) == 0) add(in_health, "must be 1 or more", name);
+        if (limit < 1)
+            add(in_config, what + " must be greater than 0, got " + std::to_string(limit) + "MB", name);
     }
 
     void one_of(std::string_view name, std::initializer_list<std::string_view> words, const std::string& text) {
@@ -205,20 +206,19 @@ private:
     }
 
     const Resolved& values_;
-    const bool compat_go_;
     std::vector<Problem> problems_;
 };
 
 }  // namespace
 
-std::vector<Problem> validate(const Resolved& values, bool compat_go, const std::vector<PeerRpc>& peers) {
-    Validation validation{values, compat_go};
-    validation.required();
+std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>& peers) {
+    Validation validation{values};
     validation.conductor();
     validation.health();
     validation.servers();
     validation.raft();
     validation.forks();
+    validation.addresses();
     validation.ours(peers);
     return validation.take();
 }
@@ -240,15 +240,31 @@ Duration election_timeout_of(const Resolved& values) {
     return std::max<Duration>(1s, values.duration("raft.heartbeat-timeout"));
 }
 
-bool is_network(std::string_view text) {
-    const auto slash = text.find('/');
-    const std::string address{text.substr(0, slash)};
-    std::array<unsigned char, 16> bytes{};
-    const bool v4 = inet_pton(AF_INET, address.c_str(), bytes.data()) == 1;
-    if (!v4 && inet_pton(AF_INET6, address.c_str(), bytes.data()) != 1) return false;
-    if (slash == std::string_view::npos) return true;
-    const auto bits = text::to_integer<unsigned>(text.substr(slash + 1));
-    return bits && *bits <= (v4 ? 32U : 128U);
+std::vector<std::string> missing_options(const Resolved& values) {
+    std::vector<std::string> out;
+    for (const auto* name :
+         {"consensus.addr", "consensus.port", "raft.server.id", "raft.storage.dir", "node.rpc", "execution.rpc",
+          "healthcheck.interval", "healthcheck.unsafe-interval", "healthcheck.min-peer-count"})
+        if (!values.given(name) && (find_option(name)->need == Need::required || values.text("compat") == "go"))
+            out.emplace_back(name);
+    return out;
+}
+
+std::vector<std::string> builder_urls(const Resolved& values) {
+    std::vector<std::string> out;
+    for (const auto& part : values.list("rollupboost.ws-url"))
+        if (!out.empty() && out.back().find('?') != std::string::npos && part.find("://") == std::string::npos)
+            out.back() += "," + part;
+        else
+            out.push_back(part);
+    return out;
+}
+
+std::vector<std::string_view> listen_options(const Resolved& values) {
+    std::vector<std::string_view> out{"consensus.addr", "rpc.addr"};
+    if (values.flag("metrics.enabled")) out.emplace_back("metrics.addr");
+    if (!builder_urls(values).empty()) out.emplace_back("websocket.addr");
+    return out;
 }
 
 }  // namespace conductor::config

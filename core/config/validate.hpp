@@ -1,5 +1,5 @@
-// What a configuration must satisfy, in the words of op-conductor and of the raft library, because operators
-// and their tools know them; the option's name stands behind each. Pure.
+// Validates the effective options. Errors that op-conductor or hashicorp/raft also report keep their texts,
+// followed by the option's name. Pure.
 #pragma once
 
 #include <string>
@@ -16,17 +16,23 @@ struct Problem {
     std::string text;     ///< `missing raft server ID (raft.server.id)`
 };
 
-/// Every problem, in the order in which op-conductor would meet them.
-[[nodiscard]] std::vector<Problem> validate(const Resolved& values, bool compat_go,
-                                            const std::vector<PeerRpc>& peers);
+/// Larger body limits are reduced to this.
+inline constexpr std::int64_t largest_body_mb = 256;
 
-/// One sentence of all: a wrapper is written once for the problems that follow each other under it.
+/// The required options that are not set, in op-conductor's order.
+[[nodiscard]] std::vector<std::string> missing_options(const Resolved& values);
+/// All other problems, in the order in which op-conductor would find them.
+[[nodiscard]] std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>& peers);
+
+/// All problems in one line. Consecutive problems share their wrapper.
 [[nodiscard]] std::string joined(const std::vector<Problem>& problems);
 
-/// raft.election-timeout, or what `auto` makes of the heartbeat timeout.
+/// raft.election-timeout with `auto` resolved.
 [[nodiscard]] Duration election_timeout_of(const Resolved& values);
 
-/// An IPv4 or IPv6 network, `10.0.0.0/8`, or an address alone.
-[[nodiscard]] bool is_network(std::string_view text);
+/// The URLs of rollupboost.ws-url. A comma inside a query does not separate two URLs.
+[[nodiscard]] std::vector<std::string> builder_urls(const Resolved& values);
+/// The options that hold the listen addresses of the enabled servers.
+[[nodiscard]] std::vector<std::string_view> listen_options(const Resolved& values);
 
 }  // namespace conductor::config
