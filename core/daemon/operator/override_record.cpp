@@ -1,9 +1,10 @@
 #include "core/daemon/operator/override_record.hpp"
 
-#include <algorithm>
 #include <array>
 #include <cerrno>
-#include <charconv>
+#include <thread>
+#include "core/base/text.hpp"
+#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 
@@ -18,11 +19,9 @@ std::string line(std::string_view key, OverrideRecord::Wall when) {
 }
 
 std::optional<OverrideRecord::Wall> wall_of(std::string_view digits) {
-    std::int64_t value = 0;
-    const auto* const end = digits.data() + digits.size();
-    const auto [used, error] = std::from_chars(digits.data(), end, value);
-    if (error != std::errc{} || used != end || value < 0) return std::nullopt;
-    return OverrideRecord::Wall{std::chrono::milliseconds{value}};
+    const auto value = text::to_integer<std::int64_t>(digits);
+    if (!value || *value < 0) return std::nullopt;
+    return OverrideRecord::Wall{std::chrono::milliseconds{*value}};
 }
 
 }  // namespace
@@ -37,10 +36,7 @@ std::string to_text(const OverrideRecord& mark) {
 
 OverrideRecord read_mark(std::string_view text) {
     OverrideRecord mark;
-    while (!text.empty()) {
-        const auto end = std::min(text.find('\n'), text.size());
-        const auto one = text.substr(0, end);
-        text.remove_prefix(std::min(end + 1, text.size()));
+    for (const auto one : text::split(text, '\n')) {
         if (one.starts_with(since_key)) mark.since = wall_of(one.substr(since_key.size()));
         if (one.starts_with(until_key)) mark.until = wall_of(one.substr(until_key.size()));
         if (one.starts_with(by_key)) mark.by = one.substr(by_key.size());
@@ -73,6 +69,40 @@ std::optional<OverrideRecord> find_mark(storage::FileSystem& files, const std::s
     const auto size = storage::read_all(**file, 0, bytes);
     if (!size) return OverrideRecord{};
     return read_mark(as_text({bytes.data(), *size}));
+}
+
+void OverrideWriter::store(const std::string& name, std::optional<OverrideRecord> record) {
+    const std::lock_guard lock{mutex_};
+    pending_[name] = std::move(record);
+    if (std::exchange(writing_, true)) return;
+    std::thread{[self = shared_from_this()] { self->write_pending(); }}.detach();  // tidy: see idle()
+}
+
+bool OverrideWriter::idle() const {
+    const std::lock_guard lock{mutex_};
+    return !writing_;
+}
+
+void OverrideWriter::write_pending() {
+    std::unique_lock lock{mutex_};
+    while (!pending_.empty()) {
+        const auto batch = std::exchange(pending_, {});
+        lock.unlock();
+        for (const auto& [name, record] : batch) write(name, record);
+        lock.lock();
+    }
+    writing_ = false;
+}
+
+void OverrideWriter::write(const std::string& name, const std::optional<OverrideRecord>& record) {
+    auto result =
+        record ? write_mark(files_, directory_, name, *record) : files_.unlink(directory_ + "/" + name);
+    if (!record && !result && result.error().code == ENOENT) return;
+    if (!record && result) result = files_.sync_directory(directory_);
+    if (result) return;
+    logging::error(record ? "cannot save the operator's setting, a restart will lose it"
+                          : "cannot remove the operator's setting, a restart will restore it",
+                   {{"order", name}, {"err", storage::to_string(result.error())}, {"event", "order_not_kept"}});
 }
 
 }  // namespace conductor::daemon

@@ -1,6 +1,6 @@
-// The mark of an order that a restart must not forget: a small text file beside the log, whose name says which
-// order stands and whose lines say since when, until when and by whom. It stands as soon as its name is there,
-// whatever its lines say: an order is never lost to a line that cannot be read.
+// The files that keep an override, a pause or a start by hand across restarts. Each is a small text file next
+// to the Raft log. Its name tells the setting; its lines tell since when, until when and by which caller. The
+// setting is in force if the file exists, even if its lines are unreadable.
 #pragma once
 
 #include <chrono>
@@ -8,6 +8,10 @@
 #include <string>
 #include <string_view>
 
+#include <map>
+#include <memory>
+#include <mutex>
+#include <utility>
 #include "core/raft/storage/file.hpp"
 
 namespace conductor::daemon {
@@ -30,5 +34,28 @@ struct OverrideRecord {
 /// Empty: no such order stands, or there is no such directory.
 [[nodiscard]] std::optional<OverrideRecord> find_mark(storage::FileSystem& files, const std::string& directory,
                                                       const std::string& name);
+
+/// Writes and removes these files in the background, and logs failures. For each file only the newest content
+/// waits for the disk. The thread shares ownership, so the process can exit while a write hangs. Any thread.
+class OverrideWriter : public std::enable_shared_from_this<OverrideWriter> {
+public:
+    OverrideWriter(storage::FileSystem& files, std::string directory)
+        : files_{files}, directory_{std::move(directory)} {}
+
+    /// An empty `record` removes the file.
+    void store(const std::string& name, std::optional<OverrideRecord> record);
+    /// True once every store() has been written, has failed, or was replaced by a later one.
+    [[nodiscard]] bool idle() const;
+
+private:
+    void write_pending();
+    void write(const std::string& name, const std::optional<OverrideRecord>& record);
+
+    storage::FileSystem& files_;
+    const std::string directory_;
+    mutable std::mutex mutex_;  // guards the members below; never held during a disk call
+    std::map<std::string, std::optional<OverrideRecord>> pending_;
+    bool writing_{false};
+};
 
 }  // namespace conductor::daemon

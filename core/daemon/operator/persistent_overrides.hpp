@@ -59,12 +59,9 @@ public:
     void stop(control::OperatorDone done) override { next_.stop(std::move(done)); }
 
 private:
-    class Marks;
-    struct Waiting;
-    /// Two things to wait for: the order, whose answer counts, and its mark, for `timeout`.
-    [[nodiscard]] std::shared_ptr<Waiting> wait(control::OperatorDone done, const char* order,
-                                                std::chrono::milliseconds time_limit);
-    void resumed(const std::string& error, const std::shared_ptr<Waiting>& waiting);
+    /// Wraps `done` so that it also waits for the writer, for at most `limit` from now.
+    [[nodiscard]] control::OperatorDone after_write(control::OperatorDone done, const char* name,
+                                                    Duration limit);
 
     struct ActiveOverride {
         OverrideRecord mark;
@@ -83,7 +80,7 @@ private:
     const KeepPause keep_pause_;
     const std::chrono::milliseconds reminder_;
     std::shared_ptr<boost::asio::steady_timer> timer_;  // touched on core; gone with this object
-    std::shared_ptr<Marks> marks_;
+    std::shared_ptr<OverrideWriter> writer_;
     std::mutex mutex_;                        // two operators at once must leave the files as one of them says
     std::atomic<int> pauses_under_way_{0};    ///< kept, and not yet answered by control
     std::optional<ActiveOverride> active_;    ///< the override that holds

@@ -316,7 +316,7 @@ TEST_CASE("a disk that hangs delays no order: each is in force at once, and ackn
     REQUIRE(paused.has_value());
     CHECK(*paused >= PersistentOverrides::pause_time_limit);
     CHECK(home.loop.told.back() == "pause");
-    CHECK(capture.contains("the disk hangs, order of an operator is in force and not yet kept"));
+    CHECK(capture.contains("in force but not saved yet"));
     CHECK_FALSE(home.orders().paused.has_value());
 
     faulty.release_syncs();
@@ -378,7 +378,7 @@ TEST_CASE("an order that cannot be kept is carried out, and said", "[daemon][ord
     CAPTURE(broken);
     CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
     CHECK(faulty.struck() == 1);
-    CHECK(capture.contains("order of an operator will not outlive a restart"));
+    CHECK(capture.contains("a restart will lose it"));
     CHECK_FALSE(home.orders().overridden.has_value());
 }
 
