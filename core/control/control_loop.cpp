@@ -146,6 +146,7 @@ void ControlLoop::request_turn() {
 // What has become due, then everything that has come in, then the one alarm. What a port tells while it is
 // called, an answer at once for instance, has a turn of its own.
 void ControlLoop::turn() {
+    if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact());
     const auto now = deps_.core.now();
     if (!finished_ && scheduler_.next_deadline(now) <= now) follow(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {

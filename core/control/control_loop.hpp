@@ -33,6 +33,8 @@ public:
         /// Told when it changes, from a turn of its own.
         std::function<void(const Eligibility&)> eligibility;
         std::function<void()> leave;  ///< an operator asks the process to stop; calls shut_down() in turn
+        /// Optional. Returns the time of the last message from the leader that this member follows.
+        std::function<std::optional<Instant>()> leader_contact{};
     };
     /// What it is given outlives it. The first turn, which asks whether the node produces, is posted.
     ControlLoop(PolicySettings policy, const HealthSchedulerSettings& health, Dependencies deps);
@@ -51,6 +53,8 @@ public:
 
     // What others tell. On core.
     void peers_seen(peer_status::View view);
+    void membership_changed(bool in_cluster) { tell(MembershipChanged{in_cluster}); }
+    void started_by_hand() { tell(StartedByHand{}); }
     /// The probe of 2.2 has ended well.
     void node_ready();
     /// Hands over where that is due (2.4.4); `finished` follows once control is over, within the limit for it.

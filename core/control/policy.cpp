@@ -40,6 +40,7 @@ Policy::Policy(PolicySettings settings, Instant now)
 Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
     out_ = {};
+    s_.peers.expire(now);
     std::visit([this](const auto& what) { on(what); }, event);
     expire();
     advance();
@@ -51,8 +52,8 @@ Decision Policy::step(Instant now, const Event& event) {
 // ---- events ------------------------------------------------------------------------------------------------
 
 void Policy::on(const RoleChanged& event) {
-    hears_leader_ = event.leader_known || event.leads;
-    s_.leader_known = s_.leader_known || hears_leader_;
+    s_.hears_leader = event.leader_known || event.leads;
+    s_.leader_known = s_.leader_known || s_.hears_leader;
     // A reign that ended and began again between two events is another reign.
     const bool new_reign = event.leads && s_.leads && event.term != s_.term;
     const bool lost = s_.leads && (!event.leads || new_reign);
@@ -148,6 +149,7 @@ void Policy::on(const PeersSeen& event) {
     // What held a start back may be gone; the back-off stands, so that a flapping peer does not drive us.
     const bool changed = said(s_.peers) != said(event.view);
     s_.peers = event.view;
+    s_.peers.expire(now_);
     if (changed && refusal_ && refusal_->hold) retry_at_.reset();
 }
 
@@ -168,6 +170,11 @@ void Policy::on(const NodeReady&) {
     s_.born = now_;  // a leader had no chance to show itself before (2.5.2)
     refresh_due_ = true;
     state_event();
+}
+
+void Policy::on(const MembershipChanged& event) {
+    if (event.in_cluster && !s_.in_cluster) s_.born = now_;  // the grace period begins again
+    s_.in_cluster = event.in_cluster;
 }
 
 void Policy::on(const SiblingRefused&) {
@@ -291,6 +298,7 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(start_wait_);
     if (run_) consider(run_->next_deadline());
     consider(shutdown_deadline_);
+    for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
     if (hands_off() || s_.stopping) return next;
     consider(retry_at_);
@@ -309,6 +317,7 @@ void Policy::advance() {
         return;
     }
     if (hands_off()) return while_idle();
+    if (s_.leads) s_.started_by = StartedBy::loop;
 
     // Each turn either begins something, or stands on a row that asks for nothing.
     s_.stays_until = stays_until();
@@ -359,6 +368,7 @@ void Policy::obey(const Choice& choice) {
             row_succeeded();
             return refresh_if_due();
         case LoopAction::grace:
+        case LoopAction::leave_running:
         case LoopAction::hold_partial:
         case LoopAction::hold_fault:
         case LoopAction::hold_lead:

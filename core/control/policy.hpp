@@ -77,6 +77,10 @@ struct HeadMoved {
 /// The probe of 2.2 has ended well, and the log is ours: from now on the node is ruled from here.
 struct NodeReady {};
 struct SiblingRefused {};  ///< a payload beside the head was refused here as leader (P-51)
+struct MembershipChanged {
+    bool in_cluster{true};
+};
+struct StartedByHand {};  ///< the previous process left a sequencer running that it had not started
 struct OverrideSet {
     bool on{false};
 };
@@ -94,9 +98,9 @@ struct Answered {
     Call call;
     Answer answer;
 };
-using Event =
-    std::variant<Tick, RoleChanged, Judged, PeersSeen, HeadMoved, NodeReady, SiblingRefused, OverrideSet,
-                 PauseRequest, ResumeRequest, WaivePeerCheckRequest, StopRequest, Answered>;
+using Event = std::variant<Tick, RoleChanged, Judged, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
+                           MembershipChanged, StartedByHand, OverrideSet, PauseRequest, ResumeRequest,
+                           WaivePeerCheckRequest, StopRequest, Answered>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -122,6 +126,8 @@ public:
     [[nodiscard]] Decision step(Instant now, const Event& event);
     /// When to come back with a Tick at the latest; empty: nothing is waited for. May lie in the past: at once.
     [[nodiscard]] std::optional<Instant> next_deadline() const;
+    /// Reports the time of the last message from the leader, for the following steps.
+    void set_leader_contact(std::optional<Instant> at) { s_.leader_contact = at; }
 
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// Why the last climb did not start; empty: it did, or there was none in this reign.
@@ -147,6 +153,8 @@ private:
     void on(const HeadMoved& event);
     void on(const NodeReady&);
     void on(const SiblingRefused&);
+    void on(const MembershipChanged& event);
+    void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
     void on(const OverrideSet& event) { s_.overridden = event.on; }
     void on(const PauseRequest& event);
     void on(const ResumeRequest& event);
@@ -222,7 +230,6 @@ private:
     std::optional<Instant> settle_until_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
-    bool hears_leader_{false};
     bool refresh_due_{true};
     bool stop_denied_{false};  ///< a stop was obeyed, they say, and the node went on
     bool verdict_is_news_{false};

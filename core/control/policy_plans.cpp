@@ -29,6 +29,8 @@ std::string Policy::note_stop(const Answer& answer) {
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         // It is presumed to produce until it says otherwise.
         s_.active = Active::yes;
+        if (failed->kind == FailureKind::unreachable || failed->kind == FailureKind::timed_out)
+            s_.node_silent = true;
         refresh_due_ = true;
         out_.counts.push_back({.counter = Counter::stop_failures, .success = false, .loop_state = {}});
         return "failed to stop sequencer: " + failed->text;
@@ -36,7 +38,7 @@ std::string Policy::note_stop(const Answer& answer) {
     const auto* done = std::get_if<Done>(&answer);
     CONDUCTOR_CHECK(done != nullptr);
     s_.active = Active::no;
-    s_.sibling = s_.fell_idle = false;
+    s_.node_silent = s_.sibling = s_.fell_idle = false;
     refresh_due_ = refresh_due_ || !s_.leads;  // P-8: not believed before the node has said so
     out_.counts.push_back({.counter = Counter::stops, .success = !done->already, .loop_state = {}});
     if (done->already)
@@ -81,7 +83,7 @@ void Policy::follow(StartStep step) {
 void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
-    s_.sibling = s_.fell_idle = s_.transfer_failed = false;
+    s_.node_silent = s_.sibling = s_.fell_idle = s_.transfer_failed = false;
     if (!started.already) s_.wait_is_over = false;  // or it is stopped before it can make a block
     waived_ = false;
     refusal_.reset();
@@ -239,6 +241,7 @@ void Policy::begin_shutdown() {
 // ---- is it producing? --------------------------------------------------------------------------------------
 
 void Policy::active_told(const Answer& answer) {
+    s_.node_silent = std::holds_alternative<Failed>(answer);
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         for (const auto ask : std::exchange(resumes_, {}))
             out_.replies.push_back(
@@ -252,6 +255,8 @@ void Policy::active_told(const Answer& answer) {
     const auto* told = std::get_if<ActiveIs>(&answer);
     CONDUCTOR_CHECK(told != nullptr);
     const auto before = std::exchange(s_.active, peer_status::tristate(told->active));
+    if (told->active && before != Active::yes) s_.active_since = now_;
+    if (!told->active && (!s_.leads || hands_off())) s_.started_by = StartedBy::other;
     // Go has asked before it begins (2.1): who finds its node producing has not been idle before.
     if (std::exchange(prev_presumed_, false)) s_.prev.active = told->active;
     if (before != s_.active) {
@@ -344,7 +349,7 @@ void Policy::row_succeeded() {
 
 void Policy::row_failed(const std::string& error, const char* action, const char* reason) {
     const bool produces = s_.leads && s_.verdict.healthy && s_.active == Active::yes;
-    const bool someone_else = !s_.leads && hears_leader_;
+    const bool someone_else = !s_.leads && s_.hears_leader;
     const bool has_time = (produces || someone_else) && !s_.stopping;
     retry_at_ = now_ + backoff_.next(has_time ? Urgency::tolerable : Urgency::halted);
     out_.counts.push_back(
@@ -396,6 +401,7 @@ std::string Policy::fingerprint(Instant now) const {
     const auto& rows = settings_.rules;
     for (const bool flag : {s_.leads,
                             s_.leader_known,
+                            s_.in_cluster,
                             s_.verdict.healthy,
                             s_.verdict.only_stale,
                             s_.verdict.only_partial,
@@ -411,7 +417,7 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.transfer_failed,
                             s_.wait_is_over,
                             finished_,
-                            hears_leader_,
+                            s_.hears_leader,
                             refresh_due_,
                             stop_denied_,
                             waived_,
@@ -425,6 +431,7 @@ std::string Policy::fingerprint(Instant now) const {
         text += flag ? '1' : '0';
     put(static_cast<int>(s_.verdict.fault));
     put(static_cast<int>(s_.active));
+    put(static_cast<int>(s_.started_by));
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
     put(backoff_.tries());

@@ -6,6 +6,7 @@ namespace conductor::control {
 
 namespace {
 
+constexpr Duration leader_contact_poll = std::chrono::milliseconds{50};
 constexpr const char* beside_head = "a payload beside the head was refused";
 constexpr const char* came_back = "leadership was handed on a moment ago, and came back";
 
@@ -23,6 +24,13 @@ Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
     if (s.active == Active::unknown) return {LoopAction::ask_active, "not known whether the node produces", {}};
     if (s.active == Active::no)
         return s.verdict.healthy ? Choice{LoopAction::follow, "", {}} : Choice{LoopAction::follow_sick, "", {}};
+    if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running, "", {}};
+    if (s.started_by == StartedBy::other) {
+        if (!s.hears_leader) return {LoopAction::leave_running, "", {}};
+        // The leader may have died just before the start. Wait for its next heartbeat.
+        if (s.leader_contact && *s.leader_contact < s.active_since)
+            return {LoopAction::leave_running, "", now + leader_contact_poll};
+    }
     const auto grace_ends = s.born + rules.startup_grace_span;
     if (rules.startup_grace && !s.leader_known && now < grace_ends)
         return {LoopAction::grace, "no leader known yet", grace_ends};
@@ -106,9 +114,10 @@ Choice sick_and_active(Instant now, const Situation& s, const LoopRules& rules) 
 }  // namespace
 
 const char* name_of(LoopAction action) noexcept {
-    constexpr const char* names[] = {"follow",   "follow_sick",  "ask_active", "grace",         "stop",
-                                     "sequence", "stop_sibling", "start",      "start_stalled", "transfer",
-                                     "wait",     "hold_partial", "hold_fault", "hold_lead",     "hand_over"};
+    constexpr const char* names[] = {"follow",        "follow_sick",   "ask_active", "grace",
+                                     "leave_running", "stop",          "sequence",   "stop_sibling",
+                                     "start",         "start_stalled", "transfer",   "wait",
+                                     "hold_partial",  "hold_fault",    "hold_lead",  "hand_over"};
     return names[static_cast<std::size_t>(action)];
 }
 

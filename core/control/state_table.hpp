@@ -17,6 +17,13 @@ namespace conductor::control {
 /// before the first answer, it is unknown.
 using Active = peer_status::Tristate;
 
+/// If the node sequences: how it came to do so.
+enum class StartedBy : std::uint8_t {
+    unknown,  ///< it has not been seen stopped since this process began
+    loop,     ///< this member has led unpaused since it last saw the node stopped
+    other,    ///< an operator, or the node itself
+};
+
 struct LoopRules {
     bool startup_grace{true};                 ///< 2.5.2: no stop before a leader is known or the grace is over
     bool bounded_wait{true};                  ///< P-3
@@ -38,6 +45,12 @@ struct Situation {
     Term term;
     HealthStatus verdict;
     Active active{Active::unknown};
+    StartedBy started_by{StartedBy::unknown};
+    Instant active_since{};                 ///< when the node was first seen sequencing
+    bool node_silent{false};                ///< the node does not respond, so `active` may be out of date
+    bool in_cluster{true};                  ///< the Raft configuration lists this member
+    bool hears_leader{false};               ///< a leader is known now
+    std::optional<Instant> leader_contact;  ///< last message from the leader; empty if not reported
     /// The triple at the entry of the last row that succeeded and saw a difference (5.1.3).
     LoopState prev;
     bool paused{false};
@@ -58,6 +71,9 @@ struct Situation {
 
     peer_status::View peers;
 
+    /// The node has confirmed that it sequences, and still responds.
+    [[nodiscard]] bool sequencing() const { return active == Active::yes && !node_silent; }
+
     [[nodiscard]] LoopState loop_state() const {
         // Unknown counts as producing where that leads to a stop, as idle where it leads to a start: both
         // calls are harmless on a node that is already there.
@@ -71,6 +87,7 @@ enum class LoopAction : std::uint8_t {
     follow_sick,    ///< F-F-F: say so
     ask_active,     ///< F-?-unknown: is it producing?
     grace,          ///< F-?-T soon after our start: not yet
+    leave_running,  ///< F-?-T, not started by the loop, and there is no cluster or no leader: nothing
     stop,           ///< F-?-T
     sequence,       ///< T-T-T: nothing
     stop_sibling,   ///< T-T-T, or the wait, with a refused sibling of the head: stop, then start on the head

@@ -81,7 +81,9 @@ cluster_view::Report ControlRuntime::report_with(const peer_status::Status& stat
     out.health_reason = failing_gates(conductor_);
     out.paused = situation.paused;
     out.overridden = conductor_.leader_overridden();
-    if (situation.active != control::Active::unknown) out.sequencing = situation.active == control::Active::yes;
+    if (situation.active != control::Active::unknown && !situation.node_silent)
+        out.sequencing = situation.sequencing();
+    out.publishes_unstored = reminders_.publishes_unstored();
     const auto& failure = conductor_.policy().start_refusal();
     if (failure && situation.active != control::Active::yes) out.start_error = start_error_text(*failure);
     out.head = reported_block(status.head);

@@ -64,7 +64,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
       deps_{std::move(deps)},
       loop_{deps_.core},
       probe_loop_{deps_.core},
-      status_loop_{deps_.core},
+      tick_loop_{deps_.core},
       log_{settings.log.compat, figures_for(deps_.metrics, deps_.plugins.plans()),
            foreign_checks(deps_.plugins.plans())},
       node_{{loop_, deps_.plugins.driver(), fetched_payload_,
@@ -85,7 +85,12 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  health_scheduler_settings(settings, deps_.plugins.plans()),
                  {loop_, node_, group_, log_, deps_.plugins.checks(),
                   [this](const control::Eligibility& eligibility) { group_.set_eligibility(eligibility); },
-                  deps_.leave}},
+                  deps_.leave,
+                  [this]() -> std::optional<Instant> {
+                      const auto followed = raft_node_ == nullptr ? std::nullopt : raft_node_->followed();
+                      if (!followed) return std::nullopt;
+                      return followed->heard;
+                  }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
              [this](peer_status::View view) { conductor_.peers_seen(std::move(view)); }},
       node_status_{deps_.core,
@@ -93,6 +98,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                    {conductor_, deps_.group, [this] { return peers_.view(); }, deps_.plugins.check_plugins(),
                     [this] { return deps_.plugins.rows(); }, deps_.version}},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
+    conductor_.membership_changed(false);  // until the log has been read
     log_.on_line(
         [this](const control::Line& line) { history_.observe(line, conductor_.policy().situation()); });
     if (auto* strategy = deps_.plugins.transfer()) group_.rank_by(*strategy, [this] { return peers_.view(); });
@@ -140,7 +146,7 @@ void ControlRuntime::open(raft_node::RaftNode& raft_node) {
     group_.open(raft_node);
     cluster_admin_.open(raft_node);
     node_status_.open(raft_node);
-    status_line_.emplace(status_loop_, [this](auto told) { tell_status(std::move(told)); });
+    tick();
     rule_node();
 }
 
@@ -149,18 +155,39 @@ void ControlRuntime::rule_node() {
     if (watching_ && raft_node_ != nullptr) conductor_.node_ready();
 }
 
-void ControlRuntime::tell_status(std::function<void(const StatusLine::StatusFields&)> told) {
-    node_status_.ask_head([this, told = std::move(told)](const std::optional<peer_status::Head>& node) {
-        const auto& situation = conductor_.policy().situation();
-        StatusLine::StatusFields fields;
-        fields.loop_state = situation.loop_state();
-        fields.paused = situation.paused;
-        if (raft_node_->not_ready() != "starting") fields.term = raft_node_->raft().term();
-        fields.leader = deps_.group.leader().id.text();
-        if (const auto& head = raft_node_->head().head()) fields.replicated_head = head->number.value();
-        if (node) fields.node_head = node->number.value();
-        told(fields);
+void ControlRuntime::restore_started_by_hand() {
+    started_by_hand_ = true;
+    conductor_.started_by_hand();
+}
+
+void ControlRuntime::shut_down(std::function<void()> finished) {
+    if (const auto line =
+            control::Reminders::at_shutdown(conductor_.policy().situation(), settings_.control.paused))
+        log_.say(*line);
+    check_reminders();
+    conductor_.shut_down(std::move(finished));
+}
+
+void ControlRuntime::tick() {
+    if (stopping_) return;
+    tick_loop_.wake_at(loop_.now() + std::chrono::seconds{1}, [this] { tick(); });
+    node_status_.ask_head([this](const std::optional<peer_status::Head>& head) {
+        el_head_ = head;
+        check_reminders();
     });
+}
+
+void ControlRuntime::check_reminders() {
+    if (!raft_runs() || stopping_) return;
+    const auto& situation = conductor_.policy().situation();
+    const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
+                                       node_status_.stored_head(), readiness_.address_mismatch()};
+    for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.say(line);
+
+    const bool by_hand = situation.in_cluster && !situation.hears_leader &&
+                         situation.started_by == control::StartedBy::other &&
+                         situation.active != control::Active::no;
+    if (std::exchange(started_by_hand_, by_hand) != by_hand) deps_.save_started_by_hand(by_hand);
 }
 
 void ControlRuntime::ask_node(std::function<void(std::string)> done) {
@@ -187,7 +214,9 @@ void ControlRuntime::ask_node(std::function<void(std::string)> done) {
 // From inside a step of the replica: its views are those of the step before until that has ended.
 void ControlRuntime::meet_members() {
     boost::asio::post(deps_.core, [this] {
-        if (raft_node_ != nullptr && !stopping_) peers_.meet(raft_node_->membership());
+        if (raft_node_ == nullptr || stopping_) return;
+        conductor_.membership_changed(readiness_.listed().has_value());
+        peers_.meet(raft_node_->membership());
     });
 }
 
@@ -195,7 +224,9 @@ void ControlRuntime::show_levels() {
     const auto& policy = conductor_.policy();
     const auto& situation = policy.situation();
     metrics::NodeFigures node;
-    node.state = {situation.leads, situation.verdict.healthy, situation.active == control::Active::yes};
+    node.state = {situation.leads, situation.verdict.healthy, situation.sequencing()};
+    node.ready = !conductor_.stopped() && readiness_.not_ready().empty();
+    node.publishes_unstored = reminders_.publishes_unstored();
     node.paused = situation.paused;
     node.overridden = situation.overridden;
     node.start_wedged = policy.start_wedged(loop_.now());
@@ -227,13 +258,9 @@ void ControlRuntime::show_levels() {
 void ControlRuntime::show_chain() {
     metrics::ChainFigures chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
-    chain.el_head = el_head_;
+    if (el_head_) chain.el_head = el_head_->number.value();
     deps_.plugins.gauges().show(loop_.now(), chain);
     deps_.metrics.show(chain);
-    if (stopping_) return;
-    node_status_.ask_head([this](const std::optional<peer_status::Head>& head) {
-        el_head_ = head ? std::optional{head->number.value()} : std::nullopt;
-    });
 }
 
 boost::asio::awaitable<void> ControlRuntime::stop_parts() {
@@ -246,7 +273,7 @@ boost::asio::awaitable<void> ControlRuntime::stop_parts() {
 void ControlRuntime::stop(std::function<void()> done) {
     stopping_ = true;
     probe_.reset();
-    status_line_.reset();
+    tick_loop_.cancel_alarm();
     if (watching_) logging::info("stopping health monitor");
     boost::asio::co_spawn(deps_.core, stop_parts(), [this, done = std::move(done)](const std::exception_ptr&) {
         if (watching_) logging::info("health monitor stopped");

@@ -11,6 +11,7 @@
 
 #include "core/config/settings.hpp"
 #include "core/control/control_loop.hpp"
+#include "core/control/reminders.hpp"
 #include "core/daemon/asio_loop.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/group_port.hpp"
@@ -24,7 +25,6 @@
 #include "core/daemon/node/node_probe.hpp"
 #include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/operator/node_status.hpp"
-#include "core/daemon/operator/status_line.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/metrics/metrics.hpp"
 #include "core/raft/node/raft_node.hpp"
@@ -43,6 +43,7 @@ public:
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
         std::function<void()> leave;                        ///< an operator asks the process to stop
+        std::function<void(bool)> save_started_by_hand;     ///< keeps that fact across a restart
     };
     /// What it is given outlives it.
     ControlRuntime(const config::Settings& settings, Dependencies deps);
@@ -66,6 +67,10 @@ public:
     /// The driver is open. `done` gets why the node will never do; empty: control begins, once open() was
     /// called.
     void ask_node(std::function<void(std::string)> done);
+    /// The previous process left a sequencer running that it had not started. Call it before open().
+    void restore_started_by_hand();
+    /// Begins the shutdown of the control loop; `finished` follows.
+    void shut_down(std::function<void()> finished);
     /// Levels for whoever scrapes.
     void show_levels();
     /// What runs on its own ends; `done` follows.
@@ -80,7 +85,8 @@ private:
     void rule_node();
     void meet_members();
     void show_chain();
-    void tell_status(std::function<void(const StatusLine::StatusFields&)> told);
+    void tick();
+    void check_reminders();
     boost::asio::awaitable<void> stop_parts();
 
     const config::Settings& settings_;
@@ -92,7 +98,7 @@ private:
     LeadershipHistory history_{[this] { return event_stamp(); }};
     AsioLoop loop_;
     AsioLoop probe_loop_;
-    AsioLoop status_loop_;
+    AsioLoop tick_loop_;
     ControlLog log_;
     FetchedPayload fetched_payload_;
     NodePort node_;
@@ -104,8 +110,9 @@ private:
     std::optional<NodeProbe> probe_;
     ChainCheck chain_;
     OutageWatch outage_;
-    std::optional<StatusLine> status_line_;
-    std::optional<std::uint64_t> el_head_;  ///< as of the last time it was asked for
+    control::Reminders reminders_;
+    bool started_by_hand_{false};               ///< as saved
+    std::optional<peer_status::Head> el_head_;  ///< as of the last time it was asked for
 };
 
 }  // namespace conductor::daemon

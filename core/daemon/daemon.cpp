@@ -8,7 +8,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "core/daemon/operator/status_method.hpp"
+#include "core/daemon/operator/tool_methods.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/raft/consensus/describe.hpp"

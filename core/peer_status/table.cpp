@@ -53,6 +53,15 @@ const PeerEntry* View::find(const ServerId& id) const {
     return found == rows.end() ? nullptr : &*found;
 }
 
+void View::expire(Instant now) {
+    for (auto& row : rows) {
+        if (!row.expires || now < *row.expires) continue;
+        row.known = false;
+        row.status = {};
+        row.expires.reset();
+    }
+}
+
 bool fit(const PeerEntry& row) {
     return row.known && (row.status.health == Health::healthy || row.status.health == Health::degraded ||
                          row.status.health == Health::stalled);
@@ -143,7 +152,10 @@ View Table::view(Instant now) const {
             row.asked = record.asked;
             row.known = known(now, record);
             if (record.heard) row.age = now - *record.heard;
-            if (row.known) row.status = record.status;
+            if (row.known && record.heard) {
+                row.status = record.status;
+                row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
+            }
         }
         view.rows.push_back(std::move(row));
     }

@@ -79,6 +79,7 @@ struct PeerEntry {
     bool asked{false};            ///< one poll since our start has ended, answered or not
     std::optional<Duration> age;  ///< since its last answer, however old
     Status status;
+    std::optional<Instant> expires{};  ///< from then on `status` is too old to count
 };
 
 /// The table at one moment, without this node itself, in the order of the membership.
@@ -90,6 +91,8 @@ struct View {
     /// "The peers' RPC is known": every other voter answers (1.7.4). True where there is no other voter.
     [[nodiscard]] bool all_voters_known() const;
     [[nodiscard]] const PeerEntry* find(const ServerId& id) const;
+    /// Makes every member unknown whose last response is too old. Call it before using a stored view.
+    void expire(Instant now);
 };
 
 /// Known to be fit to lead, by health (P-47: a stalled member is). Says nothing of pause and readiness.

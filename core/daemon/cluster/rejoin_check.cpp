@@ -37,6 +37,8 @@ RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& setting
       interval_{settings.peers.poll_interval},
       book_{std::move(book)},
       call_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
+      bootstrap_query_{core, ServerId{settings.raft.server_id},
+                       std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1})},
       timer_{core} {}
 
 // From inside a step of the replica: what follows comes after it.
@@ -98,6 +100,30 @@ void RejoinCheck::begin(raft_node::RaftNode& raft_node, RaftAddress own, std::fu
     if (!asking() || !first) return;
     if (!first_) return ask_listed();
     heard_listed(call_.read_again(*std::exchange(first_, {})));
+}
+
+bool RejoinCheck::is_new() const {
+    return raft_node_->is_blank() && raft_node_->vote_hold() != VoteHold::held;
+}
+
+// Unlike `raft.bootstrap`, this refuses if a conductor is silent. The RPC port has no authentication, and a
+// member that lost its disk must not be made to create a second cluster.
+void RejoinCheck::allow_bootstrap(const control::OperatorDone& done) {
+    const std::string not_new{"bootstrap only works on new clusters"};
+    if (stopped_ || raft_node_ == nullptr) return done("cannot bootstrap while the conductor starts or stops");
+    if (!is_new()) return done(not_new);
+    if (std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
+    bootstrap_query_.ask(book_.listed(), [this, done, not_new](const PeerAnswer& heard) {
+        bootstrapping_ = false;
+        if (stopped_ || !is_new()) return done(not_new);
+        const auto members = names_of(heard, {MembershipAnswer::listed, MembershipAnswer::not_listed});
+        if (!members.empty()) return done(not_new + "; already in a cluster: " + members);
+        const auto silent = names_of(heard, {MembershipAnswer::silent});
+        if (!silent.empty())
+            return done("cannot bootstrap while a conductor in peers.rpc does not respond: " + silent);
+        raft_node_->set_vote_hold({VoteHold::none});
+        done({});
+    });
 }
 
 bool RejoinCheck::asking() const {
@@ -207,6 +233,7 @@ asio::awaitable<void> RejoinCheck::stop() {
     found_ = {};
     timer_.cancel();
     co_await call_.stop();
+    co_await bootstrap_query_.stop();
 }
 
 }  // namespace conductor::daemon

@@ -33,12 +33,16 @@ public:
     /// The log is read; `raft_node` outlives stop(). `found` is called, perhaps from inside, where
     /// `raft.bootstrap` is set and no conductor has said that there is a group.
     void begin(raft_node::RaftNode& raft_node, RaftAddress own, std::function<void()> found);
+    /// Decides whether `conductor_bootstrap` may create a cluster, and if so releases the vote. This member
+    /// must have no Raft state, and every conductor in `peers.rpc` must report that it is in no cluster.
+    void allow_bootstrap(const control::OperatorDone& done);
     /// Before this object goes.
     boost::asio::awaitable<void> stop();
 
 private:
     using PeerAnswer = std::vector<peer_status::PeerAnswer>;
     [[nodiscard]] bool asking() const;
+    [[nodiscard]] bool is_new() const;
     void ask_listed();
     void heard_listed(const PeerAnswer& heard);
     void candidate_came(const consensus::Sender& candidate);
@@ -53,6 +57,8 @@ private:
     Duration interval_;
     peer_status::AddressBook book_;
     peer_status::MembershipQuery call_;
+    peer_status::MembershipQuery bootstrap_query_;
+    bool bootstrapping_{false};
     boost::asio::steady_timer timer_;
     raft_node::RaftNode* raft_node_{nullptr};
     RaftAddress own_;

@@ -34,7 +34,14 @@ void NodeProbe::attempt() {
 void NodeProbe::answered(const control::Answer& answer) {
     if (const auto* enabled = std::get_if<control::ActiveIs>(&answer)) {
         if (enabled->active) return done_({});
-        return done_({false, "conductor is not enabled on sequencer, exiting..."});
+        if (disabled_ == 0)
+            logging::warn(
+                "conductor is not enabled on sequencer, waiting",
+                {{"fix", "restart op-node with OP_NODE_CONDUCTOR_ENABLED=true and OP_NODE_CONDUCTOR_RPC"},
+                 {"event", "conductor_not_enabled"}});
+        disabled_ = (disabled_ + 1) % tries_a_minute;
+        attempts_ = 0;
+        return retry_later();
     }
     const auto* failed = std::get_if<control::Failed>(&answer);
     CONDUCTOR_CHECK(failed != nullptr);
@@ -48,6 +55,10 @@ void NodeProbe::answered(const control::Answer& answer) {
                        {"attempts", max_attempts},
                        {"err", failed->text},
                        {"event", "waiting_for_node"}});
+    retry_later();
+}
+
+void NodeProbe::retry_later() {
     loop_.wake_at(loop_.now() + pause, [self = std::weak_ptr{self_}] {
         if (const auto alive = self.lock()) (*alive)->attempt();
     });

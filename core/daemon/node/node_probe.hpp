@@ -28,13 +28,15 @@ public:
 
 private:
     void attempt();
+    void retry_later();
     void answered(const control::Answer& answer);
 
     control::CoreLoop& loop_;
     Duration limit_;
     Ask ask_;
     std::function<void(Outcome)> done_;
-    int attempts_{0};
+    int attempts_{0};  ///< since the last response
+    int disabled_{0};  ///< responses "no conductor enabled" since the last warning
     std::shared_ptr<NodeProbe*> self_;
 };
 

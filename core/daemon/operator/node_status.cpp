@@ -86,8 +86,7 @@ peer_status::Status NodeStatus::status(const std::optional<peer_status::Head>& e
         out.health = control::own_health(situation.verdict, el_head, stored_head());
     out.paused = peer_status::tristate(situation.paused);
     out.overridden = peer_status::tristate(situation.overridden);
-    if (situation.active != control::Active::unknown)
-        out.active = peer_status::tristate(situation.active == control::Active::yes);
+    if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
     out.ready = peer_status::tristate(sources_.group.not_ready().empty() && !sources_.conductor.stopped());
     out.head = el_head;
     return out;

@@ -16,6 +16,7 @@ namespace {
 
 constexpr const char* override_name{"override"};
 constexpr const char* pause_name{"paused"};
+constexpr const char* by_hand_name{"started-by-hand"};
 constexpr std::chrono::milliseconds writer_poll{1};
 /// A mark may say anything; a timer must not overflow.
 constexpr std::chrono::hours longest_wait{24 * 366};
@@ -55,7 +56,8 @@ void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<Overri
 }  // namespace
 
 SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory) {
-    return {find_mark(files, directory, override_name), find_mark(files, directory, pause_name)};
+    return {find_mark(files, directory, override_name), find_mark(files, directory, pause_name),
+            find_mark(files, directory, by_hand_name).has_value()};
 }
 
 PersistentOverrides::PersistentOverrides(boost::asio::io_context& core, control::ControlOperator& next,
@@ -103,6 +105,11 @@ void PersistentOverrides::resume(control::OperatorDone done) {
     });
 }
 
+void PersistentOverrides::save_started_by_hand(bool started) {
+    writer_->store(by_hand_name,
+                   started ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
+}
+
 void PersistentOverrides::override_leader(control::LeaderOverride order, control::OperatorDone done) {
     const std::lock_guard lock{mutex_};
     OverrideRecord mark{wall_now(), std::nullopt, order.by};
@@ -120,6 +127,7 @@ void PersistentOverrides::give(control::LeaderOverride order, OverrideRecord mar
 // ---- an override that stands: it is called to mind, and may run out (P-43) ---------------------------------
 
 void PersistentOverrides::stand(std::optional<OverrideRecord> mark) {
+    ++changes_;
     active_.reset();
     if (mark) {
         const auto left = left_of(*mark);
@@ -165,7 +173,15 @@ void PersistentOverrides::call_to_mind(Instant at) const {
 void PersistentOverrides::run_out() {
     logging::warn("override of leadership has run out",
                   {{"for", age_of(active_->mark)}, {"by", active_->mark.by}, {"event", "override_ran_out"}});
-    give({}, {}, [](const std::string&) {});
+    if (!before_expiry_) return give({}, {}, [](const std::string&) {});
+    active_.reset();
+    const auto clear = [this, expired = changes_] {
+        const std::lock_guard lock{mutex_};
+        if (changes_ == expired) give({}, {}, [](const std::string&) {});
+    };
+    boost::asio::post(core_, [this, clear, alive = std::weak_ptr{timer_}] {
+        if (alive.lock()) before_expiry_(clear);
+    });
 }
 
 void PersistentOverrides::take_up(const SavedOverrides& before) {

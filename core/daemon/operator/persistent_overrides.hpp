@@ -15,6 +15,8 @@
 #include <optional>
 #include <string>
 
+#include <functional>
+#include <utility>
 #include "core/base/clock.hpp"
 #include "core/control/interfaces.hpp"
 #include "core/daemon/operator/override_record.hpp"
@@ -25,6 +27,7 @@ namespace conductor::daemon {
 struct SavedOverrides {
     std::optional<OverrideRecord> overridden;
     std::optional<OverrideRecord> paused;
+    bool started_by_hand{false};
 };
 /// What stood when the process ended last; nothing where there is no such directory.
 [[nodiscard]] SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory);
@@ -51,6 +54,11 @@ public:
     /// What stood when the process ended last holds again, for the rest of its time. Once more when the
     /// directory is ours: who held it until then may have been told otherwise.
     void take_up(const SavedOverrides& before);
+    void save_started_by_hand(bool started);
+    /// When an override expires, `hook` runs on the core thread. The override ends when `hook` calls its
+    /// argument, unless an operator has changed the override meanwhile. Set it before take_up().
+    using ExpiryHook = std::function<void(const std::function<void()>&)>;
+    void before_expiry(ExpiryHook hook) { before_expiry_ = std::move(hook); }
 
     void pause(std::string by, control::OperatorDone done) override;
     void resume(control::OperatorDone done) override;
@@ -81,11 +89,13 @@ private:
     const std::chrono::milliseconds reminder_;
     std::shared_ptr<boost::asio::steady_timer> timer_;  // touched on core; gone with this object
     std::shared_ptr<OverrideWriter> writer_;
+    ExpiryHook before_expiry_;
     std::mutex mutex_;                        // two operators at once must leave the files as one of them says
     std::atomic<int> pauses_under_way_{0};    ///< kept, and not yet answered by control
     std::optional<ActiveOverride> active_;    ///< the override that holds
     std::optional<OverrideRecord> taken_up_;  ///< the override that was found on disk
     bool ordered_here_{false};                ///< what is on disk is ours
+    std::uint64_t changes_{0};                ///< how often the override has been set or cleared
 };
 
 }  // namespace conductor::daemon
