@@ -137,9 +137,10 @@ bool Daemon::load_plugins() {
     };
     vote_question_.emplace(core_, settings_, *peers);
     control_.emplace(settings_,
-                     ControlRuntime::Dependencies{core_, *plugins_, *metrics_, gate_, std::move(*peers),
-                                                  chain_of(settings_.network.profile), version_, worker,
-                                                  [this] { stop(exit_ok); }});
+                     ControlRuntime::Dependencies{
+                         core_, *plugins_, *metrics_, gate_, std::move(*peers),
+                         chain_of(settings_.network.profile), version_, worker, [this] { stop(exit_ok); },
+                         [this](bool started) { orders_->save_started_by_hand(started); }});
     resume_orders();
     reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, origin_.read, origin_.effective,
                                                    [this] { supervisor_.reloading(); },
