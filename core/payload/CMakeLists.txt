@@ -1,7 +1,7 @@
 conductor_module(payload BATCH 6
   SOURCES
     block_hash.cpp draft.cpp envelope.cpp hex_kernel.cpp hex_kernel_avx2.cpp hex_kernel_ssse3.cpp keccak.cpp list_root.cpp
-    position_ring.cpp rlp.cpp scalar.cpp
+    rlp.cpp scalar.cpp
     ssz_pool.cpp
     transcode_exact.cpp transcode_fast.cpp transcode_output.cpp unsafe_head.cpp withdrawal_list.cpp
   LINK conductor_base)

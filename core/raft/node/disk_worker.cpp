@@ -8,25 +8,25 @@
 
 namespace conductor::raft_node {
 
-// Shared with the thread, so that a thread that hangs in the kernel can be left behind alive.
+// Shared with the thread, so that a thread that hangs in the kernel can be detached.
 struct DiskWorker::Shared {
     Shared(boost::asio::io_context& core_context, std::unique_ptr<storage::LogStore> log_store,
-           std::function<void(Duration)> told)
-        : core{core_context}, store{std::move(log_store)}, stored{std::move(told)} {}
+           std::function<void(Duration)> on_stored)
+        : core{core_context}, store{std::move(log_store)}, stored{std::move(on_stored)} {}
 
     boost::asio::io_context& core;
     std::unique_ptr<storage::LogStore> store;
     const std::function<void(Duration)> stored;
 
-    std::mutex mutex;  // guards the members below; held for moments, never across a disk call
+    std::mutex mutex;  // guards the members below; never held during a disk call
     std::condition_variable changed;
     std::deque<Item> queue;
     bool at_work{false};
     bool stopping{false};
     bool drop_queue{false};
     bool ended{false};
-    bool failed{false};  // a write: whether it happened is unknown, so nothing may be read or written any more
-    bool abandoned{false};  // core is gone: post nothing
+    bool failed{false};     // a write failed with an unknown outcome: the store must not be used again
+    bool abandoned{false};  // the core thread may be gone: post nothing
     std::atomic<std::int64_t> began_ns{0};
 };
 
@@ -94,8 +94,8 @@ void DiskWorker::abandon() {
     if (thread_.joinable()) thread_.detach();
 }
 
-// A leader's flush must not wait while followers that lag behind are read for. A write that takes something
-// away may take what a job was to read: it, and whatever follows it, stays behind.
+// Appends overtake queued jobs, so that reads for a lagging follower do not delay the leader's flush. A write
+// that removes entries could remove those that a job is about to read, so it and later writes keep their order.
 std::vector<DiskWorker::Pending> DiskWorker::take_writes(std::deque<Item>& queue) {
     std::vector<Pending> batch;
     std::deque<Item> jobs;
@@ -125,7 +125,7 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
             continue;
         }
 
-        // Jobs and batches take turns where both wait: neither keeps the other from the disk.
+        // If both jobs and writes wait, they alternate, so that neither starves.
         std::vector<Pending> batch;
         Job job;
         if (!jobs_turn || std::holds_alternative<Pending>(shared->queue.front()))
@@ -171,7 +171,7 @@ bool DiskWorker::write_batch(Shared& shared, std::vector<Pending> batch) {
     return written.has_value();
 }
 
-// Under the mutex: once abandon() has returned, core may go at any moment.
+// Holds the mutex, because `core` may be destroyed as soon as abandon() has returned.
 void DiskWorker::post(Shared& shared, Answer answer) {
     const std::lock_guard lock{shared.mutex};
     if (answer && !shared.abandoned) boost::asio::post(shared.core, std::move(answer));

@@ -1,6 +1,6 @@
-// The disk thread: one thread that owns the LogStore and runs its calls in the order they were given, but that
-// a write which only appends waits for one job at most. Writes that queued up while another was at work become
-// one batch with one flush. Answers are posted back to the core thread; nobody waits for the disk.
+// The disk thread. It owns the LogStore and runs calls in order, except that an append waits for at most one
+// job. Writes that queue up during a call become one batch with one flush. Results are posted to the core
+// thread, which never waits for the disk.
 #pragma once
 
 #include <atomic>
@@ -25,30 +25,28 @@ public:
     using Answer = std::function<void()>;
     using Job = std::function<Answer(storage::LogStore&)>;
 
-    /// `stored` hears on core how long each batch with entries took until it was flushed.
+    /// `stored` runs on the core thread with the time that each batch of entries took to write and flush.
     DiskWorker(
         boost::asio::io_context& core, std::unique_ptr<storage::LogStore> store,
         std::function<void(Duration)> stored = [](Duration) {});
-    /// Ends the thread after the call it is in; what is still queued is dropped. A hung disk is not waited
-    /// for: see abandon().
+    /// Waits for the current call and drops the queue. If the disk hangs, call abandon() first.
     ~DiskWorker();
     DiskWorker(const DiskWorker&) = delete;
     DiskWorker& operator=(const DiskWorker&) = delete;
 
-    /// `done` runs on core once the write, and every one before it, is durable or failed. After the first
-    /// failure the store is not called any more: what was queued behind it, jobs too, is dropped.
+    /// `done` runs on the core thread once this write and all earlier ones are durable, or one has failed.
+    /// After a failure all queued writes and jobs are dropped.
     void write(storage::StoreWrite what, Written done);
-    /// Runs `job` on the disk thread between two batches, behind every write given before it; entries appended
-    /// later may be there already. What it returns runs on core.
+    /// Runs `job` on the disk thread after all earlier writes, and possibly after later appends. The function
+    /// that it returns runs on the core thread.
     void run(Job job);
 
-    /// How long the call now at work has taken; zero while the disk rests. From core.
+    /// How long the current call has been running; zero if there is none.
     [[nodiscard]] Duration busy_for() const;
     [[nodiscard]] bool idle() const;
-    /// Waits for the queue to drain and ends the thread, at most `limit`; false: the disk hangs. From core.
+    /// Drains the queue and ends the thread. Returns false if that takes longer than `limit`.
     [[nodiscard]] bool stop(std::chrono::milliseconds limit);
-    /// Leaves a hung thread to itself, with the store; the process is about to end. Nothing is posted to core
-    /// from now on. From core.
+    /// Detaches a hanging thread with its store before the process exits. No result is posted afterwards.
     void abandon();
 
 private:
@@ -61,7 +59,7 @@ private:
 
     static void work(const std::shared_ptr<Shared>& shared);
     [[nodiscard]] static std::vector<Pending> take_writes(std::deque<Item>& queue);
-    /// Whether all of it is durable.
+    /// Returns whether the batch is durable.
     static bool write_batch(Shared& shared, std::vector<Pending> batch);
     static void post(Shared& shared, Answer answer);
 

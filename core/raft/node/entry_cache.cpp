@@ -14,7 +14,7 @@ void EntryCache::put(wire::EncodedEntry entry, std::uint64_t message) {
     const auto index = entry.facts.position.index;
     truncate(index);
     if (!entries_.empty() && entries_.back().entry.facts.position.index.next() != index)
-        clear();  // a gap: a snapshot
+        clear();  // a snapshot left a gap
     bytes_ += entry.size();
     entries_.push_back({std::move(entry), message});
 }

@@ -1,6 +1,5 @@
-// Encoded entries in memory: everything that is not yet committed and applied, and as much of the newest rest
-// as the bound allows. What the disk, the followers and the state machine read without touching the disk.
-// Core thread.
+// Encoded entries in memory, for replication and for the state machine. Holds all entries of this process that
+// are not applied yet, and the newest applied ones up to a size limit. Core thread.
 #pragma once
 
 #include <cstdint>
@@ -15,18 +14,18 @@ class EntryCache {
 public:
     explicit EntryCache(std::uint64_t bytes) : bound_{bytes} {}
 
-    /// Entries come in index order; one that replaces an older entry cuts everything above it. `message`: the
-    /// bytes of what it came in, which its data keeps in memory; 0: it came alone.
+    /// Appends an entry, after removing those at its index and above. `message` is the size of the received
+    /// message that the entry's data keeps in memory, or 0.
     void put(wire::EncodedEntry entry, std::uint64_t message = 0);
-    /// The same entry as the one at its index, where that is held.
+    /// Replaces the cached copy of a refetched entry, if there is one.
     void put_back(const wire::EncodedEntry& entry, std::uint64_t message = 0);
     void truncate(LogIndex from);
     void clear();
-    /// Null where the entry is not (or no longer) held.
+    /// Null if the entry is not cached.
     [[nodiscard]] const wire::EncodedEntry* find(LogIndex index) const;
-    /// Entries up to `applied` may go; the oldest do until the bound holds. What stays of them is detached.
+    /// Evicts the oldest applied entries until the limit holds, and detaches the other applied ones.
     void trim(LogIndex applied);
-    /// Gives an entry memory of its own if it keeps a far larger message alive.
+    /// Copies the entry's data if it keeps a message of more than four times its size in memory.
     void detach(LogIndex index);
     [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 
@@ -39,7 +38,7 @@ private:
 
     std::uint64_t bound_;
     std::uint64_t bytes_{0};
-    LogIndex detached_;         // up to here
+    LogIndex detached_;         // entries up to here are detached
     std::deque<Held> entries_;  // contiguous
 };
 

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto between_dials = 50ms;
-constexpr auto dial_limit = 500ms;  // who refuses does so at once
+constexpr auto dial_limit = 500ms;  // a refusal arrives within one round trip
 constexpr int refusals_needed = 2;
 
 }  // namespace
@@ -25,26 +25,26 @@ asio::awaitable<bool> refuses_connections(std::string address) {
     co_return !socket && socket.error() == asio::error::connection_refused;
 }
 
-void LeaderWatch::left(const ServerId& who) {
-    auto suspect = deps_.suspect(who);
-    if (suspect) tasks_.spawn(core_.get_executor(), look(who, std::move(*suspect), ++round_));
+void LeaderWatch::left(const ServerId& member) {
+    auto suspect = deps_.suspect(member);
+    if (suspect) tasks_.spawn(core_.get_executor(), look(member, std::move(*suspect), ++round_));
 }
 
-bool LeaderWatch::still(const ServerId& who, const Suspect& suspect, std::uint64_t round) const {
-    return round == round_ && deps_.suspect(who) == suspect;
+bool LeaderWatch::still(const ServerId& member, const Suspect& suspect, std::uint64_t round) const {
+    return round == round_ && deps_.suspect(member) == suspect;
 }
 
-asio::awaitable<void> LeaderWatch::look(ServerId who, Suspect suspect, std::uint64_t round) {
+asio::awaitable<void> LeaderWatch::look(ServerId member, Suspect suspect, std::uint64_t round) {
     int refusals = 0;
     asio::steady_timer timer{core_};
     while (true) {
         const bool refused = co_await deps_.refuses(suspect.address);
-        if (!still(who, suspect, round)) co_return;
+        if (!still(member, suspect, round)) co_return;
         refusals = refused ? refusals + 1 : 0;
-        if (refusals == refusals_needed) co_return deps_.gone(who, suspect);
+        if (refusals == refusals_needed) co_return deps_.gone(member, suspect);
         timer.expires_after(between_dials);
         const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
-        if (cancelled || !still(who, suspect, round)) co_return;
+        if (cancelled || !still(member, suspect, round)) co_return;
     }
 }
 

@@ -1,6 +1,5 @@
-// Whether a leader that has closed all its connections is gone for certain (raft-wire 8.1/11). A process that
-// was killed leaves a host that refuses connections; whatever else a dial comes to, a time-out, a reset, an
-// answer, proves nothing, and neither does the end of connections. Core thread.
+// Detects that the leader's process has exited (docs/design/raft.md#fast-failover). The host of an exited
+// process refuses connections. Closed connections, timeouts and resets prove nothing. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -15,9 +14,9 @@
 
 namespace conductor::raft_node {
 
-/// A leader at one moment. A difference between two moments is a sign of life, or another leader.
+/// The leader's state at one moment. If two values differ, the leader has sent a message or has changed.
 struct Suspect {
-    std::string address;  ///< as the configuration has it
+    std::string address;  ///< from the configuration
     Term term;
     Instant heard;
     friend bool operator==(const Suspect&, const Suspect&) = default;
@@ -26,23 +25,23 @@ struct Suspect {
 class LeaderWatch {
 public:
     struct Dependencies {
-        /// Nothing where it is not the leader that this node follows.
+        /// Empty if the member is not this node's leader.
         std::function<std::optional<Suspect>(const ServerId&)> suspect;
-        /// Whether that address refuses a connection, and does nothing else.
+        /// Whether a dial ends with "connection refused".
         std::function<boost::asio::awaitable<bool>(std::string address)> refuses;
         std::function<void(const ServerId&, const Suspect&)> gone;
     };
     LeaderWatch(boost::asio::io_context& core, Dependencies deps) : core_{core}, deps_{std::move(deps)} {}
 
-    /// Its last connection has ended. Dials until it was refused twice in a row, 50 ms apart, or until it is no
-    /// suspect any more, which timeout with a silent leader sees to.
-    void left(const ServerId& who);
-    /// Before this object goes.
+    /// Call when a member's last connection has closed. If it is the leader, dials it every 50 ms until two
+    /// dials in a row are refused, it sends a message, or the election timeout expires.
+    void left(const ServerId& member);
+    /// Must finish before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> look(ServerId who, Suspect suspect, std::uint64_t round);
-    [[nodiscard]] bool still(const ServerId& who, const Suspect& suspect, std::uint64_t round) const;
+    boost::asio::awaitable<void> look(ServerId member, Suspect suspect, std::uint64_t round);
+    [[nodiscard]] bool still(const ServerId& member, const Suspect& suspect, std::uint64_t round) const;
 
     boost::asio::io_context& core_;
     Dependencies deps_;

@@ -1,5 +1,5 @@
-// How protocol messages leave the house. RaftLinks implements it over sockets; a group of one has nobody to
-// talk to. Core thread; no member calls back from inside a call.
+// The network as the node loop sees it. RaftLinks implements it with sockets. Core thread; no method calls back
+// before it returns.
 #pragma once
 
 #include <vector>
@@ -9,7 +9,7 @@
 
 namespace conductor::raft_node {
 
-/// The bodies of a request, which the protocol does not keep: entries of an append, payload of a snapshot.
+/// The data of a request, which the protocol does not keep: the entries of an append or a snapshot's state.
 struct RequestBody {
     std::vector<wire::EncodedEntry> entries;
     Bytes payload;
@@ -18,24 +18,15 @@ struct RequestBody {
 class Links {
 public:
     virtual ~Links() = default;
-    /// The members of the latest configuration, before anything is posted to a new one. Who left it may still
-    /// be told so.
+    /// Called with the latest configuration before any message to a new member. A removed member may still be
+    /// sent the entry that removes it.
     virtual void set_members(const consensus::Configuration& members) = 0;
-    /// Queues a request or a reply; waits for no peer.
+    /// Queues a request or a response without blocking.
     virtual void post(consensus::OutgoingMessage envelope, RequestBody body) = 0;
-    /// Closes the connection on which this request came, without an answer (raft-wire 1.7).
+    /// Closes the connection of this request without a response.
     virtual void close_connection(consensus::Exchange exchange) = 0;
-    /// Closes our connection that carries entries to that member (raft-wire 5.17.1).
+    /// Closes the connection that carries entries to the member. The next request dials again.
     virtual void reopen_bulk(const ServerId& member) = 0;
-};
-
-/// Drops everything: the other members, if any, find out by silence.
-class NoLinks final : public Links {
-public:
-    void set_members(const consensus::Configuration&) override {}
-    void post(consensus::OutgoingMessage, RequestBody) override {}
-    void close_connection(consensus::Exchange) override {}
-    void reopen_bulk(const ServerId&) override {}
 };
 
 }  // namespace conductor::raft_node

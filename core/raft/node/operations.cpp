@@ -1,141 +1,141 @@
-// What control and operators ask of the group: is leadership certain, hand it over, change the members, give a
-// payload back. The protocol answers; here is who waits for which answer.
-#include "core/payload/transcode.hpp"
+// Requests to the node loop: proposals, reads, leadership transfers and membership changes. The protocol
+// decides each outcome; this file matches the outcomes to the waiting callers.
+#include <algorithm>
+
+#include "core/base/check.hpp"
 #include "core/raft/consensus/describe.hpp"
-#include "core/raft/node/raft_node.hpp"
+#include "core/raft/node/node_loop.hpp"
 
 namespace conductor::raft_node {
 namespace {
 
-// Far above what one control loop and a few operators have under way.
+// Far more than one application and a few operators have in progress.
 constexpr std::size_t operations_limit = 64;
 
-RequestError error_of(const consensus::Refused& refused) {
-    return {refused.why, consensus::client_text(refused)};
-}
+// The texts of hashicorp/raft.
+constexpr const char* shut_down = "raft is already shutdown";
+constexpr const char* not_leader = "node is not the leader";
+constexpr const char* queue_full = "timed out enqueuing operation";
 
 }  // namespace
 
-std::optional<RequestError> RaftNode::reason_not_to_ask() const {
-    if (life_ == Life::loading)
-        return RequestError{consensus::RejectReason::not_leader, "node is not the leader"};
-    if (life_ != Life::running) return RequestError{std::nullopt, "raft is already shutdown"};
-    if (operations_.size() + reads_.size() + confirmed_reads_.size() >= operations_limit)
-        return RequestError{std::nullopt, "timed out enqueuing operation"};
+std::optional<RequestError> NodeLoop::check_operation() const {
+    if (life_ == Life::loading) return RequestError{consensus::RejectReason::not_leader, not_leader};
+    if (life_ != Life::running) return RequestError{std::nullopt, shut_down};
+    if (requests_.size() + reads_.size() + confirmed_reads_.size() >= operations_limit)
+        return RequestError{std::nullopt, queue_full};
     return std::nullopt;
 }
 
-void RaftNode::confirm(ReadDone done) {
-    if (auto reason = reason_not_to_ask()) return done(std::move(*reason));
-    const consensus::RequestId ask{++last_ask_};
-    reads_.emplace(ask, std::move(done));
-    step(consensus::ReadIndexRequest{ask});
+std::optional<RequestError> NodeLoop::check_proposal(std::size_t bytes) const {
+    if (life_ == Life::dead || life_ == Life::stopped) return RequestError{std::nullopt, shut_down};
+    // During a leadership transfer the protocol rejects the proposal with its own reason.
+    if (!is_raft_leader()) return RequestError{consensus::RejectReason::not_leader, not_leader};
+    const auto waiting = std::max(pending_bytes_, unwritten_bytes_);
+    if (waiting + bytes > options_.pending_bytes || waiters_.size() >= options_.pending_commits)
+        return RequestError{std::nullopt, queue_full};
+    return std::nullopt;
 }
 
-void RaftNode::transfer(ServerId target, RequestDone done) {
-    if (auto reason = reason_not_to_ask()) return done(std::move(*reason));
-    const consensus::RequestId ask{++last_ask_};
-    operations_.emplace(ask, std::move(done));
-    step(consensus::TransferLeadershipRequest{ask, std::move(target)});
+consensus::RequestId NodeLoop::track(RequestDone done, std::uint64_t bytes) {
+    const consensus::RequestId request{++last_request_};
+    pending_bytes_ += bytes;
+    requests_.emplace(request, PendingRequest{bytes, std::move(done)});
+    return request;
 }
 
-void RaftNode::change(consensus::Change change, ServerId id, std::string address, LogIndex version,
+void NodeLoop::propose(Bytes command, RequestDone done) {
+    if (const auto error = check_proposal(command.size())) return done(*error);
+    const auto request = track(std::move(done), command.size());
+    step(consensus::Proposed{request, std::move(command)});
+}
+
+bool NodeLoop::join_proposal(const Bytes& command, const RequestDone& done) {
+    for (auto index = applied_.next(); is_running() && index <= raft_->last().index; index = index.next()) {
+        const auto* entry = cache_.find(index);
+        if (entry == nullptr || !waiters_.waits_for(entry->facts.position) || entry->data != command) continue;
+        waiters_.add(entry->facts.position, done);
+        return true;
+    }
+    return false;
+}
+
+void NodeLoop::bootstrap(consensus::Configuration configuration,
+                         std::function<void(std::optional<consensus::RejectReason>)> done) {
+    CONDUCTOR_CHECK(life_ == Life::running);
+    const consensus::RequestId request{++last_request_};
+    bootstraps_.emplace(request, std::move(done));
+    step(consensus::Bootstrap{request, std::move(configuration)});
+}
+
+void NodeLoop::read_index(ReadDone done) {
+    if (const auto error = check_operation()) return done(*error);
+    const consensus::RequestId request{++last_request_};
+    reads_.emplace(request, std::move(done));
+    step(consensus::ReadIndexRequest{request});
+}
+
+void NodeLoop::transfer(ServerId target, RequestDone done) {
+    if (const auto error = check_operation()) return done(*error);
+    step(consensus::TransferLeadershipRequest{track(std::move(done)), std::move(target)});
+}
+
+void NodeLoop::change(consensus::Change change, ServerId id, std::string address, LogIndex version,
                       RequestDone done) {
-    if (auto reason = reason_not_to_ask()) return done(std::move(*reason));
-    const consensus::RequestId ask{++last_ask_};
-    operations_.emplace(ask, std::move(done));
-    step(consensus::ConfChangeRequest{ask, change, std::move(id), std::move(address), version});
+    if (const auto error = check_operation()) return done(*error);
+    step(consensus::ConfChangeRequest{track(std::move(done)), change, std::move(id), std::move(address),
+                                      version});
 }
 
-void RaftNode::set_eligibility(consensus::EligibilityChanged eligibility) {
+void NodeLoop::set_eligibility(consensus::EligibilityChanged eligibility) {
     eligibility_ = eligibility;
-    step(eligibility);  // while the log is still being read, begin() says it
+    step(eligibility);  // ignored while the log is being read; begin() repeats it
 }
 
-void RaftNode::answer_operations(const consensus::Output& out) {
+void NodeLoop::answer_requests(const consensus::Output& out) {
+    for (const auto& accepted : out.accepted) {
+        if (auto caller = requests_.extract(accepted.request_id))
+            waiters_.add(accepted.position, std::move(caller.mapped().done));
+        if (auto caller = bootstraps_.extract(accepted.request_id)) caller.mapped()(std::nullopt);
+    }
     for (const auto& refused : out.refused) {
-        if (auto asked = operations_.extract(refused.request_id)) asked.mapped()(error_of(refused));
-        if (auto asked = reads_.extract(refused.request_id)) asked.mapped()(error_of(refused));
+        const RequestError error{refused.why, consensus::client_text(refused)};
+        if (auto caller = requests_.extract(refused.request_id)) {
+            pending_bytes_ -= std::min(pending_bytes_, caller.mapped().bytes);
+            caller.mapped().done(error);
+        }
+        if (auto caller = reads_.extract(refused.request_id)) caller.mapped()(error);
+        if (auto caller = bootstraps_.extract(refused.request_id)) caller.mapped()(refused.why);
     }
     for (const auto& done : out.done)
-        if (auto asked = operations_.extract(done.request_id)) asked.mapped()({});
-    for (const auto& accepted : out.accepted) {
-        auto asked = operations_.extract(accepted.request_id);
-        if (!asked) continue;
-        waiters_.add(accepted.position,
-                     [done = std::move(asked.mapped())](const Result<void, control::CommitError>& committed) {
-                         if (committed) return done({});
-                         done(RequestError{consensus::RejectReason::leadership_lost, committed.error().text});
-                     });
-    }
+        if (auto caller = requests_.extract(done.request_id)) caller.mapped().done({});
     for (const auto& read : out.reads)
-        if (auto asked = reads_.extract(read.request_id))
-            confirmed_reads_.push_back({read.index, raft_->term(), std::move(asked.mapped())});
+        if (auto caller = reads_.extract(read.request_id))
+            confirmed_reads_.push_back({read.index, raft_->term(), std::move(caller.mapped())});
 }
 
-// Whoever starts a sequencer upon the answer is asked by its node whether it leads (conductor.md P-14), and
-// after a hand-over that failed it says so only once its claim is committed.
-void RaftNode::answer_reads() {
+// A caller that acts on a read expects holds_lease() to be true. After a failed leadership transfer the lease
+// returns only when the leader's next entry is committed, so reads wait for that.
+void NodeLoop::answer_reads() {
     if (is_raft_leader() && !holds_lease()) return;
     while (!confirmed_reads_.empty() && confirmed_reads_.front().index <= applied_) {
         const auto read = std::move(confirmed_reads_.front());
         confirmed_reads_.pop_front();
-        read.done(confirmed_head(read.term));
+        read.done(read.term);
     }
 }
 
-void RaftNode::fail_operations() {
-    const RequestError gone{std::nullopt, "raft is already shutdown"};
-    for (auto& [ask, done] : std::exchange(operations_, {})) done(gone);
-    for (auto& [ask, done] : std::exchange(reads_, {})) done(gone);
-    fail_confirmed(gone);
+void NodeLoop::fail_requests() {
+    waiters_.fail_all({consensus::RejectReason::leadership_lost, shut_down, false, true});
+    const RequestError error{std::nullopt, shut_down, false, true};
+    for (auto& [id, request] : std::exchange(requests_, {})) request.done(error);
+    for (auto& [id, done] : std::exchange(reads_, {})) done(error);
+    fail_confirmed(error);
+    bootstraps_.clear();
 }
 
-void RaftNode::fail_confirmed(const RequestError& why) {
+void NodeLoop::fail_confirmed(const RequestError& why) {
     for (auto& read : std::exchange(confirmed_reads_, {})) read.done(why);
-}
-
-// The ring as far as it is one chain down from the head and its bodies are still in the log. The head itself is
-// in memory.
-ConfirmedHead RaftNode::confirmed_head(Term term) const {
-    ConfirmedHead now{term, std::nullopt, std::nullopt};
-    const auto newest = ring_.newest();
-    if (!head_.head()) return now;
-    now.head =
-        newest && newest->hash == head_.head()->hash ? *newest : payload::position_of(*head_.head(), applied_);
-    now.ring_from = ring_.foot_of(*now.head, raft_->first_index());
-    return now;
-}
-
-void RaftNode::payload_json(BlockNumber number, std::function<void(Result<std::string, ErrorText>)> done) {
-    const auto place = ring_.by_number(number);
-    const auto& head = head_.head();
-    const bool is_head = head && head->number == number;
-    const bool in_log = place && life_ == Life::running && place->index >= raft_->first_index();
-    if (!is_head && !in_log)
-        return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the ring"});
-
-    const auto known = is_head ? head : std::nullopt;
-    disk_.run([this, known, place, number,
-               done = std::move(done)](storage::LogStore& store) -> DiskWorker::Answer {
-        std::optional<storage::StoreError> damage;
-        using Text = Result<std::string, ErrorText>;
-        auto text = [&]() -> Text {
-            if (known) return Text{boost::system::in_place_value, payload::envelope_to_json(*known)};
-            const auto entry = store.read(place->index);
-            if (!entry && entry.error().code == storage::StoreErrc::corrupt_record) damage = entry.error();
-            if (!entry) return ErrorText{entry.error().text};
-            const auto envelope = payload::payload_of_entry(entry->data);
-            if (!envelope) return ErrorText{envelope.error().precise};
-            if (envelope->hash != place->hash)
-                return ErrorText{"payload " + std::to_string(number.value()) + " is another one in the log"};
-            return Text{boost::system::in_place_value, payload::envelope_to_json(*envelope)};
-        }();
-        return [this, place, done, damage, text = std::move(text)] {
-            if (damage) report_unreadable(place->index, *damage);
-            done(text);
-        };
-    });
 }
 
 }  // namespace conductor::raft_node

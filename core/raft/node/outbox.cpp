@@ -12,8 +12,8 @@ namespace conductor::raft_node {
 
 namespace {
 
-// The protocol has two requests for a member under way; the rest belong to requests that it has given up.
-constexpr std::size_t parcels_limit = 6;
+// The protocol has at most two requests in flight for a member. Any others are requests that it has given up.
+constexpr std::size_t queue_limit = 6;
 
 }  // namespace
 
@@ -31,8 +31,8 @@ void Outbox::post(consensus::OutgoingMessage envelope) {
     if (!bulk) return deps_.links.post(std::move(envelope), {});
 
     const auto behind = waiting_.find(envelope.to);
-    if (behind != waiting_.end() && behind->second.size() >= parcels_limit)
-        return lose(envelope, "too much for this member waits for the disk");
+    if (behind != waiting_.end() && behind->second.size() >= queue_limit)
+        return lose(envelope, "too many requests for this member wait for the disk");
     const auto first = append != nullptr ? append->first : LogIndex{};
     const LogIndex end{first.value() + (append != nullptr ? append->count : 0)};
     const auto last = snapshot != nullptr ? snapshot->last : consensus::Position{};
@@ -41,7 +41,7 @@ void Outbox::post(consensus::OutgoingMessage envelope) {
     pack_snapshot(std::move(request), last);
 }
 
-// The cache holds the newest entries without a gap, so what it lacks is the beginning.
+// The cache holds the newest entries without a gap, so only the first entries can be missing.
 void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
     auto cached = first;
     while (cached < end && deps_.cache.find(cached) == nullptr) cached = cached.next();
@@ -66,7 +66,7 @@ void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
 }
 
 void Outbox::pack_snapshot(QueuedRequest request, consensus::Position last) {
-    // A newer one is on its way to the disk and will be read in the place of this one; then it is asked for.
+    // The read would return a newer snapshot. The protocol retries with that one.
     if (last != newest_snapshot_) return lose(request.envelope, "a newer snapshot is being written");
     wait_for(std::move(request), [](storage::LogStore& store, Fetched& what) {
         auto payload = store.snapshot_payload();
@@ -100,17 +100,17 @@ void Outbox::wait_for(QueuedRequest request, Fetch fetch) {
 void Outbox::fetched(const ServerId& to, std::uint64_t number, const std::shared_ptr<Fetched>& what) {
     const auto queue = waiting_.find(to);
     if (queue == waiting_.end()) return;
-    auto& parcels = queue->second;
-    const auto request = std::ranges::find(parcels, number, &QueuedRequest::number);
-    if (request == parcels.end()) return;
+    auto& requests = queue->second;
+    const auto request = std::ranges::find(requests, number, &QueuedRequest::number);
+    if (request == requests.end()) return;
     if (what->error && std::holds_alternative<consensus::SnapshotRequest>(request->envelope.message) &&
-        deps_.head.head()) {
-        // A later state serves as well: where the entries between are applied to it, it ends as it is.
-        what->payload = deps_.head.snapshot();
+        !deps_.machine.snapshot().empty()) {
+        // Send the current state instead: applying the entries in between to it gives the same result.
+        what->payload = deps_.machine.snapshot();
         what->error.reset();
     }
     if (what->error) {
-        const auto lost = std::exchange(parcels, {});
+        const auto lost = std::exchange(requests, {});
         waiting_.erase(queue);
         if (what->unreadable) events_.on_unreadable(*what->unreadable, *what->error);
         for (const auto& one : lost) lose(one.envelope, what->error->text);
@@ -122,15 +122,15 @@ void Outbox::fetched(const ServerId& to, std::uint64_t number, const std::shared
     body.entries.insert(body.entries.begin(), std::make_move_iterator(what->entries.begin()),
                         std::make_move_iterator(what->entries.end()));
     request->packed = true;
-    while (!parcels.empty() && parcels.front().packed) {
-        auto next = std::move(parcels.front());
-        parcels.pop_front();
+    while (!requests.empty() && requests.front().packed) {
+        auto next = std::move(requests.front());
+        requests.pop_front();
         deps_.links.post(std::move(next.envelope), std::move(next.body));
     }
-    if (parcels.empty()) waiting_.erase(queue);
+    if (requests.empty()) waiting_.erase(queue);
 }
 
-// Not from inside post(): whoever posts is in the middle of a step.
+// Deferred, because the caller of post() is inside a step.
 void Outbox::lose(const consensus::OutgoingMessage& envelope, const std::string& why) {
     boost::asio::post(deps_.core, [this, to = envelope.to, exchange = envelope.exchange, why] {
         events_.on_lost(to, exchange, why);

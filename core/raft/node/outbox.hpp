@@ -1,6 +1,6 @@
-// What is about to leave: gives requests their bodies, out of memory, or off the disk where a follower lags
-// behind what memory holds, and keeps the entries and snapshots for one member in the order in which the
-// protocol asked for them. Heartbeats, votes and replies pass at once: they wait for no disk. Core thread.
+// Adds the data to outgoing requests, from the cache or, for a lagging follower, from the disk. Appends and
+// snapshots for one member keep their order. Heartbeats, votes and responses never wait for the disk. Core
+// thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -11,40 +11,39 @@
 #include <memory>
 #include <string>
 
-#include "core/payload/unsafe_head.hpp"
 #include "core/raft/consensus/message.hpp"
 #include "core/raft/node/disk_worker.hpp"
 #include "core/raft/node/entry_cache.hpp"
 #include "core/raft/node/links.hpp"
+#include "core/raft/node/state_machine.hpp"
 
 namespace conductor::raft_node {
 
 class Outbox {
 public:
-    /// What the outbox works with outlives it.
+    /// All of these must outlive the outbox.
     struct Dependencies {
         boost::asio::io_context& core;
         const EntryCache& cache;
-        const payload::UnsafeHead& head;
+        const StateMachine& machine;
         DiskWorker& disk;
         Links& links;
     };
-    /// None is called from inside a call.
+    /// Never called from inside a method of the outbox.
     struct Events {
-        /// A request that will not leave.
+        /// A request was dropped.
         std::function<void(const ServerId& to, consensus::Exchange, const std::string& why)> on_lost;
-        /// An entry cannot be read. What waits for the same member is lost, and that is said behind this; a
-        /// read that may do well another time costs no more than that.
+        /// An entry is corrupt. on_lost follows for every queued request to the same member. After a transient
+        /// read error only on_lost is called.
         std::function<void(LogIndex, const storage::StoreError&)> on_unreadable;
     };
     Outbox(Dependencies deps, Events events) : deps_{deps}, events_{std::move(events)} {}
 
-    /// An append names entries of the log; those that are not in the cache are in the store, or on their way
-    /// there in a write that was given to the disk before this call.
+    /// The entries of an append must be in the cache, in the store, or in a write that is already queued.
     void post(consensus::OutgoingMessage envelope);
-    /// The newest snapshot among the writes given to the disk: what a read of its payload will return.
+    /// Records the newest snapshot that was queued for writing, which a later read will return.
     void snapshot_written(consensus::Position last) { newest_snapshot_ = last; }
-    /// Drops what waits for that member; nobody is told.
+    /// Drops the queued requests for a member without calling on_lost.
     void forget(const ServerId& member) { waiting_.erase(member); }
     void clear() { waiting_.clear(); }
 
@@ -55,7 +54,7 @@ private:
         RequestBody body;
         bool packed{false};
     };
-    /// What the disk thread gives back for one parcel.
+    /// The data that the disk thread read for one request.
     struct Fetched;
     using Fetch = std::function<void(storage::LogStore&, Fetched&)>;
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <variant>
 
-#include "core/raft/node/raft_node.hpp"
+#include "core/raft/node/node_loop.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/logging.hpp"
 
@@ -19,7 +19,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// Between two candidacies of Go's lie 2 s at most.
+// hashicorp/raft starts an election at least every 2 s.
 constexpr std::chrono::seconds remembered_candidacy{10};
 
 bool is_reply(const consensus::Message& message) {
@@ -59,31 +59,31 @@ asio::awaitable<void> RaftLinks::stop() {
     peers_.clear();
 }
 
-// ---- what others ask ------------------------------------------------------------------------------------
+// ---- incoming requests ----
 
 transport::AcceptorEvents RaftLinks::acceptor_events() {
     transport::AcceptorEvents events;
     events.on_request = [this](consensus::Connection connection, consensus::Exchange exchange,
                                const consensus::Sender& from, consensus::Message message) {
         if (raft_node_ == nullptr || stopped_) return acceptor_.close_connection(exchange);
-        // A member whose address leads back here, by a wildcard or another of this host's. Obeyed, a leader
-        // would depose itself for ever, and a candidate would have two votes.
+        // Another member's address leads to this node, through a wildcard or a second address of this host. If
+        // the request were handled, a leader would keep deposing itself and a candidate would get two votes.
         if (from.id == self_.id)
             return acceptor_.reply(exchange, consensus::ErrorReply{"this is " + self_.id.text() + " itself"});
         if (const auto* ask = std::get_if<consensus::VoteRequest>(&message)) note_candidate(from.id, *ask);
         raft_node_->receive({exchange, from, std::move(message), connection});
     };
-    events.on_left = [this](const ServerId& who) {
-        if (options_.fast_failover && !stopped_) watch_.left(who);
+    events.on_left = [this](const ServerId& member) {
+        if (options_.fast_failover && !stopped_) watch_.left(member);
     };
     events.knows = [this](const std::string& id, const std::string& address) { return knows(id, address); };
     return events;
 }
 
-// Go's header puts the address in front of everything large, so it is what is known of a long request first. It
-// need not be the one of the configuration: that may be a name.
+// In a long request the sender's address arrives before the large fields and the id. It can differ from the
+// address in the configuration, which may be a host name.
 bool RaftLinks::knows(const std::string& id, const std::string& address) const {
-    if (members_.servers.empty()) return true;  // nobody could feed a node without a configuration
+    if (members_.servers.empty()) return true;  // a new member must accept a leader that it does not know yet
     const auto named = [&](const consensus::Server& server) {
         return (!id.empty() && server.id.text() == id) || (!address.empty() && server.address == address);
     };
@@ -93,7 +93,7 @@ bool RaftLinks::knows(const std::string& id, const std::string& address) const {
     return (!id.empty() && leader.id.text() == id) || (!address.empty() && leader.address == address);
 }
 
-// Dialled where we dial it ourselves: the address in its header is a name, and need not be one to dial.
+// Uses the address of the link: the address in the leader's header may not be reachable.
 std::optional<Suspect> RaftLinks::suspect(const ServerId& id) const {
     const auto peer = peers_.find(id);
     if (stopped_ || raft_node_ == nullptr || peer == peers_.end()) return std::nullopt;
@@ -111,7 +111,7 @@ LeaderWatch::Dependencies RaftLinks::watch_deps() {
             }};
 }
 
-// ---- what we ask ----------------------------------------------------------------------------------------
+// ---- outgoing requests ----
 
 void RaftLinks::set_members(const consensus::Configuration& members) {
     if (stopped_) return;
@@ -179,8 +179,9 @@ transport::LinkEvents RaftLinks::link_events(const ServerId& peer) {
     return events;
 }
 
-// A host has several addresses, and addresses are mixed up. Its disk and its vote would count for two members,
-// so nobody gets a vote that way. Who has one already keeps it: without him there may be no majority.
+// If two members' addresses lead to one process, its disk and vote would count twice. Its responses for a
+// non-voter are rejected, so that member is never promoted. For a voter they are accepted with a warning,
+// because the cluster may have no majority without them.
 bool RaftLinks::is_another(const ServerId& asked, std::string_view answers) {
     const auto& servers = members_.servers;
     const auto other = [&](const consensus::Server& server) { return server.id.text() == answers; };
@@ -194,32 +195,32 @@ bool RaftLinks::is_another(const ServerId& asked, std::string_view answers) {
     return false;
 }
 
-// hashicorp/raft before v1.7 knows no pre-votes (raft-wire 1.10): its server hangs up on them, and itself it
-// asks for votes without any. Where such a voter has the shorter log and is needed for a majority, it cannot
-// win, and nobody else would ever get as far as asking it for its vote.
+// hashicorp/raft before v1.7 closes the connection on a pre-vote and campaigns without one. Such a voter must
+// be recognised: if it has the shorter log and is needed for a majority, it cannot win, and no other member
+// would get past the pre-vote.
 void RaftLinks::note_candidate(const ServerId& id, const consensus::VoteRequest& ask) {
     const auto place = peers_.find(id);
     if (place == peers_.end() || ask.transfer) return;
     auto& peer = place->second;
     if (ask.ballot == consensus::Ballot::pre_vote) {
         peer.own_pre_vote = ask.term;
-        peer.blunt.reset();
+        peer.direct_vote.reset();
     } else if (ask.term != peer.own_pre_vote) {
-        peer.blunt = now();
+        peer.direct_vote = now();
     }
 }
 
 bool RaftLinks::is_older(const Peer& peer, consensus::Exchange lost, transport::Sent sent) {
-    return sent == transport::Sent::hung_up && peer.pre_vote == lost && peer.blunt &&
-           now() - *peer.blunt < remembered_candidacy;
+    return sent == transport::Sent::hung_up && peer.pre_vote == lost && peer.direct_vote &&
+           now() - *peer.direct_vote < remembered_candidacy;
 }
 
-// One line when a member falls silent and one when it is back, whatever the number of requests between.
+// Logs once when a member stops responding and once when it responds again.
 void RaftLinks::lost(const ServerId& id, consensus::Exchange exchange, const std::string& why,
                      transport::Sent sent) {
     if (stopped_) return;
     const auto peer = peers_.find(id);
-    if (peer != peers_.end() && is_older(peer->second, exchange, sent))  // as if it had said so
+    if (peer != peers_.end() && is_older(peer->second, exchange, sent))  // treat as an explicit error
         return raft_node_->receive({exchange, {id, {}}, consensus::ErrorReply{"unexpected command"}, {}});
     if (peer != peers_.end() && !std::exchange(peer->second.silent, true))
         logging::warn("raft member does not answer",

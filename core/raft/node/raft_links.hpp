@@ -1,7 +1,6 @@
-// The protocol's way to the other members over hashicorp/raft's wire: one port that they reach, and one link to
-// each of them, made when the latest configuration names a member and dropped a while after it no longer does.
-// Addresses are those of the configuration, resolved at every dial. All on the core thread, so a heartbeat is
-// answered between two steps; neither disk nor a body on another connection stands in its way.
+// Connects the node loop to the other members, in the wire format of hashicorp/raft: one listening port, and
+// one link for each member of the latest configuration. Addresses are resolved at every dial. Everything runs
+// on the core thread. A heartbeat waits neither for the disk nor for a large message on another connection.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -21,30 +20,30 @@
 
 namespace conductor::raft_node {
 
-class RaftNode;
+class NodeLoop;
 
 class RaftLinks final : public Links {
 public:
     struct Options {
         transport::AcceptorOptions inbound;
         transport::RpcConnectionOptions lanes;
-        /// A member that was removed has this long to take the entry that says so.
+        /// How long the link to a removed member stays open, so that it can receive the entry that removes it.
         std::chrono::milliseconds farewell{1000};
-        /// Whether the protocol is told of a leader whose host refuses connections (`raft.fast-failover`).
+        /// `raft.fast-failover`: report a leader whose host refuses connections.
         bool fast_failover{true};
     };
     RaftLinks(boost::asio::io_context& core, ServerId self, Options options);
     ~RaftLinks() override;
 
-    /// Opens the port; 0: any. Until open() requests are hung up on.
-    ///   errors  as Acceptor::listen
+    /// Opens the port; 0 picks a free one. Until open(), a request closes its connection. Fails as
+    /// Acceptor::listen does.
     [[nodiscard]] Result<void> listen(const std::string& host, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const { return acceptor_.port(); }
-    /// The address in all our headers. Once, in the same turn of the core thread as listen().
+    /// Sets the address in this node's message headers. Call it once, in the same handler as listen().
     void introduce(std::string address);
-    /// From now on the protocol is asked; `raft_node` outlives every later turn of the core thread.
-    void open(RaftNode& raft_node) { raft_node_ = &raft_node; }
-    /// Closes port and links; before this object goes. What is posted from now on is dropped.
+    /// Passes messages to `raft_node` from now on. It must live as long as the core thread runs.
+    void open(NodeLoop& raft_node) { raft_node_ = &raft_node; }
+    /// Closes the port and all links, and drops later messages. Must finish before destruction.
     boost::asio::awaitable<void> stop();
 
     void set_members(const consensus::Configuration& members) override;
@@ -57,23 +56,23 @@ public:
 private:
     struct Peer {
         std::unique_ptr<transport::PeerLink> link;
-        std::optional<std::uint64_t> farewell;  ///< it is no member any more; which farewell is under way
-        bool silent{false};                     ///< its last request had no answer
-        bool doubled{false};                    ///< another member has answered for it, and that was said
+        std::optional<std::uint64_t> farewell;  ///< identifies the pending close of a removed member's link
+        bool silent{false};                     ///< the last request got no response
+        bool doubled{false};                    ///< `member_doubled` was logged
 
-        std::optional<consensus::Exchange> pre_vote;  ///< the last one that we asked it for
-        Term own_pre_vote;                            ///< of the last one that it asked for
-        std::optional<Instant> blunt;                 ///< when it asked for a vote without one
+        std::optional<consensus::Exchange> pre_vote;  ///< the last pre-vote sent to this peer
+        Term own_pre_vote;                            ///< term of the last pre-vote from this peer
+        std::optional<Instant> direct_vote;           ///< when it last campaigned without a pre-vote
     };
     [[nodiscard]] transport::AcceptorEvents acceptor_events();
     [[nodiscard]] transport::LinkEvents link_events(const ServerId& peer);
     [[nodiscard]] bool knows(const std::string& id, const std::string& address) const;
     void note_candidate(const ServerId& id, const consensus::VoteRequest& ask);
-    /// Whether it hung up on a pre-vote because it knows none.
+    /// Whether the peer closed the connection because it does not know pre-votes.
     [[nodiscard]] static bool is_older(const Peer& peer, consensus::Exchange lost, transport::Sent sent);
     void lost(const ServerId& peer, consensus::Exchange exchange, const std::string& why, transport::Sent sent);
     void answered(const ServerId& peer);
-    /// Whether what `answers` says for `asked` counts for nothing.
+    /// Whether to reject a response from member `answers` to a request for member `asked`.
     [[nodiscard]] bool is_another(const ServerId& asked, std::string_view answers);
     [[nodiscard]] LeaderWatch::Dependencies watch_deps();
     [[nodiscard]] std::optional<Suspect> suspect(const ServerId& id) const;
@@ -82,7 +81,7 @@ private:
     boost::asio::io_context& core_;
     consensus::Sender self_;
     Options options_;
-    RaftNode* raft_node_{nullptr};
+    NodeLoop* raft_node_{nullptr};
     consensus::Configuration members_;
     std::map<ServerId, Peer> peers_;
     std::uint64_t last_farewell_{0};

@@ -1,8 +1,8 @@
-// What goes to the disk and what comes back: a write is staged in memory before anything leaves, handed to the
-// disk thread behind what left, and answered by the promises it keeps. Here, too, a disk that hangs is noticed.
+// The write path of the node loop. A write is staged in memory and passed to the disk thread. When it is
+// durable, the responses that depend on it are sent. This file also detects a stalled disk.
 #include <algorithm>
 
-#include "core/raft/node/raft_node.hpp"
+#include "core/raft/node/node_loop.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::raft_node {
@@ -11,45 +11,42 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr auto disk_watch_period = 50ms;
-constexpr auto probe_limit = 100ms;  // a synced probe must take less before a stall is over (P-52)
+constexpr auto probe_limit = 100ms;  // a stall is over when a flushed probe takes less
 constexpr auto probe_pause = 500ms;
-constexpr auto quiet_before_seal = 1s;  // reliability.md §1.3 rule 2
+constexpr auto quiet_before_seal = 1s;
+
+ByteSpan command_of(const consensus::Entry& entry) {
+    return entry.type == consensus::EntryType::command ? entry.data.span() : ByteSpan{};
+}
 
 }  // namespace
 
-storage::StoreWrite RaftNode::stage(consensus::Write what) {
+storage::StoreWrite NodeLoop::stage(consensus::Write what) {
     storage::StoreWrite stored;
     stored.hard_state = std::move(what.hard_state);
     stored.discard_log = what.discard_log;
     stored.truncate = what.truncate;
-    if (what.discard_log) {
-        cache_.clear();
-        payload_index_.clear();
-        ring_.restart(std::nullopt);
-    }
-    if (what.truncate) {
-        cache_.truncate(*what.truncate);
-        payload_index_.truncate(*what.truncate);
-        ring_.truncate_from(*what.truncate);
+    if (const auto from = what.discard_log ? LogIndex{} : what.truncate) {
+        cache_.truncate(*from);
+        machine_.log_truncated(*from);
     }
     if (what.snapshot) {
-        if (what.snapshot_payload) take_over(*what.snapshot, *what.snapshot_payload);
-        // An own snapshot covers exactly what is applied, so the head is its payload, as it is of a received
-        // one.
-        stored.snapshot_payload = head_.snapshot();
-        payload_index_.forget_below(what.snapshot->first_kept);
+        machine_.log_compacted(what.snapshot->first_kept);
+        if (what.snapshot_payload) install_snapshot(what.snapshot->last.index, *what.snapshot_payload);
+        // A local snapshot covers exactly the applied entries, so it also holds the current state.
+        stored.snapshot_payload = machine_.snapshot();
         stored.snapshot = std::move(what.snapshot);
     }
     for (const auto& entry : what.put_back) {
         auto encoded = wire::encode_entry(entry);
-        payload_index_.put_back(facts_of(entry.position, entry.type, entry.data.span()));
+        machine_.entry_stored(entry.position.index, command_of(entry));
         cache_.put_back(encoded, message_bytes_);
         stored.entries.push_back(std::move(encoded));
         if (missed_ == entry.position.index) missed_.reset();
     }
-    if (begins_anew_ && (stored.snapshot || !what.entries.empty())) {
+    if (log_abandoned_ && (stored.snapshot || !what.entries.empty())) {
         if (!stored.snapshot) stored.truncate = LogIndex{1};
-        begins_anew_ = false;
+        log_abandoned_ = false;
     }
     const auto stamp = wire::stamp_of(std::chrono::system_clock::now());
     for (auto& entry : what.entries) {
@@ -57,14 +54,15 @@ storage::StoreWrite RaftNode::stage(consensus::Write what) {
             entry.position.index > LogIndex{1} && raft_->role() == consensus::Role::leader)
             entry.appended_at = stamp;
         auto encoded = wire::encode_entry(entry);
-        payload_index_.put(facts_of(entry.position, entry.type, entry.data.span()));
+        machine_.log_truncated(entry.position.index);
+        machine_.entry_stored(entry.position.index, command_of(entry));
         cache_.put(encoded, message_bytes_);
         stored.entries.push_back(std::move(encoded));
     }
     return stored;
 }
 
-void RaftNode::write(storage::StoreWrite what, WriteTicket ticket) {
+void NodeLoop::write(storage::StoreWrite what, WriteTicket ticket) {
     seal_timer_.cancel();
     if (what.snapshot) outbox_.snapshot_written(what.snapshot->last);
     std::uint64_t bytes = 0;
@@ -77,12 +75,12 @@ void RaftNode::write(storage::StoreWrite what, WriteTicket ticket) {
     watch_disk();
 }
 
-// A write that failed may have happened: never retry, never answer again, exit soon.
-void RaftNode::written(WriteTicket ticket, const Result<void, storage::StoreError>& result) {
+// A failed write may still have reached the disk, so the node stops instead of retrying.
+void NodeLoop::written(WriteTicket ticket, const Result<void, storage::StoreError>& result) {
     if (life_ != Life::running) return;
     if (!result) return fail_stop(result.error());
 
-    // An answer that needs a term alone may stand behind one that needs a later write.
+    // The queue is not sorted by ticket: a response that needs only the term can follow one that needs more.
     std::erase_if(promises_, [&](consensus::Promise& promise) {
         if (promise.kept_by > ticket) return false;
         links_.post(std::move(promise.reply), {});
@@ -92,10 +90,10 @@ void RaftNode::written(WriteTicket ticket, const Result<void, storage::StoreErro
     seal_when_quiet();
 }
 
-// While a call is at work the disk is looked at from time to time: a write that hangs ends leadership, and a
-// probe that comes back quickly restores eligibility.
-void RaftNode::watch_disk() {
-    if (stalled_ || std::exchange(disk_watched_, true)) return;  // put off by every write it would never look
+// Polls the disk thread while it is busy. If a call hangs for `stall_timeout`, the node gives up leadership
+// until a probe is fast again.
+void NodeLoop::watch_disk() {
+    if (stalled_ || std::exchange(disk_watched_, true)) return;  // later writes must not postpone the timer
     disk_timer_.expires_after(disk_watch_period);
     disk_timer_.async_wait([this](const auto& error) {
         if (error) return;
@@ -103,15 +101,14 @@ void RaftNode::watch_disk() {
         if (life_ != Life::running || disk_.idle()) return;
         if (disk_.busy_for() < options_.stall_timeout) return watch_disk();
         stalled_ = true;
-        mute_.store(true);
-        ++stats_.stalls;
+        store_unavailable_.store(true);
         events_.stalled(true);
         step(consensus::StoreChanged{consensus::StoreCondition::stalled});
         probe_disk();
     });
 }
 
-void RaftNode::probe_disk() {
+void NodeLoop::probe_disk() {
     disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
         const auto began = conductor::now();
         const auto probed = store.probe();
@@ -121,7 +118,7 @@ void RaftNode::probe_disk() {
             if (!probed) return fail_stop(probed.error());
             if (took < probe_limit && disk_.idle()) {
                 stalled_ = false;
-                mute_.store(false);
+                store_unavailable_.store(false);
                 events_.stalled(false);
                 return step(consensus::StoreChanged{consensus::StoreCondition::well});
             }
@@ -133,7 +130,7 @@ void RaftNode::probe_disk() {
     });
 }
 
-void RaftNode::seal_when_quiet() {
+void NodeLoop::seal_when_quiet() {
     seal_timer_.expires_after(quiet_before_seal);
     seal_timer_.async_wait([this](const auto& error) {
         if (error || life_ != Life::running) return;

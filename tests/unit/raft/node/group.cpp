@@ -50,7 +50,7 @@ void Group::start(const std::string& id) {
     options.stall_timeout = 60s;
     Events events;
     events.store_failed = [&member](const auto&) { member.failed = true; };
-    member.raft_node = std::make_unique<RaftNode>(core_, std::move(options), disk(id).open(), *member.links,
+    member.raft_node = std::make_unique<ChainLog>(core_, std::move(options), disk(id).open(), *member.links,
                                                   std::move(events));
     member.links->open(*member.raft_node);
     member.raft_node->start([&member] { member.ready = true; });

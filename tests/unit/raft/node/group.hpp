@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/raft/node/raft_links.hpp"
-#include "core/raft/node/raft_node.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/run_until.hpp"
 
@@ -34,7 +34,7 @@ class Group {
 public:
     struct Member {
         std::unique_ptr<RaftLinks> links;
-        std::unique_ptr<RaftNode> raft_node;
+        std::unique_ptr<ChainLog> raft_node;
         bool ready{false};
         bool failed{false};
     };

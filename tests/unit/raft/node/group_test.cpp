@@ -336,7 +336,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[re
     boost::asio::io_context core;
     Options options;
     options.raft.self = {ServerId{"a"}, "10.0.0.1:50050"};
-    RaftNode raft_node{core, options, disk.open(), links, {}};
+    ChainLog raft_node{core, options, disk.open(), links, {}};
     bool ready = false;
     raft_node.start([&] { ready = true; });
     const auto turn_until = [&](const auto& condition) {
@@ -389,7 +389,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[re
     core.restart();
     core.poll();
 
-    RaftNode again{core, options, disk.open(), links, {}};
+    ChainLog again{core, options, disk.open(), links, {}};
     ready = false;
     again.start([&] { ready = true; });
     REQUIRE(turn_until([&] { return ready; }));

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "core/raft/node/raft_node.hpp"
+#include "core/chain_log/chain_log.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/raft/node/memory_store.hpp"
@@ -15,6 +15,19 @@ namespace conductor::raft_node::test {
 
 using namespace conductor::test;
 using namespace std::chrono_literals;
+using chain_log::ChainLog;
+using chain_log::ConfirmedHead;
+using chain_log::Events;
+using chain_log::Options;
+
+/// Drops all messages.
+class NoLinks final : public Links {
+public:
+    void set_members(const consensus::Configuration&) override {}
+    void post(consensus::OutgoingMessage, RequestBody) override {}
+    void close_connection(consensus::Exchange) override {}
+    void reopen_bulk(const ServerId&) override {}
+};
 
 /// The answer to one commit. Shared with the node, which may answer after the test has given up.
 class Outcome {
@@ -102,7 +115,7 @@ struct Node {
     int siblings{0};
     std::set<LogIndex> unreadable;
     std::optional<storage::StoreError> failure;
-    std::optional<RaftNode> raft_node;
+    std::optional<ChainLog> raft_node;
 };
 
 }  // namespace conductor::raft_node::test

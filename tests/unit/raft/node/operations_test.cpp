@@ -1,5 +1,5 @@
 // What control and operators ask of a group, over a group of one.
-#include "core/raft/node/raft_node.hpp"
+#include "core/chain_log/chain_log.hpp"
 
 #include "core/payload/transcode.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
@@ -195,7 +195,7 @@ TEST_CASE("a payload that the disk gives back as another one is not handed out",
     node.bootstrap();
     commit_chain(node, 10, 11);
     disk.overwrite(LogIndex{3}, sibling_of(block(10)).ssz);
-    CHECK(payload_text(node, 10) == "error: payload 10 is another one in the log");
+    CHECK(payload_text(node, 10) == "error: payload 10 has another hash in the log");
 }
 
 TEST_CASE("stop answers whoever asked", "[replica][asks]") {

@@ -69,7 +69,7 @@ struct Post {
     boost::asio::io_context core;
     MemoryDisk disk;
     EntryCache cache{1 << 20};
-    payload::UnsafeHead head;
+    chain_log::HeadState head;
     Overheard links;
     DiskWorker worker{core, disk.open()};
     std::vector<std::uint64_t> lost;
@@ -169,7 +169,7 @@ TEST_CASE("a snapshot leaves with its own payload, or not at all", "[replica][ou
     post.disk.rot_snapshot();
     post.outbox.post({follower, consensus::Exchange{2}, ask});
     REQUIRE(post.until([&] { return post.lost.size() == 1; }));
-    REQUIRE(post.head.apply(block(7).ssz).accepted());
+    REQUIRE(post.head.apply(LogIndex{5}, block(7).ssz));
     post.outbox.post({follower, consensus::Exchange{3}, ask});
     REQUIRE(post.until([&] { return post.links.posted.size() == 2; }));
     CHECK(post.links.freights.back().payload == block(7).ssz);  // the state in memory serves as well

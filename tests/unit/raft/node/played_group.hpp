@@ -69,7 +69,7 @@ struct PlayedGroup {
     std::set<ServerId> lagging;
     std::vector<std::string> told;
     std::function<void()> on_applied = [] {};
-    std::optional<RaftNode> raft_node;
+    std::optional<ChainLog> raft_node;
 
 private:
     void answer() {

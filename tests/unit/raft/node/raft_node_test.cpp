@@ -1,5 +1,5 @@
 // The shell around the protocol, on real threads, over a disk that hangs and fails when told to.
-#include "core/raft/node/raft_node.hpp"
+#include "core/chain_log/chain_log.hpp"
 
 #include "tests/unit/raft/node/one_node.hpp"
 
@@ -152,7 +152,6 @@ TEST_CASE("a sibling of the newest payload is refused, applied or in flight", "[
     disk.resume();
     REQUIRE(node.until([&] { return first.arrived(); }));
     CHECK(first.good());
-    CHECK(node.raft_node->stats().siblings_refused == 2);
     CHECK(node.siblings == 2);
 }
 
@@ -224,7 +223,6 @@ TEST_CASE("a lower number is acknowledged, counted, and moves nothing", "[replic
     REQUIRE(node.committed(block(9)) == "ok");
     CHECK(node.committed(block(8)) == "ok");
     CHECK(node.head() == 9);
-    CHECK(node.raft_node->stats().not_newer == 1);
 }
 
 TEST_CASE("after a restart the head is back, for the price of one body", "[replica][recovery]") {
@@ -238,7 +236,7 @@ TEST_CASE("after a restart the head is back, for the price of one body", "[repli
     Node node{disk};
     REQUIRE(node.until([&] { return node.raft_node->holds_lease() && node.head() == 50; }));
     CHECK(disk.bodies_read() == 1);
-    CHECK(node.raft_node->ring().by_number(BlockNumber{30}).has_value());
+    CHECK(node.raft_node->former_head(BlockNumber{30}).has_value());
     CHECK(node.committed(sibling_of(block(50))) == "conflicting payload at head");
     CHECK(node.committed(block(51)) == "ok");
 }

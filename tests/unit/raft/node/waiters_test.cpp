@@ -10,8 +10,8 @@ namespace {
 
 struct Answers {
     std::vector<std::string> texts;
-    control::CommitDone next(const std::string& name) {
-        return [this, name](const Result<void, control::CommitError>& result) {
+    RequestDone next(const std::string& name) {
+        return [this, name](const Result<void, RequestError>& result) {
             texts.push_back(name + (result ? ": ok" : ": " + result.error().text));
         };
     }
@@ -43,7 +43,7 @@ TEST_CASE("waiters are answered in index order, each once", "[replica][waiters]"
     waiters.add(at(2, 7), answers.next("c"));
 
     waiters.applied(at(2, 5), {});
-    waiters.applied(at(2, 6), control::CommitError{"bad", true, false});
+    waiters.applied(at(2, 6), RequestError{{}, "bad", true, false});
 
     CHECK(answers.texts == std::vector<std::string>{"a: ok", "b: bad"});
     CHECK(waiters.size() == 1);
@@ -69,7 +69,7 @@ TEST_CASE("when everything fails everybody is told", "[replica][waiters]") {
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("a"));
     waiters.add(at(2, 6), answers.next("b"));
-    waiters.fail_all({"gone", false, true});
+    waiters.fail_all({{}, "gone", false, true});
     CHECK(answers.texts == std::vector<std::string>{"a: gone", "b: gone"});
     CHECK(waiters.size() == 0);
 }
@@ -79,7 +79,7 @@ TEST_CASE("who waits for what is committed is not told that the lead is lost", "
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("a"));
     waiters.add(at(2, 6), answers.next("b"));
-    waiters.fail_above(LogIndex{5}, {"gone", false, true});
+    waiters.fail_above(LogIndex{5}, {{}, "gone", false, true});
     waiters.applied(at(2, 5), {});
     CHECK(answers.texts == std::vector<std::string>{"b: gone", "a: ok"});
     CHECK(waiters.size() == 0);

@@ -1,0 +1,136 @@
+#include "core/chain_log/head_state.hpp"
+
+#include <algorithm>
+
+namespace conductor::chain_log {
+namespace {
+
+// Offsets in an SSZ envelope, the same in V3 and V4 (docs/formats/payloads.md).
+constexpr std::size_t parent_at = 32;
+constexpr std::size_t number_at = 436;
+constexpr std::size_t hash_at = 504;
+constexpr std::size_t hash_end = 536;
+
+PayloadPosition position_in(ByteSpan ssz, LogIndex index) {
+    std::uint64_t number = 0;
+    for (std::size_t i = 8; i > 0; --i) number = number << 8U | ssz[number_at + i - 1];
+    PayloadPosition position{BlockNumber{number}, {}, {}, index};
+    std::copy_n(&ssz[hash_at], position.hash.bytes.size(), position.hash.bytes.begin());
+    std::copy_n(&ssz[parent_at], position.parent.bytes.size(), position.parent.bytes.begin());
+    return position;
+}
+
+auto first_from(auto& payloads, LogIndex index) {
+    return std::ranges::lower_bound(payloads, index, {}, &PayloadPosition::index);
+}
+
+}  // namespace
+
+std::size_t HeadState::prefix_bytes() const {
+    return payload::reset_prefix.size() + hash_end;
+}
+
+void HeadState::entry_stored(LogIndex index, ByteSpan command) {
+    const bool reset = payload::is_reset_entry(command);
+    if (reset) command = command.subspan(payload::reset_prefix.size());
+    const auto place = first_from(payloads_, index);
+    const bool known = place != payloads_.end() && place->index == index;
+    if (!known && command.size() >= hash_end)
+        payloads_.insert(place, Indexed{position_in(command, index), reset, false});
+}
+
+void HeadState::log_truncated(LogIndex from) {
+    payloads_.erase(first_from(payloads_, from), payloads_.end());
+}
+
+void HeadState::log_compacted(LogIndex first_kept) {
+    payloads_.erase(payloads_.begin(), first_from(payloads_, first_kept));
+}
+
+void HeadState::ignore(LogIndex index) {
+    payloads_.erase(first_from(payloads_, index), first_from(payloads_, index.next()));
+}
+
+std::optional<PayloadPosition> HeadState::head_after(LogIndex applied, LogIndex to) const {
+    auto current = position_;
+    for (auto one = first_from(payloads_, applied.next()); one != payloads_.end() && one->index <= to; ++one)
+        if (one->replaces(current)) current = *one;
+    return current;
+}
+
+std::optional<LogIndex> HeadState::last_effective(LogIndex applied, LogIndex to) const {
+    const auto last = head_after(applied, to);
+    return last && last->index > applied ? std::optional{last->index} : std::nullopt;
+}
+
+bool HeadState::has_sibling(const payload::Envelope& envelope, LogIndex applied) const {
+    const auto newest = head_after(applied, LogIndex{UINT64_MAX});
+    return newest && newest->number == envelope.number && newest->parent == envelope.parent &&
+           newest->hash != envelope.hash;
+}
+
+// Also marks the payloads that the node loop skipped: a lagging sequencer may need them.
+void HeadState::advance_position(LogIndex to) {
+    const auto from = position_ ? position_->index.next() : LogIndex{};
+    for (auto one = first_from(payloads_, from); one != payloads_.end() && one->index <= to; ++one) {
+        one->was_head = one->replaces(position_);
+        if (one->was_head) position_ = *one;
+    }
+}
+
+Result<void, ErrorText> HeadState::apply(LogIndex index, const Bytes& command) {
+    // If a skipped reset entry lowered the number, this payload must not be compared with the old head.
+    const bool effective = position_ && last_effective(position_->index, index) == index;
+    auto next = effective ? payload::UnsafeHead{} : head_;
+    const auto result = next.apply(command);
+    if (!result.accepted()) {
+        ignore(index);
+        return ErrorText{result.error};
+    }
+    if (result.effect == payload::Effect::not_newer) return {};
+    head_ = std::move(next);
+    advance_position(index);
+    position_ = position_in(snapshot().span(), index);
+    if (head_moved_) head_moved_(*head_.head());
+    return {};
+}
+
+Result<void, ErrorText> HeadState::check_snapshot(const Bytes& state) const {
+    if (const auto restored = payload::UnsafeHead{}.restore(state); !restored)
+        return ErrorText{restored.error().text};
+    return {};
+}
+
+Result<void, ErrorText> HeadState::restore(LogIndex last, const Bytes& state) {
+    if (const auto restored = head_.restore(state); !restored) return ErrorText{restored.error().precise};
+    const auto& envelope = head_.head();
+    position_.reset();
+    advance_position(last);
+    if (!envelope || !position_ || position_->hash != envelope->hash) {
+        log_compacted(last.next());  // the entries up to `last` do not lead to this head
+        position_.reset();
+        if (envelope) position_ = position_in(state.span(), last);
+    }
+    if (envelope && head_moved_) head_moved_(*envelope);
+    return {};
+}
+
+std::optional<PayloadPosition> HeadState::former_head(BlockNumber number) const {
+    for (auto one = payloads_.rbegin(); one != payloads_.rend(); ++one)
+        if (one->was_head && one->number == number) return *one;
+    return std::nullopt;
+}
+
+std::optional<BlockNumber> HeadState::oldest_ancestor() const {
+    if (!position_) return std::nullopt;
+    const PayloadPosition* oldest = &*position_;
+    std::uint64_t seen = 0;
+    for (auto one = payloads_.rbegin(); one != payloads_.rend() && seen < history_limit; ++one) {
+        if (!one->was_head) continue;
+        ++seen;
+        if (one->hash == oldest->parent && one->number.next() == oldest->number) oldest = &*one;
+    }
+    return oldest->number;
+}
+
+}  // namespace conductor::chain_log
