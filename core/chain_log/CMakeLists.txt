@@ -1,6 +1,6 @@
 # The state machine needs no network, so conductorctl can link it without the node loop.
 conductor_module(chain_state
-  SOURCES head_state.cpp
+  SOURCES data_directory.cpp head_state.cpp
   LINK conductor_consensus conductor_payload conductor_storage)
 conductor_module(chain_log
   SOURCES chain_log.cpp
