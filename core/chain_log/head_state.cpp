@@ -2,21 +2,19 @@
 
 #include <algorithm>
 
+#include "core/payload/layout.hpp"
+
 namespace conductor::chain_log {
 namespace {
 
-// Offsets in an SSZ envelope, the same in V3 and V4 (docs/formats/payloads.md).
-constexpr std::size_t parent_at = 32;
-constexpr std::size_t number_at = 436;
-constexpr std::size_t hash_at = 504;
-constexpr std::size_t hash_end = 536;
+namespace layout = payload::layout;
+
+constexpr std::size_t hash_end = layout::block_hash + 32;
 
 PayloadPosition position_in(ByteSpan ssz, LogIndex index) {
-    std::uint64_t number = 0;
-    for (std::size_t i = 8; i > 0; --i) number = number << 8U | ssz[number_at + i - 1];
-    PayloadPosition position{BlockNumber{number}, {}, {}, index};
-    std::copy_n(&ssz[hash_at], position.hash.bytes.size(), position.hash.bytes.begin());
-    std::copy_n(&ssz[parent_at], position.parent.bytes.size(), position.parent.bytes.begin());
+    PayloadPosition position{BlockNumber{layout::u64_at(&ssz[layout::block_number])}, {}, {}, index};
+    std::copy_n(&ssz[layout::block_hash], position.hash.bytes.size(), position.hash.bytes.begin());
+    std::copy_n(&ssz[layout::parent_hash], position.parent.bytes.size(), position.parent.bytes.begin());
     return position;
 }
 

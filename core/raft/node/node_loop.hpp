@@ -16,6 +16,7 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 
 #include "core/raft/consensus/raft.hpp"
 #include "core/raft/node/disk_worker.hpp"
@@ -119,6 +120,10 @@ public:
     void change(consensus::Change change, ServerId id, std::string address, LogIndex version, RequestDone done);
     /// Sets whether this node is fit to lead. May be called before start().
     void set_eligibility(consensus::EligibilityChanged eligibility);
+    /// See consensus::Raft::set_fast_failover_peers(). Ignored while the log is being read.
+    void set_fast_failover_peers(std::set<ServerId> peers) {
+        if (raft_) raft_->set_fast_failover_peers(std::move(peers));
+    }
 
     [[nodiscard]] bool is_running() const noexcept { return life_ == Life::running; }
     /// Unlike holds_lease(), also true before the first commit of the term and during a leadership transfer.

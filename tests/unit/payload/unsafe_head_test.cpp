@@ -3,7 +3,6 @@
 #include <catch2/catch.hpp>
 
 #include "core/payload/layout.hpp"
-#include "core/payload/position_ring.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
@@ -143,39 +142,4 @@ TEST_CASE("a snapshot replaces the head unconditionally, and an empty one means 
     CHECK(state.restore({}).has_value());
     CHECK_FALSE(state.head().has_value());
     CHECK(state.snapshot().empty());
-}
-
-TEST_CASE("the ring forgets the oldest, follows a cut log, and restarts from a snapshot", "[payload][ring]") {
-    PositionRing ring{3};
-    CHECK_FALSE(ring.newest().has_value());
-    for (std::uint8_t i = 1; i <= 5; ++i)
-        ring.push(position_of(envelope_of(100U + i, i, 0), LogIndex{10U * i}));
-    CHECK(ring.size() == 3);
-    CHECK(ring.newest()->index == LogIndex{50});
-    CHECK_FALSE(ring.by_number(BlockNumber{102}).has_value());
-    CHECK(ring.by_number(BlockNumber{103})->index == LogIndex{30});
-
-    ring.truncate_from(LogIndex{40});
-    CHECK(ring.size() == 1);
-    CHECK(ring.newest()->number == BlockNumber{103});
-    ring.push(position_of(envelope_of(103, 9, 0), LogIndex{40}));
-    CHECK(ring.by_number(BlockNumber{103})->index == LogIndex{40});  // of two, the newest
-
-    ring.restart(position_of(envelope_of(90, 7, 0), LogIndex{35}));
-    CHECK(ring.size() == 1);
-    CHECK(ring.newest()->number == BlockNumber{90});
-    ring.restart(std::nullopt);
-    CHECK(ring.size() == 0);
-    ring.truncate_from(LogIndex{0});
-    CHECK_FALSE(ring.by_number(BlockNumber{90}).has_value());
-}
-
-TEST_CASE("a chain reaches down to the first gap, and no lower than the log", "[payload][ring]") {
-    PositionRing ring;
-    for (std::uint8_t i = 1; i <= 9; ++i) {
-        const auto parent = static_cast<std::uint8_t>(i == 3 ? 77 : i - 1);
-        ring.push(position_of(envelope_of(100U + i, i, parent), LogIndex{10U * i}));
-    }
-    CHECK(ring.foot_of(*ring.newest(), LogIndex{1}) == BlockNumber{103});
-    CHECK(ring.foot_of(*ring.newest(), LogIndex{50}) == BlockNumber{105});
 }

@@ -351,3 +351,23 @@ TEST_CASE("a sole voter whose snapshot has lost its block waits for the operator
     CHECK(node.until([&] { return node.raft_node->holds_lease() && node.head() == 3; }));
     CHECK(node.unreadable.empty());
 }
+
+TEST_CASE("a snapshot of no bytes is installed, survives a restart, and means no head", "[replica]") {
+    MemoryDisk disk;
+    {
+        Node node{disk};
+        REQUIRE(node.until([&] { return node.ready; }));
+        consensus::SnapshotRequest request;
+        request.term = Term{3};
+        request.last = {Term{3}, LogIndex{9}};
+        request.configuration.servers = {{ServerId{"a"}, "10.0.0.1:50050", consensus::Suffrage::voter}};
+        request.configuration_index = LogIndex{8};
+        node.raft_node->receive({consensus::Exchange{1}, {ServerId{"b"}, "10.0.0.2:50050"}, request, {}});
+        CHECK(node.raft_node->applied_index() == LogIndex{9});
+    }
+    Node node{disk};
+    REQUIRE(node.until([&] { return node.raft_node->holds_lease(); }));
+    CHECK_FALSE(node.raft_node->head_position());
+    CHECK(node.committed(block(1)) == "ok");
+    CHECK(node.head() == 1);
+}
