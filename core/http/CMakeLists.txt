@@ -1,7 +1,7 @@
 # HTTP/1.1 both ways: the server of the RPC and metrics ports, and the client that asks nodes and other conductors.
 conductor_module(http
-  SOURCES answer.cpp body_pool.cpp chunked.cpp client.cpp connection.cpp connection_body.cpp cors.cpp endpoint.cpp gzip.cpp
-    jsonrpc_client.cpp media_type.cpp message.cpp request_head.cpp server.cpp tls_session.cpp url.cpp url_path.cpp
+  SOURCES answer.cpp body_pool.cpp client.cpp connection.cpp connection_body.cpp cors.cpp endpoint.cpp gzip.cpp
+    jsonrpc_client.cpp media_type.cpp message.cpp parser.cpp request_head.cpp server.cpp tls_session.cpp url.cpp url_path.cpp
   LINK conductor_logging conductor_runtime OpenSSL::SSL ZLIB::ZLIB)
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_http PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")

@@ -3,22 +3,18 @@
 #include <sys/socket.h>
 
 #include <algorithm>
-#include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
-#include <cstring>
+#include <cerrno>
 #include <optional>
-#include <span>
-#include <sstream>
 #include <tuple>
 
 #include "core/runtime/clock.hpp"
+#include "core/runtime/connect.hpp"
 #include "core/runtime/deadline.hpp"
 #include "core/runtime/errno_words.hpp"
-#include "core/runtime/listener.hpp"
 
 namespace conductor::http {
 
@@ -28,50 +24,35 @@ using boost::system::error_code;
 
 struct Client::Outcome {
     Outcome() = default;
-    Outcome(Errc code, std::string text) : failure{code, std::move(text)} {}
-    std::optional<Answer> answer;
-    Failure failure;
-    bool never_began{false};    ///< no byte of an answer came
-    bool never_arrived{false};  ///< the peer cannot hold the whole request
-};
-
-struct Client::Dialled {
-    Dialled() = default;
-    std::unique_ptr<Connection> connection;
-    Failure failure;
+    explicit Outcome(Result<Answer, Failure> value) : result{std::move(value)} {}
+    Result<Answer, Failure> result;
+    bool may_repeat{
+        false};  ///< the connection closed before any response, and the rules of Repeat allow a retry
 };
 
 namespace {
 
-constexpr std::size_t read_size = 16 * 1024;
+constexpr std::size_t read_size = std::size_t{16} << 10U;
 
 std::string shown(const tcp::endpoint& endpoint) {
-    std::ostringstream text;
-    text << endpoint;
-    return text.str();
+    return host_and_port(endpoint.address().to_string(), endpoint.port());
 }
 
-// `read tcp 10.0.0.1:4000->10.0.0.2:8545: read: connection reset by peer`, as Go's net.OpError.
-std::string broken(std::string_view operation, const tcp::socket& socket, const error_code& error) {
-    error_code unknown;
-    const auto here = socket.local_endpoint(unknown);
-    const auto there = socket.remote_endpoint(unknown);
-    return std::string{operation} + " tcp " + shown(here) + "->" + shown(there) + ": " +
-           std::string{operation} + ": " + errno_words(error);
+Failure deadline_exceeded() {
+    return {Errc::timed_out, "context deadline exceeded"};
 }
 
-Errc dial_error(const error_code& error) noexcept {
-    return error == asio::error::connection_refused ? Errc::refused : Errc::unreachable;
-}
-
-// The zone of an IPv6 address has a meaning only on this machine, so it is not sent.
-std::string host_field(Url url) {
-    url.host = url.host.substr(0, url.host.find('%'));
-    return url.place();
+Failure lookup_failure(const std::string& host, const error_code& error) {
+    const char* why = "no such host";
+    if (error == asio::error::try_again) why = "too many lookups under way";
+    if (error == asio::error::host_not_found_try_again) why = "server misbehaving";
+    return {Errc::no_address, "dial tcp: lookup " + host + ": " + why};
 }
 
 std::string request_text(const Call& call) {
-    std::string text = call.method + " " + call.url.target + " HTTP/1.1\r\nHost: " + host_field(call.url) +
+    // The zone of an IPv6 address has a meaning only on this machine, so it is not sent.
+    const auto host = host_and_port(call.url.host.substr(0, call.url.host.find('%')), call.url.port);
+    std::string text = call.method + " " + call.url.target + " HTTP/1.1\r\nHost: " + host +
                        "\r\nUser-Agent: conductord\r\nAccept-Encoding: identity\r\n";
     if (call.method != "GET") text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n";
     bool authorized = call.url.authorization.empty();
@@ -94,250 +75,169 @@ bool is_sendable(const Call& call) noexcept {
     });
 }
 
-using Moved = std::tuple<error_code, std::size_t>;
-
 }  // namespace
 
-// To one peer. Errors of TLS are `protocol_error`; complaint() has their words.
+// A plain or TLS connection to one server.
 class Client::Connection {
 public:
-    explicit Connection(asio::any_io_executor executor) : socket_{std::move(executor)} {}
+    Connection(tcp::socket socket, const Call& call)
+        : socket_{std::move(socket)}, place_{call.url.place()}, trust_{call.trust} {}
 
-    [[nodiscard]] tcp::socket& socket() noexcept { return socket_; }
-    [[nodiscard]] asio::awaitable<error_code> greet(const TlsTrust& trust, const std::string& host);
-    [[nodiscard]] asio::awaitable<Moved> write(std::string_view bytes) {
-        if (tls_) return write_tls(bytes);
-        return asio::async_write(socket_, asio::buffer(bytes), asio::as_tuple(asio::use_awaitable));
+    /// A call that trusts other certificate authorities must not use this connection.
+    [[nodiscard]] bool serves(const Call& call) const {
+        return trust_ == call.trust && place_ == call.url.place();
     }
-    [[nodiscard]] asio::awaitable<Moved> read_some(std::span<char> space) {
-        if (tls_) return read_tls(space);
-        return socket_.async_read_some(asio::buffer(space.data(), space.size()),
-                                       asio::as_tuple(asio::use_awaitable));
+
+    asio::awaitable<error_code> handshake(const std::string& host) {
+        error_code error;
+        socket_.native_non_blocking(true, error);
+        if (error) co_return error;
+        tls_.emplace(*trust_).begin(socket_.native_handle(), host);
+        TlsStep step = [this] { return tls_->greet(); };
+        co_return co_await complete(std::move(step));
     }
-    [[nodiscard]] std::string complaint(std::string_view operation, const error_code& error) const {
-        return tls_ && !tls_->why().empty() ? tls_->why() : broken(operation, socket_, error);
+
+    asio::awaitable<error_code> write(std::string_view bytes) {
+        TlsStep step = [&] { return tls_->send(bytes); };
+        if (tls_) co_return co_await complete(std::move(step));
+        const auto [error, size] =
+            co_await asio::async_write(socket_, asio::buffer(bytes), asio::as_tuple(asio::use_awaitable));
+        co_return error;
     }
-    /// It is usable while nothing can be read from it, neither an end nor bytes that nobody asked for.
-    [[nodiscard]] bool quiet() noexcept {
-        if (tls_) return tls_->quiet();
+
+    asio::awaitable<std::tuple<error_code, std::size_t>> read_some(std::string& buffer) {
+        if (!tls_)
+            co_return co_await socket_.async_read_some(asio::buffer(buffer),
+                                                       asio::as_tuple(asio::use_awaitable));
+        std::size_t size = 0;
+        TlsStep step = [&] { return tls_->receive(buffer, size); };
+        auto error = co_await complete(std::move(step));
+        if (!error && size == 0) error = asio::error::eof;
+        co_return std::tuple{error, size};
+    }
+
+    /// As Go's net.OpError: `read tcp 10.0.0.1:4000->10.0.0.2:8545: read: connection reset by peer`.
+    [[nodiscard]] std::string describe(const std::string& operation, const error_code& error) const {
+        if (tls_ && !tls_->why().empty()) return tls_->why();
+        error_code ignored;
+        return operation + " tcp " + shown(socket_.local_endpoint(ignored)) + "->" +
+               shown(socket_.remote_endpoint(ignored)) + ": " + operation + ": " + errno_words(error);
+    }
+
+    /// An idle connection is usable if the server has neither closed it nor sent unexpected bytes.
+    [[nodiscard]] bool usable() noexcept {
+        if (tls_ && tls_->has_buffered_input()) return false;
         char byte = 0;
-        const auto got = ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-        return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+        return ::recv(socket_.native_handle(), &byte, 1, MSG_PEEK | MSG_DONTWAIT) < 0 && errno == EAGAIN;
     }
+
+    Instant idle_since;
 
 private:
-    asio::awaitable<Moved> write_tls(std::string_view bytes);
-    asio::awaitable<Moved> read_tls(std::span<char> space);
-    asio::awaitable<error_code> lacks(TlsSession::Step step);
+    using TlsStep = std::function<TlsSession::Step()>;
+
+    // Repeats a TLS operation until it ends, and waits for the socket in between.
+    asio::awaitable<error_code> complete(TlsStep operation) {
+        using Step = TlsSession::Step;
+        for (auto step = operation(); step != Step::done; step = operation()) {
+            if (step == Step::broken) co_return make_error_code(boost::system::errc::protocol_error);
+            const auto event = step == Step::wants_read ? tcp::socket::wait_read : tcp::socket::wait_write;
+            const auto [error] = co_await socket_.async_wait(event, asio::as_tuple(asio::use_awaitable));
+            if (error) co_return error;
+        }
+        co_return error_code{};
+    }
 
     tcp::socket socket_;
+    std::string place_;
+    std::shared_ptr<const TlsTrust> trust_;
     std::optional<TlsSession> tls_;
 };
-
-// Until the socket can do what the session's last step wants of it.
-asio::awaitable<error_code> Client::Connection::lacks(TlsSession::Step step) {
-    if (step == TlsSession::Step::broken)
-        co_return boost::system::errc::make_error_code(boost::system::errc::protocol_error);
-    const auto what = step == TlsSession::Step::wants_read ? tcp::socket::wait_read : tcp::socket::wait_write;
-    const auto [error] = co_await socket_.async_wait(what, asio::as_tuple(asio::use_awaitable));
-    co_return error;
-}
-
-asio::awaitable<error_code> Client::Connection::greet(const TlsTrust& trust, const std::string& host) {
-    error_code error;
-    socket_.native_non_blocking(true, error);
-    tls_.emplace(trust).begin(socket_.native_handle(), host);
-    while (!error) {
-        const auto step = tls_->greet();
-        if (step == TlsSession::Step::done) break;
-        error = co_await lacks(step);
-    }
-    co_return error;
-}
-
-asio::awaitable<Moved> Client::Connection::write_tls(std::string_view bytes) {
-    auto rest = bytes;
-    error_code error;
-    while (!error) {
-        const auto step = tls_->send(rest);
-        if (step == TlsSession::Step::done) break;
-        error = co_await lacks(step);
-    }
-    co_return Moved{error, bytes.size() - rest.size()};
-}
-
-asio::awaitable<Moved> Client::Connection::read_tls(std::span<char> space) {
-    std::size_t got = 0;
-    error_code error;
-    while (!error) {
-        const auto step = tls_->receive(space, got);
-        if (step == TlsSession::Step::done) {
-            if (got == 0) error = asio::error::eof;
-            break;
-        }
-        error = co_await lacks(step);
-    }
-    co_return Moved{error, got};
-}
 
 Client::Client() : Client{resolve} {}
 Client::Client(Resolve resolve) : resolve_{std::move(resolve)} {}
 Client::~Client() = default;
 
 asio::awaitable<Result<Answer, Failure>> Client::exchange(Call call) {
-    if (!is_sendable(call)) {
-        Failure unsendable{Errc::unreachable, "a header field holds a control character"};
-        co_return unsendable;
-    }
-    auto ended = co_await within(call.limit, attempts(call, now() + call.limit));
-    if (!ended) {
-        Failure late{Errc::timed_out, "context deadline exceeded"};
-        co_return late;
-    }
-    if (ended->answer) co_return std::move(*ended->answer);
-    co_return ended->failure;
+    if (!is_sendable(call)) co_return Failure{Errc::unreachable, "a header field contains a control character"};
+    auto outcome = co_await within(call.limit, attempts(call, now() + call.limit));
+    if (!outcome) co_return deadline_exceeded();
+    co_return std::move(outcome->result);
 }
 
 asio::awaitable<Client::Outcome> Client::attempts(const Call& call, Instant until) {
-    if (auto old = take_kept({call.url.place(), call.trust})) {
-        auto outcome = co_await attempt(std::move(old), call);
-        const bool stale = !outcome.answer && outcome.never_began && outcome.failure.code == Errc::closed;
-        const bool again = stale && (outcome.never_arrived || call.repeat == Repeat::once);
-        if (!again) co_return outcome;
+    if (auto idle = take_idle(call)) {
+        auto outcome = co_await attempt(std::move(idle), call);
+        if (!outcome.may_repeat) co_return outcome;
     }
-    auto dialled = co_await dial(call, until);  // not a kept one: those are likely to be as dead
-    if (!dialled.connection) {
-        Outcome failed{dialled.failure.code, dialled.failure.text};
-        co_return failed;
-    }
-    co_return co_await attempt(std::move(dialled.connection), call);
+    auto connection = co_await dial(call, until);  // other idle connections are probably closed too
+    if (!connection) co_return Outcome{connection.error()};
+    co_return co_await attempt(std::move(*connection), call);
 }
 
-asio::awaitable<Client::Dialled> Client::connect(tcp::endpoint endpoint, const Call& call) {
-    Dialled dialled;
-    const auto executor = co_await asio::this_coro::executor;
-    auto connection = std::make_unique<Connection>(executor);
-    auto& socket = connection->socket();
-    open_caller(socket, endpoint);
-    const auto [error] = co_await socket.async_connect(endpoint, asio::as_tuple(asio::use_awaitable));
-    if (error) {
-        dialled.failure =
-            Failure{dial_error(error), "dial tcp " + shown(endpoint) + ": connect: " + errno_words(error)};
-        co_return dialled;
+asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(const Call& call, Instant until) {
+    const auto endpoints = co_await resolve_(call.url.host, call.url.port);
+    if (!endpoints || endpoints->empty()) co_return lookup_failure(call.url.host, endpoints.error());
+    auto socket = co_await connect_any(*endpoints, until - now());
+    if (!socket) {
+        if (now() >= until) co_return deadline_exceeded();
+        const auto failed = socket.error();
+        co_return Failure{failed.code == asio::error::connection_refused ? Errc::refused : Errc::unreachable,
+                          "dial tcp " + shown(failed.endpoint) + ": connect: " + errno_words(failed.code)};
     }
-    error_code ignored;  // a connection that delays small packets works too
-    socket.set_option(tcp::no_delay{true}, ignored);
+    auto connection = std::make_unique<Connection>(std::move(*socket), call);
     if (call.trust) {
-        const auto ungreeted = co_await connection->greet(*call.trust, call.url.host);
-        if (ungreeted) {
-            dialled.failure = Failure{Errc::unreachable, connection->complaint("read", ungreeted)};
-            co_return dialled;
-        }
+        const auto error = co_await connection->handshake(call.url.host);
+        if (error) co_return Failure{Errc::unreachable, connection->describe("read", error)};
     }
-    dialled.connection = std::move(connection);
-    co_return dialled;
+    co_return std::move(connection);
 }
 
-// Addresses are tried in turn. Each may take an equal share of the time that is left, so that one which
-// swallows packets leaves time for the next.
-asio::awaitable<Client::Dialled> Client::dial(const Call& call, Instant until) {
-    const auto& url = call.url;
-    Dialled dialled;
-    const auto endpoints = co_await resolve_(url.host, url.port);
-    if (!endpoints) {
-        const bool busy = endpoints.error() == asio::error::try_again;
-        const std::string why = busy ? "too many lookups under way"
-                                : endpoints.error() == asio::error::host_not_found_try_again
-                                    ? "server misbehaving"
-                                    : "no such host";
-        dialled.failure = Failure{Errc::no_address, "dial tcp: lookup " + url.host + ": " + why};
-        co_return dialled;
-    }
-    dialled.failure = Failure{Errc::no_address, "dial tcp: lookup " + url.host + ": no such host"};
-    auto left = static_cast<std::int64_t>(endpoints->size());
-    for (const auto& endpoint : *endpoints) {
-        auto connecting = connect(endpoint, call);
-        if (--left == 0) co_return co_await std::move(connecting);
-        const Duration share{(until - now()) / (left + 1)};
-        auto tried = co_await within(share, std::move(connecting));
-        if (tried && tried->connection) co_return std::move(*tried);
-        dialled.failure = tried ? tried->failure
-                                : Failure{Errc::unreachable, "dial tcp " + shown(endpoint) + ": i/o timeout"};
-    }
-    co_return dialled;
-}
-
-asio::awaitable<Client::Outcome> Client::attempt(std::unique_ptr<Connection> connection, const Call& call) {
-    Outcome outcome;
+asio::awaitable<Client::Outcome> Client::attempt(ConnectionPtr connection, const Call& call) {
     const auto request = request_text(call);
-    const auto [write_error, written] = co_await connection->write(request);
-    // A peer may answer and close without reading on: what it said is read even when our words broke off.
+    const auto write_error = co_await connection->write(request);
+    // Read even after a write error: a server may respond and close before it has read the whole request.
     AnswerReader reader{call.answer_limit};
     std::string buffer(read_size, '\0');
-    while (true) {
-        const auto [error, count] = co_await connection->read_some(buffer);
-        auto progress = reader.take(std::string_view{buffer}.substr(0, count));
-        if (error && progress == AnswerReader::Progress::more) {
-            if (error == asio::error::eof) progress = reader.peer_closed();
-            if (progress == AnswerReader::Progress::more) {
-                outcome.never_began = !reader.begun();
-                outcome.never_arrived = written < request.size();
-                const auto ended = reader.begun() ? std::string{"unexpected EOF"} : std::string{"EOF"};
-                const auto text = write_error                 ? connection->complaint("write", write_error)
-                                  : error == asio::error::eof ? ended
-                                                              : connection->complaint("read", error);
-                outcome.failure = Failure{Errc::closed, text};
-                co_return outcome;
-            }
-        }
-        switch (progress) {
-            case AnswerReader::Progress::more:
-                continue;
-            case AnswerReader::Progress::malformed:
-                outcome.failure = Failure{Errc::bad_response, reader.complaint()};
-                co_return outcome;
-            case AnswerReader::Progress::too_large:
-                outcome.failure = Failure{
-                    Errc::too_large, "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
-                co_return outcome;
-            case AnswerReader::Progress::done:
-                break;
-        }
-        outcome.answer = std::move(reader.answer());
-        if (reader.reusable() && !error && !write_error)
-            keep({call.url.place(), call.trust}, std::move(connection));
+    auto progress = Progress::more;
+    for (bool first_read = true; progress == Progress::more; first_read = false) {
+        const auto [error, size] = co_await connection->read_some(buffer);
+        if (!error) progress = reader.take(std::string_view{buffer}.substr(0, size));
+        if (error == asio::error::eof) progress = reader.peer_closed();
+        if (!error || progress == Progress::done) continue;
+
+        Failure closed{Errc::closed, first_read ? "EOF" : "unexpected EOF"};
+        if (error != asio::error::eof) closed.text = connection->describe("read", error);
+        if (write_error) closed.text = connection->describe("write", write_error);
+        Outcome outcome{closed};
+        outcome.may_repeat = first_read && (write_error || call.repeat == Repeat::once);
         co_return outcome;
     }
-}
+    if (progress == Progress::malformed) co_return Outcome{Failure{Errc::bad_response, reader.error()}};
+    if (progress == Progress::too_large)
+        co_return Outcome{
+            Failure{Errc::too_large, "answer of more than " + std::to_string(call.answer_limit) + " bytes"}};
 
-std::unique_ptr<Client::Connection> Client::take_kept(const Place& place) {
-    const auto found = pool_.find(place);
-    if (found == pool_.end()) return nullptr;
-    auto& idle = found->second;
-    std::unique_ptr<Connection> taken;
-    while (!taken && !idle.empty()) {
-        auto last = std::move(idle.back());  // the youngest: the peer is least likely to have closed it
-        idle.pop_back();
-        --kept_;
-        if (now() - last.since < idle_limit && last.connection->quiet()) taken = std::move(last.connection);
+    const auto same_server = std::ranges::count_if(pool_, [&](const auto& idle) { return idle->serves(call); });
+    if (reader.reusable() && !write_error && pool_.size() < kept_in_all &&
+        std::cmp_less(same_server, kept_per_place)) {
+        connection->idle_since = now();
+        pool_.push_back(std::move(connection));
     }
-    if (idle.empty()) pool_.erase(found);
-    return taken;
+    co_return Outcome{std::move(reader.answer())};
 }
 
-void Client::drop_expired() {
-    for (auto& [place, idle] : pool_)
-        kept_ -= std::erase_if(idle, [](const Kept& kept) { return now() - kept.since >= idle_limit; });
-    std::erase_if(pool_, [](const auto& entry) { return entry.second.empty(); });
-}
-
-void Client::keep(Place place, std::unique_ptr<Connection> connection) {
-    if (kept_ >= kept_in_all) drop_expired();  // or places that nobody asks any more would hold all
-    if (kept_ >= kept_in_all) return;
-    auto& idle = pool_[std::move(place)];
-    if (idle.size() >= kept_per_place) return;
-    idle.push_back(Kept{std::move(connection), now()});
-    ++kept_;
+Client::ConnectionPtr Client::take_idle(const Call& call) {
+    std::erase_if(pool_, [&](const auto& idle) {
+        return now() - idle->idle_since >= idle_limit || (idle->serves(call) && !idle->usable());
+    });
+    // Take the newest one, because the server is least likely to close it.
+    const auto found =
+        std::find_if(pool_.rbegin(), pool_.rend(), [&](const auto& idle) { return idle->serves(call); });
+    if (found == pool_.rend()) return nullptr;
+    auto connection = std::move(*found);
+    std::erase(pool_, nullptr);
+    return connection;
 }
 
 }  // namespace conductor::http

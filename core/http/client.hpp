@@ -10,7 +10,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -83,31 +82,20 @@ public:
     boost::asio::awaitable<Result<Answer, Failure>> exchange(Call call);
 
     /// Connections that wait for the next call.
-    [[nodiscard]] std::size_t kept() const noexcept { return kept_; }
+    [[nodiscard]] std::size_t kept() const noexcept { return pool_.size(); }
 
 private:
     class Connection;
-    /// `host:port`, and who vouched for it: whoever trusts others does not get the connection.
-    using Place = std::pair<std::string, std::shared_ptr<const TlsTrust>>;
-    struct Kept {
-        std::unique_ptr<Connection> connection;
-        Instant since;
-    };
-    // Classes with constructors, so that no result can be taken for an error nor be destroyed twice.
+    using ConnectionPtr = std::unique_ptr<Connection>;
     struct Outcome;
-    struct Dialled;
 
     boost::asio::awaitable<Outcome> attempts(const Call& call, Instant until);
-    boost::asio::awaitable<Outcome> attempt(std::unique_ptr<Connection> connection, const Call& call);
-    boost::asio::awaitable<Dialled> dial(const Call& call, Instant until);
-    static boost::asio::awaitable<Dialled> connect(boost::asio::ip::tcp::endpoint endpoint, const Call& call);
-    [[nodiscard]] std::unique_ptr<Connection> take_kept(const Place& place);
-    void keep(Place place, std::unique_ptr<Connection> connection);
-    void drop_expired();
+    boost::asio::awaitable<Outcome> attempt(ConnectionPtr connection, const Call& call);
+    boost::asio::awaitable<Result<ConnectionPtr, Failure>> dial(const Call& call, Instant until);
+    [[nodiscard]] ConnectionPtr take_idle(const Call& call);
 
     Resolve resolve_;
-    std::map<Place, std::vector<Kept>> pool_;  // oldest first
-    std::size_t kept_{0};
+    std::vector<ConnectionPtr> pool_;  ///< idle connections, oldest first
 };
 
 }  // namespace conductor::http

@@ -1,6 +1,7 @@
 #include "core/http/connection.hpp"
 
 #include <algorithm>
+#include <array>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/buffer.hpp>
 #include <boost/asio/post.hpp>
@@ -8,6 +9,7 @@
 #include <boost/asio/write.hpp>
 
 #include "core/http/request_head.hpp"
+#include "core/http/url.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/listener.hpp"
 
@@ -23,15 +25,7 @@ constexpr std::size_t head_step = 4096;
 std::string peer_of(const asio::ip::tcp::socket& socket) {
     error_code gone;
     const auto peer = socket.remote_endpoint(gone);
-    if (gone) return {};
-    const auto address = plain(peer.address());
-    const auto host = address.to_string();
-    return (address.is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(peer.port());
-}
-
-bool wants_close(const HttpResponse& response) {
-    const HeaderField close{"Connection", "close"};
-    return std::ranges::find(response.fields, close) != response.fields.end();
+    return gone ? std::string{} : host_and_port(plain(peer.address()).to_string(), peer.port());
 }
 
 HttpResponse expectation_failed() {
@@ -92,7 +86,7 @@ asio::awaitable<void> HttpConnection::run() {
 
     auto next = Next::request;
     while (next == Next::request) next = co_await serve_one();
-    if (next == Next::good_bye) co_await say_good_bye();
+    if (next == Next::linger) co_await linger();
     watchdog_.cancel();
     socket_.close(ignored);
 }
@@ -102,53 +96,53 @@ asio::awaitable<HttpConnection::Next> HttpConnection::serve_one() {
     const auto next = co_await read_head(length);
     if (next != Next::request) co_return next;
 
-    auto head = parse_head(input_.text().substr(0, length));
-    input_.use(length);
+    auto head = parse_head(parser_.emplace(), std::string_view{input_}.substr(0, length));
+    input_.erase(0, length);
     write_by_ = now() + options_.write_timeout;
     if (!head) {
         watch_until(write_by_);
         co_await write_text(std::move(head.error().answer));
-        co_return Next::good_bye;
+        co_return Next::linger;
     }
     after_post_ = head->method == "POST";
     co_return co_await answer(*head);
 }
 
 asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& length) {
-    if (winding_down_) co_return Next::nothing;
+    if (winding_down_) co_return Next::close;
     if (input_.empty()) {
-        input_.shrink_if_empty(head_step);
+        if (input_.capacity() > 2 * head_step) input_.shrink_to_fit();
         const auto since = now();
         idle_since_ns_.store(since.time_since_epoch().count(), std::memory_order_relaxed);
         watch_until(since + options_.idle_timeout);
         const auto got = co_await read_more(head_step);
-        if (!got) co_return Next::nothing;
+        if (!got) co_return Next::close;
     }
     idle_since_ns_.store(0, std::memory_order_relaxed);
-    read_by_ = now() + options_.read_timeout;
-    watch_until(read_by_);
+    watch_until(now() + options_.read_timeout);
 
     // Old clients send one line too much behind a POST.
     for (int spare = 4; after_post_ && spare > 0; --spare) {
-        if (input_.empty() && !co_await read_more(head_step)) co_return Next::nothing;
-        if (input_.text().front() != '\r' && input_.text().front() != '\n') break;
-        input_.use(1);
+        if (input_.empty() && !co_await read_more(head_step)) co_return Next::close;
+        if (input_.front() != '\r' && input_.front() != '\n') break;
+        input_.erase(0, 1);
     }
-    for (std::size_t looked_at = 0; (length = head_length(input_.text(), looked_at)) == 0;) {
-        looked_at = input_.size();
-        if (looked_at > options_.head_limit) {
+    for (std::size_t searched = 0;;) {
+        length = head_length(std::string_view{input_}.substr(0, options_.head_limit), searched);
+        if (length != 0) co_return Next::request;
+        searched = input_.size();
+        if (searched > options_.head_limit) {
             co_await write_text(head_too_large().answer);
-            co_return Next::good_bye;
+            co_return Next::linger;
         }
         const auto got = co_await read_more(head_step);
         if (got) continue;
         // As Go: silence for who says nothing or is too slow, an answer for who stopped in mid-head.
-        if (got.error() != asio::error::eof || input_.text().find('\n') == std::string_view::npos)
-            co_return Next::nothing;
+        if (got.error() != asio::error::eof || input_.find('\n') == std::string_view::npos)
+            co_return Next::close;
         co_await write_text(bad_request().answer);
-        co_return Next::good_bye;
+        co_return Next::linger;
     }
-    co_return Next::request;
 }
 
 asio::awaitable<HttpConnection::Next> HttpConnection::answer(const RequestHead& head) {
@@ -156,34 +150,36 @@ asio::awaitable<HttpConnection::Next> HttpConnection::answer(const RequestHead& 
 
     auto admission = handler_.admit(head);
     if (admission.at_once) {
-        const bool goes_on = co_await discard_body(head);
-        co_return co_await write(head, std::move(*admission.at_once), !goes_on);
+        const bool reusable = co_await discard_body(head);
+        co_return co_await write(head, std::move(*admission.at_once), !reusable);
     }
     auto body = bodies_.take();
     const auto end = co_await read_body(head, body, admission.body_limit);
     if (end == BodyEnd::no_room) {
         observer_.body_refused(head.content_length, 0);
-        co_return co_await write(head, text_response(503, "too many requests at work"), true);
+        co_return co_await write(head, text_response(503, "too many requests in progress"), true);
     }
-    bool goes_on = end == BodyEnd::complete;
     HttpRequest request{head, body, end, write_by_ - options_.answer_reserve, peer_};
     auto response = co_await handler_.answer(request);
-    co_return co_await write(head, std::move(response), !goes_on);
+    co_return co_await write(head, std::move(response), end != BodyEnd::complete);
 }
 
 asio::awaitable<HttpConnection::Next> HttpConnection::write(const RequestHead& head, HttpResponse response,
                                                             bool close) {
     watch_until(std::max(write_by_, now() + options_.answer_reserve));
-    close = close || winding_down_ || !head.keep_alive || response.last || wants_close(response);
-    const bool keeps_10 = head.minor == 0 && head.keep_alive && !close;
-    const Framing framing{head.minor, close, !peer_ended_, keeps_10};
+    const bool announced = std::ranges::count(response.fields, HeaderField{"Connection", "close"}) > 0;
+    close = close || announced || winding_down_ || !head.keep_alive || response.last;
+    // Like Go, send the Connection field only if it differs from the default of the client's HTTP version.
+    std::string_view connection;
+    if (head.minor == 1 && close && !announced && !peer_ended_) connection = "close";
+    if (head.minor == 0 && !close) connection = "keep-alive";
     const auto date = http_date(std::chrono::system_clock::to_time_t(wall_clock()));
-    const auto wire = to_wire(std::move(response), head, framing, date);
+    const auto wire = to_wire(std::move(response), head, connection, date);
     const std::array buffers{asio::buffer(wire.head), asio::buffer(wire.body)};
     const auto [error, size] =
         co_await asio::async_write(socket_, buffers, asio::as_tuple(asio::use_awaitable));
-    if (error) co_return Next::nothing;
-    co_return close ? Next::good_bye : Next::request;
+    if (error) co_return Next::close;
+    co_return close ? Next::linger : Next::request;
 }
 
 asio::awaitable<bool> HttpConnection::write_text(std::string text) {
@@ -194,13 +190,13 @@ asio::awaitable<bool> HttpConnection::write_text(std::string text) {
 
 // A close with bytes unread makes the kernel send a reset, which may overtake the answer: so our half is
 // closed first, and the client has a moment to take the answer and close his.
-asio::awaitable<void> HttpConnection::say_good_bye() {
+asio::awaitable<void> HttpConnection::linger() {
     error_code ignored;
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
     watch_until(now() + options_.linger);
     constexpr std::size_t most = 256U << 20U;  // a client that only sends is left sooner
     for (std::size_t taken = 0; taken < most;) {
-        input_.use(input_.size());
+        input_.clear();
         const auto got = co_await read_more(64 * 1024);
         if (!got) co_return;
         taken += *got;
@@ -218,9 +214,10 @@ asio::awaitable<Result<std::size_t>> HttpConnection::read_some(std::span<char> i
 }
 
 asio::awaitable<Result<std::size_t>> HttpConnection::read_more(std::size_t step) {
-    const auto space = input_.prepare(step);
-    const auto got = co_await read_some(space);
-    if (got) input_.arrived(*got);
+    const auto filled = input_.size();
+    input_.resize(filled + step);
+    const auto got = co_await read_some(std::span{input_}.subspan(filled));
+    input_.resize(filled + (got ? *got : 0));
     co_return got;
 }
 

@@ -3,7 +3,6 @@
 // every wait of the socket. All of it on the connection's strand, except where a member says otherwise.
 #pragma once
 
-#include <array>
 #include <atomic>
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -13,7 +12,7 @@
 #include <optional>
 #include <string>
 
-#include "core/http/input_buffer.hpp"
+#include "core/http/parser.hpp"
 #include "core/http/server.hpp"
 
 namespace conductor::http {
@@ -30,10 +29,9 @@ public:
     void wind_down();
     /// Since when it waits for a request; nothing while one is at work. From any thread.
     [[nodiscard]] std::optional<Instant> idle_since() const noexcept;
-    [[nodiscard]] boost::asio::any_io_executor executor() { return socket_.get_executor(); }
 
 private:
-    enum class Next : std::uint8_t { request, good_bye, nothing };
+    enum class Next : std::uint8_t { request, linger, close };
 
     boost::asio::awaitable<Next> serve_one();
     boost::asio::awaitable<Next> read_head(std::size_t& length);
@@ -46,7 +44,7 @@ private:
     boost::asio::awaitable<Next> write(const RequestHead& head, HttpResponse response, bool close);
 
     boost::asio::awaitable<bool> write_text(std::string text);
-    boost::asio::awaitable<void> say_good_bye();
+    boost::asio::awaitable<void> linger();
 
     boost::asio::awaitable<Result<std::size_t>> read_some(std::span<char> into);
     boost::asio::awaitable<Result<std::size_t>> read_more(std::size_t step);
@@ -62,14 +60,14 @@ private:
     BodyPool& bodies_;
     const std::string peer_;  ///< `host:port` of the client
 
-    InputBuffer input_;
-    std::uint64_t watch_{0};  ///< which call of watch_until() counts
+    std::string input_;                    ///< received and not yet parsed
+    std::optional<RequestParser> parser_;  ///< of the current request
+    std::uint64_t watch_{0};               ///< which call of watch_until() counts
     bool expired_{false};
     bool winding_down_{false};
     bool after_post_{false};
     bool peer_ended_{false};                      ///< the client has closed his half
     std::atomic<std::int64_t> idle_since_ns_{0};  ///< 0: at work
-    Instant read_by_;
     Instant write_by_;
 };
 

@@ -1,11 +1,8 @@
 // How bodies come in: bytes go from the socket to where they will be parsed, 1 MiB at a time. Memory follows
 // what has arrived, whatever a client announced.
 #include <algorithm>
-#include <boost/asio/as_tuple.hpp>
 #include <boost/asio/error.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
-#include "core/http/chunked.hpp"
 #include "core/http/connection.hpp"
 
 namespace conductor::http {
@@ -30,8 +27,8 @@ BodyEnd end_of(const boost::system::error_code& error) {
 asio::awaitable<BodyEnd> HttpConnection::read_body(const RequestHead& head, Body& body, std::size_t limit) {
     if (!head.has_body()) co_return BodyEnd::complete;
     if (head.expects_continue) {
-        std::string go_on{"HTTP/1.1 100 Continue\r\n\r\n"};
-        if (!co_await write_text(std::move(go_on))) co_return BodyEnd::cut_off;
+        std::string interim{"HTTP/1.1 100 Continue\r\n\r\n"};
+        if (!co_await write_text(std::move(interim))) co_return BodyEnd::cut_off;
     }
     if (head.chunked) co_return co_await read_chunked(body, limit);
     const auto length = std::min<std::uint64_t>(head.content_length, limit);
@@ -43,9 +40,9 @@ asio::awaitable<BodyEnd> HttpConnection::read_body(const RequestHead& head, Body
 asio::awaitable<BodyEnd> HttpConnection::read_sized(Body& body, std::size_t length) {
     if (!body.reserve(std::min(length, first_reserve))) co_return BodyEnd::no_room;
     auto& buffer = body.buffer();
-    const auto early = input_.text().substr(0, std::min(length, buffer.capacity()));
+    const auto early = std::string_view{input_}.substr(0, std::min(length, buffer.capacity()));
     buffer.append(early);
-    input_.use(early.size());
+    input_.erase(0, early.size());
 
     while (buffer.size() < length) {
         if (buffer.free_space().empty() && !body.reserve(std::min(length, 2 * buffer.capacity())))
@@ -60,11 +57,9 @@ asio::awaitable<BodyEnd> HttpConnection::read_sized(Body& body, std::size_t leng
 }
 
 asio::awaitable<BodyEnd> HttpConnection::read_chunked(Body& body, std::size_t limit) {
-    ChunkDecoder decoder;
     auto& buffer = body.buffer();
-    for (;;) {
-        auto rest = input_.text();
-        const auto piece = decoder.take(rest);
+    for (std::string_view rest{input_};;) {
+        const auto piece = parser_->take_body(rest);
         const bool over = piece.size() > limit - buffer.size();
         const auto wanted = piece.substr(0, limit - buffer.size());
         const auto needed = buffer.size() + wanted.size();
@@ -72,45 +67,25 @@ asio::awaitable<BodyEnd> HttpConnection::read_chunked(Body& body, std::size_t li
             !body.reserve(std::min(limit, std::max(needed, 2 * buffer.capacity()))))
             co_return BodyEnd::no_room;
         buffer.append(wanted);
-        input_.use(input_.size() - rest.size());
         if (over) co_return BodyEnd::over_limit;
         if (!piece.empty()) continue;
 
-        if (decoder.status() == ChunkDecoder::Status::done) co_return BodyEnd::complete;
-        if (decoder.status() == ChunkDecoder::Status::malformed) co_return BodyEnd::malformed;
+        input_.erase(0, input_.size() - rest.size());
+        if (parser_->progress() == Progress::done) co_return BodyEnd::complete;
+        if (parser_->progress() != Progress::more) co_return BodyEnd::malformed;
         const auto got = co_await read_more(chunk_step);
         if (!got) co_return end_of(got.error());
+        rest = input_;
     }
 }
 
 asio::awaitable<bool> HttpConnection::discard_body(const RequestHead& head) {
     if (!head.has_body()) co_return true;
-    // Who waits for our leave to send has sent nothing that could be skipped, or everything: unknowable.
-    if (head.expects_continue) co_return false;
-    if (!head.chunked) {
-        if (head.content_length > discard_limit) co_return false;
-        for (auto left = head.content_length;;) {
-            const auto now_here = std::min<std::uint64_t>(left, input_.size());
-            input_.use(now_here);
-            left -= now_here;
-            if (left == 0) co_return true;
-            const auto got = co_await read_more(chunk_step);
-            if (!got) co_return false;
-        }
-    }
-    ChunkDecoder decoder;
-    for (std::size_t taken = 0; taken <= discard_limit;) {
-        auto rest = input_.text();
-        const auto piece = decoder.take(rest);
-        input_.use(input_.size() - rest.size());
-        taken += piece.size();
-        if (!piece.empty()) continue;
-        if (decoder.status() != ChunkDecoder::Status::more)
-            co_return decoder.status() == ChunkDecoder::Status::done;
-        const auto got = co_await read_more(chunk_step);
-        if (!got) co_return false;
-    }
-    co_return false;
+    // A client that expects `100 Continue` may or may not send its body, so the next request cannot be found.
+    if (head.expects_continue || head.content_length > discard_limit) co_return false;
+    auto unused = bodies_.take();
+    const auto end = co_await read_body(head, unused, discard_limit);
+    co_return end == BodyEnd::complete;
 }
 
 }  // namespace conductor::http

@@ -1,9 +1,11 @@
 #include "core/http/jsonrpc_client.hpp"
 
-#include <charconv>
+#include <map>
 
 #include "core/base/go_text.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/base/json_view.hpp"
+#include "core/base/json_write.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::http {
 
@@ -18,38 +20,12 @@ RpcFailure no_answer(std::string_view what, std::string_view body) {
     return failure;
 }
 
-struct Members {
-    json::RawValue id;
-    json::RawValue result;
-    json::RawValue error;
-    bool has_result{false};
-};
-
-Members members_of(const json::RawValue& object) {
-    Members found;
-    json::MemberCursor cursor{object};
-    while (const auto member = cursor.next()) {
-        if (json::key_matches(member->key, "id")) found.id = member->value;
-        if (json::key_matches(member->key, "error")) found.error = member->value;
-        if (!json::key_matches(member->key, "result")) continue;
-        found.result = member->value;
-        found.has_result = true;
-    }
-    return found;
-}
-
-RpcFailure remote(const json::RawValue& error) {
+RpcFailure remote(const json::View& error) {
     RpcFailure failure;
     failure.kind = RpcFailure::Kind::remote;
-    json::MemberCursor cursor{error};
-    while (const auto member = cursor.next()) {
-        const auto& [kind, raw] = member->value;
-        if (json::key_matches(member->key, "code"))
-            std::from_chars(raw.data(), raw.data() + raw.size(), failure.code);
-        if (json::key_matches(member->key, "message") && kind == json::Kind::string)
-            failure.message = json::unescape(raw);
-        if (json::key_matches(member->key, "data") && kind != json::Kind::null) failure.data = raw;
-    }
+    failure.code = error["code"].i64().value_or(0);
+    failure.message = error["message"].string().value_or("");
+    if (const auto data = error["data"]; !data.is_null()) failure.data = data.raw();
     if (failure.message.empty()) failure.message = "json-rpc error " + std::to_string(failure.code);  // as Go
     return failure;
 }
@@ -58,29 +34,29 @@ RpcFailure remote(const json::RawValue& error) {
 
 Result<std::string, RpcFailure> read_rpc_answer(std::string_view body, std::uint64_t id) {
     const auto value = json::first_value(body);
-    if (!value || value->kind != json::Kind::object) return no_answer("the answer is no JSON-RPC", body);
-    const auto members = members_of(*value);
-    if (members.error.kind == json::Kind::object) return remote(members.error);  // its id may be null
-    if (members.error.kind != json::Kind::null) return no_answer("the error is no object", body);
-    if (members.id.raw != std::to_string(id)) return no_answer("the answer is to another call", body);
-    if (!members.has_result) return no_answer("the answer has neither result nor error", body);
-    return std::string{members.result.raw};
+    if (!value || value->kind != json::Kind::object) return no_answer("the response is not JSON-RPC", body);
+    std::map<std::string, json::View> members;  // one pass, because the result can be a whole block
+    for (const auto& [key, member] : json::View{*value}.members()) members[text::lower(key)] = member;
+    if (members["error"].is_object()) return remote(members["error"]);  // its id may be null
+    if (!members["error"].is_null()) return no_answer("the error in the response is not an object", body);
+    if (members["id"].raw() != std::to_string(id))
+        return no_answer("the response has the id of another call", body);
+    if (!members["result"].exists()) return no_answer("the response has neither result nor error", body);
+    return std::string{members["result"].raw()};
 }
 
 boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcCall call) {
     const auto id = next_id_++;
-    std::string body = R"({"jsonrpc":"2.0","id":)" + std::to_string(id) + R"(,"method":)";
-    json_quote(body, call.method);
-    if (!call.params.empty() && call.params != "[]") body += R"(,"params":)" + call.params;  // as Go's client
-    body += '}';
-    Call asked{std::move(call.url), std::move(body)};
-    asked.fields.insert(asked.fields.end(), call.fields.begin(), call.fields.end());
-    asked.limit = call.limit;
-    asked.answer_limit = call.answer_limit;
-    asked.repeat = call.repeat;
-    asked.trust = std::move(call.trust);
+    auto body = json::Object{}.add("jsonrpc", "2.0").add("id", id).add("method", call.method);
+    if (!call.params.empty() && call.params != "[]") body.raw("params", call.params);  // as Go's client does
+    Call request{std::move(call.url), body.text()};
+    request.fields.insert(request.fields.end(), call.fields.begin(), call.fields.end());
+    request.limit = call.limit;
+    request.answer_limit = call.answer_limit;
+    request.repeat = call.repeat;
+    request.trust = std::move(call.trust);
 
-    const auto answer = co_await http_.exchange(std::move(asked));
+    const auto answer = co_await http_.exchange(std::move(request));
     RpcFailure failure;
     if (!answer) {
         failure.cause = answer.error().code;

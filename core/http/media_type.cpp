@@ -1,6 +1,9 @@
 #include "core/http/media_type.hpp"
 
+#include <algorithm>
 #include <map>
+
+#include "core/base/text.hpp"
 
 namespace conductor::http {
 
@@ -11,20 +14,18 @@ bool is_token_char(char c) {
     return c > 0x20 && c < 0x7f && separators.find(c) == std::string_view::npos;
 }
 
-void skip_blanks(std::string_view& text) {
-    while (!text.empty() &&
-           (text.front() == ' ' || text.front() == '\t' || text.front() == '\r' || text.front() == '\n'))
-        text.remove_prefix(1);
+// Consumes `mark` and the whitespace around it.
+bool take_mark(std::string_view& text, char mark) {
+    text = text::trim(text);
+    if (!text.starts_with(mark)) return false;
+    text = text::trim(text.substr(1));
+    return true;
 }
 
 std::string take_token(std::string_view& text) {
-    std::string out;
-    while (!text.empty() && is_token_char(text.front())) {
-        const char c = text.front();
-        out += c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c;
-        text.remove_prefix(1);
-    }
-    return out;
+    const std::string_view token{text.begin(), std::ranges::find_if_not(text, is_token_char)};
+    text.remove_prefix(token.size());
+    return text::lower(token);
 }
 
 bool skip_quoted(std::string_view& text) {
@@ -41,13 +42,8 @@ bool skip_quoted(std::string_view& text) {
 
 // `; name=value`, consumed; false where it is anything else. A name may come again with the same value.
 bool skip_parameter(std::string_view& text, std::map<std::string, std::string_view>& seen) {
-    text.remove_prefix(1);
-    skip_blanks(text);
     const auto name = take_token(text);
-    skip_blanks(text);
-    if (name.empty() || !text.starts_with('=')) return false;
-    text.remove_prefix(1);
-    skip_blanks(text);
+    if (name.empty() || !take_mark(text, '=')) return false;
     auto value = text;
     const bool quoted = text.starts_with('"');
     if (quoted ? !skip_quoted(text) : take_token(text).empty()) return false;
@@ -59,8 +55,7 @@ bool skip_parameter(std::string_view& text, std::map<std::string, std::string_vi
 }  // namespace
 
 std::optional<std::string> media_type(std::string_view content_type) {
-    auto rest = content_type;
-    skip_blanks(rest);
+    auto rest = text::trim(content_type);
     auto type = take_token(rest);
     if (type.empty()) return std::nullopt;
     if (rest.starts_with('/')) {
@@ -70,15 +65,10 @@ std::optional<std::string> media_type(std::string_view content_type) {
         type.append("/").append(subtype);
     }
     std::map<std::string, std::string_view> seen;
-    for (;;) {
-        skip_blanks(rest);
-        if (rest.empty()) return type;
-        if (!rest.starts_with(';')) return std::nullopt;
-        auto after = rest.substr(1);
-        skip_blanks(after);
-        if (after.empty()) return type;  // a trailing semicolon is forgiven
+    while (take_mark(rest, ';') && !rest.empty()) {  // a trailing semicolon is allowed
         if (!skip_parameter(rest, seen)) return std::nullopt;
     }
+    return rest.empty() ? std::optional{type} : std::nullopt;
 }
 
 }  // namespace conductor::http

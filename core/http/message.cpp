@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/beast/http/status.hpp>
 #include <charconv>
 #include <cstdio>
 #include <ctime>
@@ -23,38 +24,12 @@ void add_field(std::string& head, std::string_view name, std::string_view value)
     head.append(name).append(": ").append(value).append("\r\n");
 }
 
-}  // namespace
-
-std::string_view reason_of(int status) noexcept {
-    switch (status) {
-        case 200:
-            return "OK";
-        case 204:
-            return "No Content";
-        case 307:
-            return "Temporary Redirect";
-        case 400:
-            return "Bad Request";
-        case 403:
-            return "Forbidden";
-        case 404:
-            return "Not Found";
-        case 405:
-            return "Method Not Allowed";
-        case 413:
-            return "Request Entity Too Large";
-        case 415:
-            return "Unsupported Media Type";
-        case 417:
-            return "Expectation Failed";
-        case 500:
-            return "Internal Server Error";
-        case 503:
-            return "Service Unavailable";
-        default:
-            return "Unknown";
-    }
+std::string_view reason_of(int status) {
+    if (status == 413) return "Request Entity Too Large";  // Go keeps the older phrase
+    return boost::beast::http::obsolete_reason(static_cast<boost::beast::http::status>(status));
 }
+
+}  // namespace
 
 HttpResponse text_response(int status, std::string_view text) {
     HttpResponse response;
@@ -81,17 +56,17 @@ std::string http_date(std::int64_t unix_s) {
 }
 
 // Go's order: what handlers set, sorted by name; then what the server adds, in the order of the server.
-WireResponse to_wire(HttpResponse response, const RequestHead& request, const Framing& framing,
+WireResponse to_wire(HttpResponse response, const RequestHead& request, std::string_view connection,
                      std::string_view date) {
     const bool bodiless = response.status == 204;
     const bool chunk =
-        !bodiless && !response.plain && framing.minor == 1 && response.body.size() > unchunked_limit;
+        !bodiless && !response.plain && request.minor == 1 && response.body.size() > unchunked_limit;
     const auto length = std::to_string(response.body.size());
     if (response.plain) response.fields.emplace_back("Content-Length", length);
     std::ranges::sort(response.fields, {}, &HeaderField::first);
 
     WireResponse wire;
-    wire.head = framing.minor == 0 ? "HTTP/1.0 " : "HTTP/1.1 ";
+    wire.head = request.minor == 0 ? "HTTP/1.0 " : "HTTP/1.1 ";
     wire.head.append(std::to_string(response.status))
         .append(" ")
         .append(reason_of(response.status))
@@ -99,11 +74,7 @@ WireResponse to_wire(HttpResponse response, const RequestHead& request, const Fr
     for (const auto& [name, value] : response.fields) add_field(wire.head, name, value);
     add_field(wire.head, "Date", date);
     if (!bodiless && !chunk && !response.plain) add_field(wire.head, "Content-Length", length);
-    const HeaderField said{"Connection", "close"};
-    const bool closes = framing.close && framing.says_so && framing.minor == 1;
-    if (closes && std::ranges::find(response.fields, said) == response.fields.end())
-        add_field(wire.head, "Connection", "close");
-    if (!framing.close && framing.keeps_10) add_field(wire.head, "Connection", "keep-alive");
+    if (!connection.empty()) add_field(wire.head, "Connection", connection);
     if (chunk) add_field(wire.head, "Transfer-Encoding", "chunked");
     wire.head += "\r\n";
 

@@ -47,23 +47,15 @@ struct HttpResponse {
 /// `text` and a newline, as http.Error of Go answers.
 [[nodiscard]] HttpResponse text_response(int status, std::string_view text);
 
-/// The status line and header of `response`, blank line included.
-struct Framing {
-    unsigned minor{1};
-    bool close{false};     ///< the connection ends after this answer
-    bool says_so{true};    ///< the header announces the end; not to a client that ended it himself
-    bool keeps_10{false};  ///< an HTTP/1.0 client asked to go on
-};
 struct WireResponse {
     std::string head;
     std::string body;  ///< as it travels: chunked where Go would do so
 };
-[[nodiscard]] WireResponse to_wire(HttpResponse response, const RequestHead& request, const Framing& framing,
-                                   std::string_view date);
+/// `connection` is the value of the Connection field that the server adds; empty for none.
+[[nodiscard]] WireResponse to_wire(HttpResponse response, const RequestHead& request,
+                                   std::string_view connection, std::string_view date);
 
 /// RFC 7231 date, GMT.
 [[nodiscard]] std::string http_date(std::int64_t unix_s);
-
-[[nodiscard]] std::string_view reason_of(int status) noexcept;
 
 }  // namespace conductor::http

@@ -7,6 +7,7 @@
 
 #include "core/base/result.hpp"
 #include "core/http/message.hpp"
+#include "core/http/parser.hpp"
 
 namespace conductor::http {
 
@@ -15,12 +16,8 @@ struct HeadRefusal {
     std::string answer;
 };
 
-/// The length of the header block at the start of `bytes`, blank line included; 0 while it is not complete.
-/// `from` is where an earlier look ended; only what is new is read again.
-[[nodiscard]] std::size_t head_length(std::string_view bytes, std::size_t from) noexcept;
-
-/// `block` is exactly one header block.
-[[nodiscard]] Result<RequestHead, HeadRefusal> parse_head(std::string_view block);
+/// `block` is exactly one head. If the body is chunked, `parser` reads it afterwards.
+[[nodiscard]] Result<RequestHead, HeadRefusal> parse_head(RequestParser& parser, std::string_view block);
 
 [[nodiscard]] HeadRefusal bad_request(std::string_view why = {});
 [[nodiscard]] HeadRefusal head_too_large();

@@ -6,10 +6,8 @@
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <functional>
 #include <mutex>
 #include <unordered_set>
-#include <vector>
 
 #include "core/base/check.hpp"
 #include "core/http/connection.hpp"
@@ -29,7 +27,7 @@ using boost::system::error_code;
 namespace {
 
 constexpr Duration accept_pause = std::chrono::milliseconds{50};
-constexpr Duration stop_look = std::chrono::milliseconds{10};
+constexpr Duration stop_poll = std::chrono::milliseconds{10};
 
 }  // namespace
 
@@ -53,13 +51,10 @@ struct HttpServer::Shared {
     TaskGroup serving;
 
     std::mutex mutex;
-    bool stopping{false};
     std::unordered_set<std::shared_ptr<HttpConnection>> connections;
 
-    std::vector<std::shared_ptr<HttpConnection>> all() {
-        const std::lock_guard lock{mutex};
-        return {connections.begin(), connections.end()};
-    }
+    asio::awaitable<void> accept_all();
+    asio::awaitable<void> serve(std::shared_ptr<HttpConnection> connection);
 
     // A place for one more: where all are taken, the connection that waited longest for a request goes. Go
     // has no limit; without one, clients that only connect would use up the descriptors of the raft ports.
@@ -95,9 +90,7 @@ Result<tcp::endpoint, ErrorText> resolve(const asio::any_io_executor& executor,
     if (error || found.empty())
         return ErrorText{"cannot resolve " + options.name + " address " + options.address + ": " +
                          error.message()};
-    Endpoints endpoints;
-    for (const auto& entry : found) endpoints.push_back(entry.endpoint());
-    return preferred(endpoints);
+    return preferred(Endpoints(found.begin(), found.end()));
 }
 
 }  // namespace
@@ -115,54 +108,39 @@ std::size_t HttpServer::connections() const {
     return shared_->serving.size();
 }
 
-namespace {
-
-asio::awaitable<void> serve(std::shared_ptr<HttpConnection> connection, std::function<void()> ended) {
-    try {
-        co_await connection->run();
-    } catch (...) {
-        ended();
-        throw;
-    }
-    ended();
+asio::awaitable<void> HttpServer::Shared::serve(std::shared_ptr<HttpConnection> connection) {
+    co_await connection->run();  // throws only if stop() cancels it; stop() then clears the set
+    const std::lock_guard lock{mutex};
+    connections.erase(connection);
 }
 
-template <class Shared>
-asio::awaitable<void> accept_all(std::shared_ptr<Shared> shared) {
-    asio::steady_timer pause{shared->acceptor.get_executor()};
-    LogRateLimiter complaint;
-    while (shared->acceptor.is_open()) {
-        const auto thread = shared->next();
-        auto [error, socket] =
-            co_await shared->acceptor.async_accept(thread, asio::as_tuple(asio::use_awaitable));
+asio::awaitable<void> HttpServer::Shared::accept_all() {
+    asio::steady_timer pause{acceptor.get_executor()};
+    LogRateLimiter error_log;
+    while (acceptor.is_open()) {
+        const auto thread = next();
+        auto [error, socket] = co_await acceptor.async_accept(thread, asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
         if (error) {
             // Out of descriptors, most likely, which spinning does not help.
-            if (complaint.due(now()))
+            if (error_log.due(now()))
                 logging::error(
                     "connections are not accepted",
-                    {{"server", shared->options.name}, {"err", error.message()}, {"event", "accept_failed"}});
+                    {{"server", options.name}, {"err", error.message()}, {"event", "accept_failed"}});
             pause.expires_after(accept_pause);
             (void)co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
             continue;
         }
-        if (!shared->make_room()) continue;
-        auto connection = std::make_shared<HttpConnection>(std::move(socket), shared->handler, shared->observer,
-                                                           shared->options, shared->bodies);
+        if (!make_room()) continue;
+        auto connection =
+            std::make_shared<HttpConnection>(std::move(socket), handler, observer, options, bodies);
         {
-            const std::lock_guard lock{shared->mutex};
-            if (shared->stopping) co_return;
-            shared->connections.insert(connection);
+            const std::lock_guard lock{mutex};
+            connections.insert(connection);
         }
-        auto ended = [shared, connection] {
-            const std::lock_guard lock{shared->mutex};
-            shared->connections.erase(connection);
-        };
-        shared->serving.spawn(thread, serve(connection, std::move(ended)));
+        serving.spawn(thread, serve(connection));
     }
 }
-
-}  // namespace
 
 Result<std::uint16_t, ErrorText> HttpServer::listen() {
     auto port = bind();
@@ -171,33 +149,25 @@ Result<std::uint16_t, ErrorText> HttpServer::listen() {
 }
 
 void HttpServer::admit() {
-    shared_->listening.spawn(shared_->acceptor.get_executor(), accept_all(shared_));
+    shared_->listening.spawn(shared_->acceptor.get_executor(), shared_->accept_all());
 }
 
 Result<std::uint16_t, ErrorText> HttpServer::bind() {
     const auto endpoint = resolve(shared_->acceptor.get_executor(), shared_->options);
     if (!endpoint) return endpoint.error();
     auto& acceptor = shared_->acceptor;
-    const auto failed = [&](const error_code& error) {
-        error_code ignored;
-        acceptor.close(ignored);
-        const auto wanted = shared_->options.address + ":" + std::to_string(shared_->options.port);
-        return ErrorText{"failed to bind to address \"" + wanted + "\": listen tcp " + wanted +
-                         ": bind: " + errno_words(error)};
-    };
-    error_code error = listen_at(acceptor, *endpoint);
-    if (error) return failed(error);
-    const auto bound = acceptor.local_endpoint(error).port();
-    if (error) return failed(error);
-    return bound;
+    auto error = listen_at(acceptor, *endpoint);
+    const auto bound = error ? tcp::endpoint{} : acceptor.local_endpoint(error);
+    if (!error) return bound.port();
+    error_code ignored;
+    acceptor.close(ignored);
+    const auto wanted = shared_->options.address + ":" + std::to_string(shared_->options.port);
+    return ErrorText{"failed to bind to address \"" + wanted + "\": listen tcp " + wanted +
+                     ": bind: " + errno_words(error)};
 }
 
 asio::awaitable<void> HttpServer::stop() {
     const auto shared = shared_;
-    {
-        const std::lock_guard lock{shared->mutex};
-        shared->stopping = true;
-    }
     auto close = [shared] {
         error_code ignored;
         shared->acceptor.close(ignored);
@@ -205,15 +175,20 @@ asio::awaitable<void> HttpServer::stop() {
     asio::post(shared->acceptor.get_executor(), std::move(close));
     co_await shared->listening.stop();
 
-    for (const auto& connection : shared->all()) connection->wind_down();
-    asio::steady_timer look{co_await asio::this_coro::executor};
+    {
+        const std::lock_guard lock{shared->mutex};
+        for (const auto& connection : shared->connections) connection->wind_down();
+    }
+    asio::steady_timer timer{co_await asio::this_coro::executor};
     for (Duration waited{0}; waited < shared->options.stop_grace && shared->serving.size() > 0;
-         waited += stop_look) {
-        look.expires_after(stop_look);
-        const auto [error] = co_await look.async_wait(asio::as_tuple(asio::use_awaitable));
+         waited += stop_poll) {
+        timer.expires_after(stop_poll);
+        const auto [error] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
         if (error) break;
     }
     co_await shared->serving.stop();
+    const std::lock_guard lock{shared->mutex};
+    shared->connections.clear();
 }
 
 }  // namespace conductor::http

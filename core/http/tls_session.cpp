@@ -3,16 +3,14 @@
 #include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
-#include <sys/socket.h>
 
-#include <algorithm>
 #include <boost/asio/ip/address.hpp>
-#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <mutex>
 
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor {
 
@@ -48,12 +46,9 @@ bool is_hashed(const std::filesystem::path& file) {
 void trust_system(SSL_CTX* ssl) {
     (void)::SSL_CTX_set_default_verify_file(ssl);
     const char* const named = std::getenv(::X509_get_default_cert_dir_env());
-    std::string_view directories{named != nullptr ? named : ::X509_get_default_cert_dir()};
-    while (!directories.empty()) {
-        const auto one = directories.substr(0, directories.find(':'));
-        directories.remove_prefix(std::min(directories.size(), one.size() + 1));
+    for (const auto directory : text::split(named != nullptr ? named : ::X509_get_default_cert_dir(), ':')) {
         std::error_code unreadable;
-        std::filesystem::directory_iterator file{one, unreadable};
+        std::filesystem::directory_iterator file{directory, unreadable};
         for (; !unreadable && file != std::filesystem::directory_iterator{}; file.increment(unreadable))
             if (is_hashed(file->path()))
                 (void)::X509_STORE_load_file(::SSL_CTX_get_cert_store(ssl), file->path().c_str());
@@ -63,16 +58,10 @@ void trust_system(SSL_CTX* ssl) {
 
 }  // namespace
 
-struct TlsTrust::Context {
-    Context() : ssl{::SSL_CTX_new(::TLS_client_method())} {}
-    ~Context() { ::SSL_CTX_free(ssl); }
-    Context(const Context&) = delete;
-    Context& operator=(const Context&) = delete;
-    SSL_CTX* ssl;
-};
-
-TlsTrust::TlsTrust(std::unique_ptr<Context> context) : context_{std::move(context)} {}
-TlsTrust::~TlsTrust() = default;
+TlsTrust::TlsTrust() : context_{::SSL_CTX_new(::TLS_client_method())} {}
+TlsTrust::~TlsTrust() {
+    ::SSL_CTX_free(context_);
+}
 
 Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::string& ca_file) {
     // The system's take some 60 ms, and half a dozen parts of a daemon ask a node behind TLS.
@@ -84,22 +73,21 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::str
         if (auto known = of_system.lock()) return known;
     }
 
-    auto context = std::make_unique<Context>();
-    auto* ssl = context->ssl;
+    std::shared_ptr<const TlsTrust> trust{new TlsTrust};
+    auto* ssl = trust->context_;
     if (ssl == nullptr || ::SSL_CTX_set_min_proto_version(ssl, TLS1_2_VERSION) != 1)
-        return ErrorText{"TLS is not to be had: " + reason()};
+        return ErrorText{"cannot initialize TLS: " + reason()};
     ::SSL_CTX_set_verify(ssl, SSL_VERIFY_PEER, nullptr);
     if (ca_file.empty()) {
         trust_system(ssl);
     } else if (::SSL_CTX_load_verify_file(ssl, ca_file.c_str()) != 1) {
         return ErrorText{"ca " + ca_file + " cannot be read or holds no certificate: " + reason()};
     }
-    std::shared_ptr<const TlsTrust> trust{new TlsTrust{std::move(context)}};
     if (ca_file.empty()) of_system = trust;
     return trust;
 }
 
-TlsSession::TlsSession(const TlsTrust& trust) : ssl_{::SSL_new(trust.context_->ssl)} {}
+TlsSession::TlsSession(const TlsTrust& trust) : ssl_{::SSL_new(trust.context_)} {}
 TlsSession::~TlsSession() {
     ::SSL_free(ssl_);
 }
@@ -151,11 +139,8 @@ TlsSession::Step TlsSession::receive(std::span<char> space, std::size_t& got) {
     return after(done);
 }
 
-bool TlsSession::quiet() const {
-    char byte = 0;
-    if (::SSL_has_pending(ssl_) != 0) return false;
-    const auto got = ::recv(::SSL_get_fd(ssl_), &byte, 1, MSG_PEEK | MSG_DONTWAIT);
-    return got < 0 && (errno == EAGAIN || errno == EWOULDBLOCK);
+bool TlsSession::has_buffered_input() const {
+    return ::SSL_has_pending(ssl_) != 0;
 }
 
 std::optional<std::chrono::seconds> TlsSession::expires_in() const {

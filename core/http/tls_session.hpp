@@ -13,6 +13,7 @@
 
 #include "core/base/result.hpp"
 
+struct ssl_ctx_st;
 struct ssl_st;
 
 namespace conductor {
@@ -29,9 +30,8 @@ public:
 
 private:
     friend class TlsSession;
-    struct Context;
-    explicit TlsTrust(std::unique_ptr<Context> context);
-    std::unique_ptr<Context> context_;
+    TlsTrust();
+    ssl_ctx_st* context_;
 };
 
 class TlsSession {
@@ -58,8 +58,8 @@ public:
     /// `got` bytes have come; done with none: the peer sends no more.
     [[nodiscard]] Step receive(std::span<char> space, std::size_t& got);
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
-    /// Nothing can be read, neither an end nor bytes that nobody asked for.
-    [[nodiscard]] bool quiet() const;
+    /// True if OpenSSL has read bytes from the socket that receive() has not returned yet.
+    [[nodiscard]] bool has_buffered_input() const;
     /// After the handshake: the time until the first certificate of the verified chain expires.
     [[nodiscard]] std::optional<std::chrono::seconds> expires_in() const;
 

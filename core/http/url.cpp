@@ -1,60 +1,31 @@
 #include "core/http/url.hpp"
 
-#include <algorithm>
-#include <charconv>
-#include <optional>
+#include <openssl/evp.h>
 
+#include <algorithm>
+#include <optional>
+#include <vector>
+
+#include "core/base/bytes.hpp"
 #include "core/base/masked_url.hpp"
+#include "core/base/text.hpp"
 #include "core/base/url_scheme.hpp"
+#include "core/http/url_path.hpp"
 
 namespace conductor::http {
 
 namespace {
 
 constexpr std::string_view tls_scheme = "https://";
-constexpr std::string_view digits64 = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
 
-std::string base64(std::string_view bytes) {
-    std::string out;
-    while (!bytes.empty()) {
-        const auto group = bytes.substr(0, 3);
-        std::uint32_t bits = 0;
-        for (std::size_t i = 0; i < 3; ++i)
-            bits = bits << 8U | (i < group.size() ? static_cast<unsigned char>(group[i]) : 0U);
-        for (std::size_t i = 0; i < 4; ++i)
-            out += i <= group.size() ? digits64[bits >> (18U - 6U * i) & 0x3FU] : '=';
-        bytes.remove_prefix(group.size());
-    }
-    return out;
-}
-
-// Nothing where a `%` begins no escape.
-std::optional<std::string> percent_decoded(std::string_view text) {
-    std::string out;
-    while (!text.empty()) {
-        const bool escape = text.front() == '%';
-        if (!escape) {
-            out += text.front();
-            text.remove_prefix(1);
-            continue;
-        }
-        unsigned char byte = 0;
-        if (text.size() < 3) return std::nullopt;
-        const auto [stop, error] = std::from_chars(text.data() + 1, text.data() + 3, byte, 16);
-        if (error != std::errc{} || stop != text.data() + 3) return std::nullopt;
-        out += static_cast<char>(byte);
-        text.remove_prefix(3);
-    }
-    return out;
-}
-
-// RFC 7617. A user without a password has an empty one.
+// RFC 7617. A missing password counts as an empty one.
 std::optional<std::string> basic_authorization(std::string_view user_info) {
-    const auto colon = std::min(user_info.find(':'), user_info.size());
-    const auto user = percent_decoded(user_info.substr(0, colon));
-    const auto password = percent_decoded(user_info.substr(std::min(colon + 1, user_info.size())));
-    if (!user || !password) return std::nullopt;
-    return "Basic " + base64(*user + ":" + *password);
+    auto credentials = percent_decode(user_info);
+    if (!credentials) return std::nullopt;
+    if (user_info.find(':') == std::string_view::npos) *credentials += ':';
+    std::vector<std::uint8_t> base64((credentials->size() + 2) / 3 * 4 + 1);  // OpenSSL appends a zero byte
+    ::EVP_EncodeBlock(base64.data(), byte_view(*credentials).data(), static_cast<int>(credentials->size()));
+    return "Basic " + std::string(base64.begin(), base64.end() - 1);
 }
 
 // `port_of_scheme` where the text names none.
@@ -64,7 +35,7 @@ Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std:
     };
     // A blank or a control character would end the request line early.
     if (std::any_of(text.begin(), text.end(), [](char c) { return c <= ' ' || c == '\x7f'; }))
-        return wrong("holds a blank or a control character");
+        return wrong("contains a space or a control character");
     auto rest = text.substr(0, text.find('#'));
     if (!has_scheme(rest, scheme))
         return wrong(is_tls_url(rest) ? "https is not supported here, use http"
@@ -79,7 +50,7 @@ Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std:
     if (!url.target.starts_with('/')) url.target.insert(0, "/");
     if (const auto at = authority.rfind('@'); at != std::string_view::npos) {
         auto authorization = basic_authorization(authority.substr(0, at));
-        if (!authorization) return wrong("a `%` in user or password begins no escape");
+        if (!authorization) return wrong("invalid %-escape in the user name or password");
         url.authorization = std::move(*authorization);
         authority.remove_prefix(at + 1);
     }
@@ -99,18 +70,15 @@ Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std:
         url.host = authority.substr(0, colon);
         port = authority.substr(colon);
     }
-    if (url.host.empty()) return wrong("names no host");
-    if (port.size() > 1) {
-        const auto* last = port.data() + port.size();
-        const auto [stop, error] = std::from_chars(port.data() + 1, last, url.port);
-        if (error != std::errc{} || stop != last || url.port == 0) return wrong("the port must be 1 to 65535");
-    }
+    if (url.host.empty()) return wrong("the host is missing");
+    if (port.size() > 1) url.port = text::to_integer<std::uint16_t>(port.substr(1)).value_or(0);
+    if (url.port == 0) return wrong("the port must be 1 to 65535");
     return url;
 }
 
 }  // namespace
 
-std::string Url::place() const {
+std::string host_and_port(const std::string& host, std::uint16_t port) {
     const bool brackets = host.find(':') != std::string::npos;
     return (brackets ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }

@@ -9,6 +9,9 @@
 
 namespace conductor::http {
 
+/// `host:port`, with brackets around an IPv6 address.
+[[nodiscard]] std::string host_and_port(const std::string& host, std::uint16_t port);
+
 struct Url {
     std::string host;  ///< name or literal, without brackets
     std::uint16_t port{80};
@@ -17,8 +20,7 @@ struct Url {
     /// Never shown.
     std::string authorization;
 
-    /// `host:port` as Go writes it, brackets around IPv6.
-    [[nodiscard]] std::string place() const;
+    [[nodiscard]] std::string place() const { return host_and_port(host, port); }
     friend bool operator==(const Url&, const Url&) = default;
 };
 

@@ -2,18 +2,9 @@
 
 #include <vector>
 
+#include "core/base/text.hpp"
+
 namespace conductor::http {
-
-namespace {
-
-int digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
-}  // namespace
 
 std::optional<std::string> percent_decode(std::string_view escaped) {
     std::string out;
@@ -23,11 +14,9 @@ std::optional<std::string> percent_decode(std::string_view escaped) {
             out += escaped[i];
             continue;
         }
-        if (escaped.size() - i < 3) return std::nullopt;
-        const int high = digit(escaped[i + 1]);
-        const int low = digit(escaped[i + 2]);
-        if (high < 0 || low < 0) return std::nullopt;
-        out += static_cast<char>(high * 16 + low);
+        const auto byte = text::to_integer<unsigned char>(escaped.substr(i + 1, 2), 16);
+        if (!byte || escaped.size() - i < 3) return std::nullopt;
+        out += static_cast<char>(*byte);
         i += 2;
     }
     return out;
@@ -35,21 +24,14 @@ std::optional<std::string> percent_decode(std::string_view escaped) {
 
 std::string clean_path(std::string_view path) {
     std::vector<std::string_view> segments;
-    for (std::size_t start = 0; start < path.size();) {
-        auto end = path.find('/', start);
-        if (end == std::string_view::npos) end = path.size();
-        const auto segment = path.substr(start, end - start);
+    for (const auto segment : text::split(path, '/')) {
         if (segment == "..") {
             if (!segments.empty()) segments.pop_back();
         } else if (!segment.empty() && segment != ".") {
             segments.push_back(segment);
         }
-        start = end + 1;
     }
-    std::string out;
-    for (const auto segment : segments) out.append("/").append(segment);
-    if (out.empty() || path.ends_with('/')) out += '/';
-    return out;
+    return '/' + text::join(segments, "/") + (!segments.empty() && path.ends_with('/') ? "/" : "");
 }
 
 std::string percent_encode_unsafe(std::string_view path) {

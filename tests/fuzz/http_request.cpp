@@ -4,7 +4,7 @@
 #include <string>
 
 #include "core/base/check.hpp"
-#include "core/http/chunked.hpp"
+#include "core/http/answer.hpp"
 #include "core/http/cors.hpp"
 #include "core/http/media_type.hpp"
 #include "core/http/request_head.hpp"
@@ -16,33 +16,38 @@ namespace {
 
 struct Body {
     std::string bytes;
-    http::ChunkDecoder::Status status;
+    http::Progress status;
     friend bool operator==(const Body&, const Body&) = default;
 };
 
-Body unchunked(std::string_view input, std::size_t step) {
-    http::ChunkDecoder decoder;
-    std::string out;
-    while (!input.empty() && decoder.status() == http::ChunkDecoder::Status::more) {
-        auto piece = input.substr(0, step);
-        const auto given = piece.size();
-        for (auto data = decoder.take(piece); !data.empty(); data = decoder.take(piece)) out += data;
-        input.remove_prefix(given - piece.size());
+Body unchunked(std::string_view bytes, std::size_t step) {
+    http::RequestParser parser;
+    (void)parser.take_head("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
+    std::string body;
+    std::size_t used = 0;
+    for (std::size_t received = 0; received < bytes.size() && parser.progress() == http::Progress::more;) {
+        received = std::min(received + step, bytes.size());
+        auto input = bytes.substr(used, received - used);
+        for (auto piece = parser.take_body(input); !piece.empty(); piece = parser.take_body(input))
+            body += piece;
+        used = received - input.size();
     }
-    return {out, decoder.status()};
+    return {body, parser.progress()};
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string bytes{data, data + size};
+    (void)http::AnswerReader{1000}.take("HTTP/1.1 200 " + bytes);
     const auto length = http::head_length(bytes, 0);
     CONDUCTOR_CHECK(length <= bytes.size());
     for (std::size_t seen : {size / 3, size / 2})
         if (http::head_length(std::string_view{bytes}.substr(0, seen), 0) == 0)
             CONDUCTOR_CHECK(http::head_length(bytes, seen) == length);
     if (length == 0) return 0;
-    const auto head = http::parse_head(std::string_view{bytes}.substr(0, length));
+    http::RequestParser parser;
+    const auto head = http::parse_head(parser, std::string_view{bytes}.substr(0, length));
     if (!head) {
         CONDUCTOR_CHECK(head.error().answer.starts_with("HTTP/1.1 "));
         return 0;

@@ -9,7 +9,7 @@ using conductor::http::read_rpc_answer;
 using conductor::http::read_url;
 using RpcKind = conductor::http::RpcFailure::Kind;
 using conductor::http::AnswerReader;
-using Progress = AnswerReader::Progress;
+using conductor::http::Progress;
 
 namespace {
 
@@ -37,7 +37,7 @@ TEST_CASE("an answer reads the same in one piece and byte by byte", "[runtime][h
     CHECK(reader.reusable());
 
     AnswerReader sized{100};
-    CHECK(read_all(sized, "HTTP/1.1 500 Oops\r\nContent-Length: 4\r\n\r\nbody", step) == Progress::done);
+    CHECK(read_all(sized, "HTTP/1.1 500\r\nContent-Length: 4\r\n\r\nbody", step) == Progress::done);
     CHECK(sized.answer().status == 500);
     CHECK(sized.answer().body == "body");
     CHECK(sized.reusable());
@@ -66,22 +66,22 @@ TEST_CASE("what is no HTTP answer is named", "[runtime][http]") {
     const auto [text, why] = GENERATE(table<std::string, std::string>({
         {"SSH-2.0-x\r\n", "malformed HTTP response \"SSH-2.0-x\""},
         {"HTTP/2.0 200 OK\r\n", "malformed HTTP response"},
-        {"HTTP/1.1 +20 OK\r\n", "malformed HTTP response"},
-        {"HTTP/1.1 200 OK\r\nno colon\r\n", "malformed MIME header line"},
-        {"HTTP/1.1 200 OK\r\nContent-Length : 1\r\n", "malformed MIME header line"},
-        {"HTTP/1.1 200 OK\r\nContent-Length: -1\r\n", "bad Content-Length"},
-        {"HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n", "bad Content-Length"},
-        {"HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n", "unsupported transfer encoding"},
-        {"HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n", "unsupported content encoding"},
+        {"HTTP/1.1 +20 OK\r\n\r\n", "malformed HTTP response"},
+        {"HTTP/1.1 200 OK\r\nno colon\r\n\r\n", "bad field"},
+        {"HTTP/1.1 200 OK\r\nContent-Length : 1\r\n\r\n", "bad field"},
+        {"HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n", "bad Content-Length"},
+        {"HTTP/1.1 200 OK\r\nContent-Length: 1\r\nContent-Length: 2\r\n\r\n", "multiple Content-Length"},
+        {"HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\n", "unsupported transfer encoding"},
+        {"HTTP/1.1 200 OK\r\nContent-Encoding: gzip\r\n\r\n", "unsupported content encoding"},
         {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\nxyz\r\n", "malformed chunked encoding"},
-        {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n", "malformed chunked encoding"},
+        {"HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n1\r\nab\r\n0", "malformed chunked encoding"},
         {"HTTP/1.1 101 Switching\r\n\r\n", "unexpected HTTP status"},
-        {std::string(AnswerReader::line_limit + 1, 'a'), "line too long"},
+        {std::string(65'537, 'a'), "header too long"},
     }));
     AnswerReader reader{100};
     INFO(text.substr(0, 80));
     CHECK(reader.take(text) == Progress::malformed);
-    CHECK(reader.complaint().find(why) != std::string::npos);
+    CHECK(reader.error().find(why) != std::string::npos);
 }
 
 TEST_CASE("heads are bounded, however many lines they have", "[runtime][http]") {
@@ -155,18 +155,18 @@ TEST_CASE("a URL that cannot be asked is refused with its reason", "[runtime][ht
         {"https://node", "https is not supported"},
         {"ws://node", "must begin with http://"},
         {"node:8545", "must begin with http://"},
-        {"http://", "names no host"},
-        {"http://:8545", "names no host"},
+        {"http://", "host is missing"},
+        {"http://:8545", "host is missing"},
         {"http://node:0", "port must be"},
         {"http://node:65536", "port must be"},
         {"http://node:80x", "port must be"},
         {"http://[::1", "without `]`"},
         {"http://[::1]x", "followed by a port"},
-        {"http://node/a b", "blank"},
+        {"http://node/a b", "space"},
         {"http://node/a\r\nHost: x", "control character"},
-        {"http://user:secret%@node", "begins no escape"},
-        {"http://user:secret%1g@node", "begins no escape"},
-        {"http://user:secret@", "names no host"},
+        {"http://user:secret%@node", "invalid %-escape"},
+        {"http://user:secret%1g@node", "invalid %-escape"},
+        {"http://user:secret@", "host is missing"},
     }));
     const auto url = read_url(text);
     INFO(text);
@@ -199,15 +199,15 @@ TEST_CASE("an error object keeps its code, message and data", "[runtime][jsonrpc
 
 TEST_CASE("what is no answer to this call is never taken for a result", "[runtime][jsonrpc]") {
     const auto [body, why] = GENERATE(table<std::string, std::string>({
-        {"", "no JSON-RPC"},
-        {"<html>", "no JSON-RPC"},
-        {"[]", "no JSON-RPC"},
-        {R"({"jsonrpc":"2.0","id":7)", "no JSON-RPC"},
+        {"", "not JSON-RPC"},
+        {"<html>", "not JSON-RPC"},
+        {"[]", "not JSON-RPC"},
+        {R"({"jsonrpc":"2.0","id":7)", "not JSON-RPC"},
         {R"({"jsonrpc":"2.0","id":8,"result":1})", "another call"},
         {R"({"jsonrpc":"2.0","id":"7","result":1})", "another call"},
         {R"({"jsonrpc":"2.0","result":1})", "another call"},
         {R"({"jsonrpc":"2.0","id":7})", "neither result nor error"},
-        {R"({"jsonrpc":"2.0","id":7,"error":"x","result":1})", "no object"},
+        {R"({"jsonrpc":"2.0","id":7,"error":"x","result":1})", "not an object"},
     }));
     INFO(body);
     const auto got = read_rpc_answer(body, 7);

@@ -2,7 +2,6 @@
 #include <catch2/catch.hpp>
 
 #include "core/http/body_pool.hpp"
-#include "core/http/chunked.hpp"
 #include "core/http/media_type.hpp"
 #include "core/http/message.hpp"
 #include "core/http/request_head.hpp"
@@ -19,22 +18,23 @@ namespace {
 struct Unchunked {
     std::string body;
     std::string rest;
-    http::ChunkDecoder::Status status;
+    http::Progress status;
 };
 
 // Fed `step` bytes at a time.
 Unchunked unchunk(std::string_view bytes, std::size_t step) {
-    http::ChunkDecoder decoder;
-    Unchunked out{{}, {}, http::ChunkDecoder::Status::more};
-    while (!bytes.empty() && decoder.status() == http::ChunkDecoder::Status::more) {
-        auto piece = bytes.substr(0, step);
-        const auto given = piece.size();
-        for (auto data = decoder.take(piece); !data.empty(); data = decoder.take(piece)) out.body += data;
-        bytes.remove_prefix(given - piece.size());
+    http::RequestParser parser;
+    (void)parser.take_head("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
+    std::string body;
+    std::size_t used = 0;
+    for (std::size_t received = 0; received < bytes.size() && parser.progress() == http::Progress::more;) {
+        received = std::min(received + step, bytes.size());
+        auto input = bytes.substr(used, received - used);
+        for (auto piece = parser.take_body(input); !piece.empty(); piece = parser.take_body(input))
+            body += piece;
+        used = received - input.size();
     }
-    out.rest = bytes;
-    out.status = decoder.status();
-    return out;
+    return {body, std::string{bytes.substr(used)}, parser.progress()};
 }
 
 }  // namespace
@@ -42,22 +42,24 @@ Unchunked unchunk(std::string_view bytes, std::size_t step) {
 TEST_CASE("chunks come off however they were cut by the network", "[rpc][chunked]") {
     const auto step = GENERATE(1U, 2U, 3U, 7U, 1000U);
     const auto out = unchunk("3\r\nabc\r\nA;x=\"y\"\r\n0123456789\r\n0\r\nTrailer: t\r\n\r\nnext", step);
-    CHECK(out.status == http::ChunkDecoder::Status::done);
+    CHECK(out.status == http::Progress::done);
     CHECK(out.body == "abc0123456789");
     CHECK(out.rest == "next");
+    CHECK(unchunk("0\r\n\r\n", step).status == http::Progress::done);
+    CHECK(unchunk("0\r\nEndless: " + std::string(5000, 'x'), step).status == http::Progress::malformed);
 }
 
 TEST_CASE("broken chunk framing is seen", "[rpc][chunked]") {
     const auto bytes = GENERATE(as<std::string>{}, "\r\n", "g\r\n", "1\nx", "1\r\nxy\r\n", "1\r\nx\n",
                                 "11111111111111111\r\n", "1;" + std::string(5000, 'x') + "\r\n");
     INFO(bytes.substr(0, 30));
-    CHECK(unchunk(bytes, 1000).status == http::ChunkDecoder::Status::malformed);
+    CHECK(unchunk(bytes + "0\r\n\r\n", 1000).status == http::Progress::malformed);
 }
 
 TEST_CASE("framing out of proportion to its data is refused", "[rpc][chunked]") {
     std::string bytes;
     for (int i = 0; i < 100; ++i) bytes += "1;" + std::string(3000, 'x') + "\r\nx\r\n";
-    CHECK(unchunk(bytes, 4096).status == http::ChunkDecoder::Status::malformed);
+    CHECK(unchunk(bytes, 4096).status == http::Progress::malformed);
 }
 
 TEST_CASE("paths clean as Go cleans them", "[rpc][paths]") {
@@ -140,7 +142,8 @@ TEST_CASE("the head is complete at its blank line, wherever the network cut it",
 
 TEST_CASE("a host has the characters of names, addresses and ports", "[rpc][request_head]") {
     const auto head = [](const std::string& host) {
-        return http::parse_head("GET / HTTP/1.1\r\nHost: " + host + "\r\n\r\n");
+        http::RequestParser parser;
+        return http::parse_head(parser, "GET / HTTP/1.1\r\nHost: " + host + "\r\n\r\n");
     };
     for (const auto* const good : {"", "seq-1_a.example:8545", "[fe80::1%25eth0]:1", "a,b"})
         CHECK(head(good).has_value());
