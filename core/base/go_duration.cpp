@@ -1,11 +1,12 @@
 #include "core/base/go_duration.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
-#include <limits>
 #include <utility>
 
 #include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor {
 namespace {
@@ -27,10 +28,6 @@ constexpr std::array<std::pair<std::string_view, std::uint64_t>, 8> units{{
     {"h", 3600 * second},
 }};
 
-bool is_digit(char c) noexcept {
-    return c >= '0' && c <= '9';
-}
-
 // `value` of `unit` nanoseconds each, without trailing zeros: 1500 of 1000 is "1.5".
 std::string decimal(std::uint64_t value, std::uint64_t unit) {
     auto out = std::to_string(value / unit);
@@ -51,26 +48,19 @@ struct Part {
 
 Result<Part, ErrorText> first_part(std::string_view text, const std::string& quoted) {
     const auto invalid = ErrorText{"time: invalid duration " + quoted};
-    std::uint64_t whole = 0;
+    auto at = std::min(text.find_first_not_of("0123456789"), text.size());
+    const auto whole = at == 0 ? 0 : text::to_integer<std::uint64_t>(text.substr(0, at)).value_or(UINT64_MAX);
+    if (whole > limit) return invalid;
     std::uint64_t fraction = 0;
     double scale = 1;
-    std::size_t at = 0;
-    for (; at < text.size() && is_digit(text[at]); ++at) {
-        if (whole > limit / 10) return invalid;
-        whole = whole * 10 + static_cast<std::uint64_t>(text[at] - '0');
-        if (whole > limit) return invalid;
-    }
     bool digits = at > 0;
     if (at < text.size() && text[at] == '.') {
         bool full = false;  // what no longer fits is dropped, as in Go
-        for (++at; at < text.size() && is_digit(text[at]); ++at) {
+        for (++at; at < text.size() && text::is_digit(text[at]); ++at) {
             digits = true;
-            if (full) continue;
             const auto next = fraction * 10 + static_cast<std::uint64_t>(text[at] - '0');
-            if (fraction > (limit - 1) / 10 || next > limit) {
-                full = true;
-                continue;
-            }
+            full = full || fraction > (limit - 1) / 10 || next > limit;
+            if (full) continue;
             fraction = next;
             scale *= 10;
         }
@@ -79,7 +69,7 @@ Result<Part, ErrorText> first_part(std::string_view text, const std::string& quo
 
     text.remove_prefix(at);
     std::size_t end = 0;
-    while (end < text.size() && text[end] != '.' && !is_digit(text[end])) ++end;
+    while (end < text.size() && text[end] != '.' && !text::is_digit(text[end])) ++end;
     if (end == 0) return ErrorText{"time: missing unit in duration " + quoted};
     const auto name = text.substr(0, end);
     for (const auto& [unit, size] : units) {
@@ -131,11 +121,8 @@ Result<nanoseconds, ErrorText> parse_go_duration(std::string_view text) {
         if (total > limit) return invalid;
         rest = part->rest;
     }
-    if (negative)
-        return nanoseconds{total == limit ? std::numeric_limits<std::int64_t>::min()
-                                          : -static_cast<std::int64_t>(total)};
-    if (total == limit) return invalid;
-    return nanoseconds{static_cast<std::int64_t>(total)};
+    if (total == limit && !negative) return invalid;
+    return nanoseconds{static_cast<std::int64_t>(negative ? 0 - total : total)};
 }
 
 }  // namespace conductor

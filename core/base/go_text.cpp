@@ -2,16 +2,14 @@
 
 #include <algorithm>
 #include <array>
+#include <boost/locale/utf.hpp>
 #include <utility>
 
 namespace conductor {
 namespace {
 
-constexpr std::uint32_t replacement = 0xFFFD;
-
-bool is_continuation(char byte) noexcept {
-    return (static_cast<unsigned char>(byte) & 0xC0U) == 0x80U;
-}
+// The escape letters of the consecutive characters \a to \r.
+constexpr std::string_view control_letters = "abtnvfr";
 
 // Controls, format characters, separators, surrogates and private use above ASCII, first to last.
 constexpr std::array<std::pair<std::uint32_t, std::uint32_t>, 24> unprintable{{
@@ -28,32 +26,10 @@ void hex_digits(std::string& out, std::uint32_t value, int count) {
 }
 
 void escape(std::string& out, std::uint32_t rune) {
-    switch (rune) {
-        case '\a':
-            out += "\\a";
-            return;
-        case '\b':
-            out += "\\b";
-            return;
-        case '\f':
-            out += "\\f";
-            return;
-        case '\n':
-            out += "\\n";
-            return;
-        case '\r':
-            out += "\\r";
-            return;
-        case '\t':
-            out += "\\t";
-            return;
-        case '\v':
-            out += "\\v";
-            return;
-        default:
-            break;
-    }
-    if (rune < ' ' || rune == 0x7F) {
+    if (rune >= '\a' && rune <= '\r') {
+        out += '\\';
+        out += control_letters[rune - '\a'];
+    } else if (rune < ' ' || rune == 0x7F) {
         out += "\\x";
         hex_digits(out, rune, 2);
     } else if (rune < 0x10000) {
@@ -71,42 +47,19 @@ bool is_html(std::uint32_t rune) noexcept {
 
 // What stands behind the backslash; 0: there is no short form.
 char short_form(std::uint32_t rune, JsonDialect dialect) noexcept {
-    switch (rune) {
-        case '"':
-        case '\\':
-            return static_cast<char>(rune);
-        case '\n':
-            return 'n';
-        case '\r':
-            return 'r';
-        case '\t':
-            return 't';
-        case '\b':
-            return dialect == JsonDialect::encoder ? 'b' : '\0';
-        case '\f':
-            return dialect == JsonDialect::encoder ? 'f' : '\0';
-        default:
-            return '\0';
-    }
+    if (rune == '"' || rune == '\\') return static_cast<char>(rune);
+    const bool encoder_only = dialect == JsonDialect::encoder && (rune == '\b' || rune == '\f');
+    return rune == '\n' || rune == '\r' || rune == '\t' || encoder_only ? control_letters[rune - '\a'] : '\0';
 }
 
 }  // namespace
 
 Rune first_rune(std::string_view text) noexcept {
-    const auto lead = static_cast<unsigned char>(text.front());
-    if (lead < 0x80) return {lead, 1, true};
-
-    const std::size_t size = lead >= 0xF0 ? 4 : lead >= 0xE0 ? 3 : 2;
-    constexpr std::array<std::uint32_t, 5> smallest{0, 0, 0x80, 0x800, 0x10000};
-    if (lead < 0xC2 || lead > 0xF4 || text.size() < size) return {};
-    std::uint32_t value = lead & (0xFFU >> (size + 1));
-    for (std::size_t i = 1; i < size; ++i) {
-        if (!is_continuation(text[i])) return {};
-        value = (value << 6U) | (static_cast<unsigned char>(text[i]) & 0x3FU);
-    }
-    const bool surrogate = value >= 0xD800 && value <= 0xDFFF;
-    if (value < smallest[size] || value > 0x10FFFF || surrogate) return {};
-    return {value, size, true};
+    namespace utf = boost::locale::utf;
+    auto end = text.begin();
+    const auto value = utf::utf_traits<char>::decode(end, text.end());
+    if (value == utf::illegal || value == utf::incomplete) return {};
+    return {value, static_cast<std::size_t>(end - text.begin()), true};
 }
 
 bool is_printable(std::uint32_t rune) noexcept {
@@ -114,12 +67,6 @@ bool is_printable(std::uint32_t rune) noexcept {
     if (rune == 0x7F) return false;
     return std::ranges::none_of(
         unprintable, [rune](const auto& range) { return rune >= range.first && rune <= range.second; });
-}
-
-bool is_space(std::uint32_t rune) noexcept {
-    if (rune == ' ' || (rune >= '\t' && rune <= '\r') || rune == 0x85 || rune == 0xA0) return true;
-    return rune == 0x1680 || (rune >= 0x2000 && rune <= 0x200A) || rune == 0x2028 || rune == 0x2029 ||
-           rune == 0x202F || rune == 0x205F || rune == 0x3000;
 }
 
 void go_quote(std::string& out, std::string_view text) {
@@ -132,7 +79,7 @@ void go_quote(std::string& out, std::string_view text) {
         } else if (rune.value == '"' || rune.value == '\\') {
             out += '\\';
             out += static_cast<char>(rune.value);
-        } else if (rune.value == replacement || is_printable(rune.value)) {
+        } else if (is_printable(rune.value)) {
             out += text.substr(0, rune.size);
         } else {
             escape(out, rune.value);

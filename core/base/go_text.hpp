@@ -19,8 +19,6 @@ struct Rune {
 /// As Go's unicode.IsPrint: neither control nor format character, no blank but the plain space. Code points
 /// that Unicode has not assigned count as printable here, because their list changes with every edition.
 [[nodiscard]] bool is_printable(std::uint32_t rune) noexcept;
-/// As Go's unicode.IsSpace.
-[[nodiscard]] bool is_space(std::uint32_t rune) noexcept;
 
 /// As Go's strconv.Quote; the form with `out` appends.
 void go_quote(std::string& out, std::string_view text);

@@ -1,38 +1,21 @@
 #include "core/base/hex.hpp"
 
+#include <boost/algorithm/hex.hpp>
+#include <iterator>
+
+#include "core/base/text.hpp"
+
 namespace conductor {
-namespace {
-
-void append_digits(std::string& out, std::span<const std::uint8_t> bytes) {
-    constexpr std::string_view digits = "0123456789abcdef";
-    for (const auto byte : bytes) {
-        out.push_back(digits[byte >> 4U]);
-        out.push_back(digits[byte & 15U]);
-    }
-}
-
-int digit(char c) {
-    if (c >= '0' && c <= '9') return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
-}
-
-}  // namespace
 
 std::string hex(std::span<const std::uint8_t> bytes) {
     std::string out;
     out.reserve(2 * bytes.size());
-    append_digits(out, bytes);
+    boost::algorithm::hex_lower(bytes.begin(), bytes.end(), std::back_inserter(out));
     return out;
 }
 
 std::string hex_with_prefix(std::span<const std::uint8_t> bytes) {
-    std::string out;
-    out.reserve(2 + 2 * bytes.size());
-    out = "0x";
-    append_digits(out, bytes);
-    return out;
+    return "0x" + hex(bytes);
 }
 
 std::optional<std::vector<std::uint8_t>> from_hex(std::string_view text) {
@@ -42,8 +25,8 @@ std::optional<std::vector<std::uint8_t>> from_hex(std::string_view text) {
     std::vector<std::uint8_t> out;
     out.reserve(text.size() / 2);
     for (std::size_t i = 0; i < text.size(); i += 2) {
-        const int high = digit(text[i]);
-        const int low = digit(text[i + 1]);
+        const int high = text::hex_digit(text[i]);
+        const int low = text::hex_digit(text[i + 1]);
         if (high < 0 || low < 0) return std::nullopt;
         out.push_back(static_cast<std::uint8_t>(high * 16 + low));
     }

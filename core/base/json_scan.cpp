@@ -2,25 +2,23 @@
 
 #include <array>
 #include <bit>
+#include <bitset>
+#include <boost/locale/utf.hpp>
 #include <cstring>
+#include <iterator>
 
 #include "core/base/check.hpp"
+#include "core/base/go_text.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::json {
 namespace {
 
+using text::hex_digit;
+using text::is_digit;
+
 bool is_blank(char c) noexcept {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
-}
-bool is_digit(char c) noexcept {
-    return c >= '0' && c <= '9';
-}
-
-int hex_digit(char c) noexcept {
-    if (is_digit(c)) return c - '0';
-    if (c >= 'a' && c <= 'f') return c - 'a' + 10;
-    if (c >= 'A' && c <= 'F') return c - 'A' + 10;
-    return -1;
 }
 
 // Skips bytes that mean nothing inside a string, eight at a time: a payload is almost nothing but such
@@ -145,7 +143,7 @@ private:
     }
 
     bool after_value(State& state) noexcept {
-        const bool object = in_object();
+        const bool object = objects_[depth_ - 1];
         if (take(',')) {
             state = object ? State::key : State::value;
             return true;
@@ -156,10 +154,7 @@ private:
     bool push(State& state, bool object) noexcept {
         if (depth_ == limit_) return fail(ScanErrc::depth);
         ++at_;
-        const auto bit = std::uint64_t{1} << (depth_ % 64);
-        auto& word = objects_[depth_ / 64];
-        word = object ? word | bit : word & ~bit;
-        ++depth_;
+        objects_[depth_++] = object;
         state = object ? State::first_key : State::first_element;
         return true;
     }
@@ -168,7 +163,6 @@ private:
         state = depth_ == 0 ? State::done : State::after_value;
         return true;
     }
-    bool in_object() const noexcept { return (objects_[(depth_ - 1) / 64] >> ((depth_ - 1) % 64) & 1U) != 0; }
 
     bool literal(std::string_view word) noexcept {
         for (const char c : word) {
@@ -220,7 +214,7 @@ private:
     std::size_t limit_;
     std::size_t depth_{0};
     ScanErrc code_{ScanErrc::syntax};
-    std::array<std::uint64_t, max_depth / 64 + 1> objects_;  // each bit is written before it is read
+    std::bitset<max_depth> objects_;  // for each open container: object (true) or array
 };
 
 // The functions below walk text that the scanner let pass, so they need no end: the bracket ends them.
@@ -293,30 +287,18 @@ public:
 
     char32_t next() noexcept {
         if (*at_ == '\\') return escape();
-        const auto lead = static_cast<unsigned char>(*at_);
-        return lead < 0x80 ? static_cast<char32_t>(*at_++) : multi_byte(lead);
+        const auto rune = first_rune({at_, end_});  // as in Go, each invalid byte becomes one U+FFFD
+        at_ += rune.size;
+        return rune.value;
     }
 
 private:
     char32_t escape() noexcept {
         const char letter = at_[1];
         at_ += 2;
-        switch (letter) {
-            case 'b':
-                return U'\b';
-            case 'f':
-                return U'\f';
-            case 'n':
-                return U'\n';
-            case 'r':
-                return U'\r';
-            case 't':
-                return U'\t';
-            case 'u':
-                return utf16();
-            default:
-                return static_cast<char32_t>(letter);
-        }
+        if (letter == 'u') return utf16();
+        const auto control = std::string_view{"bfnrt"}.find(letter);
+        return static_cast<unsigned char>(control == std::string_view::npos ? letter : "\b\f\n\r\t"[control]);
     }
 
     // A high half takes the low half behind it along; any other surrogate stands for nothing.
@@ -339,46 +321,9 @@ private:
         return v;
     }
 
-    // Strict UTF-8; each byte that begins nothing valid is one replacement character, as in Go.
-    char32_t multi_byte(unsigned char lead) noexcept {
-        const int more = lead >= 0xC2 && lead < 0xE0   ? 1
-                         : lead >= 0xE0 && lead < 0xF0 ? 2
-                         : lead >= 0xF0 && lead < 0xF5 ? 3
-                                                       : 0;
-        ++at_;
-        if (more == 0 || end_ - at_ < more) return replacement;
-        char32_t v = lead & (0x3FU >> static_cast<unsigned>(more));
-        for (int i = 0; i < more; ++i) {
-            const auto byte = static_cast<unsigned char>(at_[i]);
-            if ((byte & 0xC0U) != 0x80U) return replacement;
-            v = v << 6U | (byte & 0x3FU);
-        }
-        constexpr std::array<char32_t, 4> least{0, 0x80, 0x800, 0x10000};
-        if (v < least[static_cast<std::size_t>(more)] || v > 0x10FFFF || is_surrogate(v)) return replacement;
-        at_ += more;
-        return v;
-    }
-
     const char* at_;
     const char* end_;
 };
-
-void append_utf8(std::string& out, char32_t c) {
-    const auto put = [&out](char32_t byte) { out.push_back(static_cast<char>(byte)); };
-    if (c < 0x80) return put(c);
-    if (c < 0x800) {
-        put(0xC0U | c >> 6U);
-    } else {
-        if (c < 0x10000) {
-            put(0xE0U | c >> 12U);
-        } else {
-            put(0xF0U | c >> 18U);
-            put(0x80U | (c >> 12U & 0x3FU));
-        }
-        put(0x80U | (c >> 6U & 0x3FU));
-    }
-    put(0x80U | (c & 0x3FU));
-}
 
 char32_t fold(char32_t c) noexcept {
     if (c >= U'A' && c <= U'Z') return c + (U'a' - U'A');
@@ -390,21 +335,8 @@ char32_t fold(char32_t c) noexcept {
 }  // namespace
 
 std::string_view kind_name(Kind kind) noexcept {
-    switch (kind) {
-        case Kind::null:
-            return "null";
-        case Kind::boolean:
-            return "bool";
-        case Kind::number:
-            return "number";
-        case Kind::string:
-            return "string";
-        case Kind::array:
-            return "array";
-        case Kind::object:
-            return "object";
-    }
-    return "null";
+    constexpr std::array names{"null", "bool", "number", "string", "array", "object"};
+    return names[static_cast<std::size_t>(kind)];
 }
 
 Result<RawValue, ScanError> first_value(std::string_view text, std::size_t depth) {
@@ -445,7 +377,8 @@ std::optional<RawValue> ElementCursor::next() noexcept {
 std::string unescape(std::string_view raw_string) {
     std::string out;
     out.reserve(raw_string.size());
-    for (CodePoints points{raw_string}; !points.done();) append_utf8(out, points.next());
+    for (CodePoints points{raw_string}; !points.done();)
+        boost::locale::utf::utf_traits<char>::encode(points.next(), std::back_inserter(out));
     return out;
 }
 

@@ -159,8 +159,6 @@ Result<std::uint16_t, ErrorText> HttpServer::bind() {
     auto error = listen_at(acceptor, *endpoint);
     const auto bound = error ? tcp::endpoint{} : acceptor.local_endpoint(error);
     if (!error) return bound.port();
-    error_code ignored;
-    acceptor.close(ignored);
     const auto wanted = shared_->options.address + ":" + std::to_string(shared_->options.port);
     return ErrorText{"failed to bind to address \"" + wanted + "\": listen tcp " + wanted +
                      ": bind: " + errno_words(error)};

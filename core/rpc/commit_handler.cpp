@@ -13,7 +13,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-std::string sentence_of(const control::CommitError& error) {
+std::string message_of(const control::CommitError& error) {
     return (error.from_state_machine ? "failed to apply payload envelope to FSM: "
                                      : "failed to apply payload envelope: ") +
            error.text;
@@ -46,7 +46,7 @@ asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope 
     if (!result) {
         error = "failed to apply payload envelope: request timed out";
     } else if (!*result) {
-        error = sentence_of(result->error());
+        error = message_of(result->error());
     }
     facts.took = now() - started;
     facts.error = error;
@@ -57,7 +57,7 @@ asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope 
 
 // Go decodes an argument, counts how many there are, and only then looks at what it has: one that cannot be
 // read is bad with a second behind it, too, one that means nothing is then one too many.
-asio::awaitable<Answer> CommitHandler::commit_json(std::optional<json::RawValue> params) {
+asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
     auto elements = positional(params);
     if (!elements) co_return elements.error();
     const auto first = *elements ? (*elements)->next() : std::nullopt;
@@ -66,18 +66,11 @@ asio::awaitable<Answer> CommitHandler::commit_json(std::optional<json::RawValue>
         const auto unreadable = given ? payload::decoding_refusal(first->raw) : std::nullopt;
         co_return unreadable ? rpc_error(*unreadable) : params_detail::too_many(1);
     }
-    std::optional<payload::Envelope> envelope;
-    Duration took{};
-    if (given) {
-        const auto started = now();
-        auto decoded = payload::envelope_from_json(first->raw, rules_.strictness);
-        if (!decoded) co_return rpc_error(decoded.error());
-        took = now() - started;
-        envelope = std::move(*decoded);
-    }
     if (!given) co_return rpc_error(payload::missing_payload_refusal());
-
-    observer_.payload_transcoded(took);
+    const auto started = now();
+    auto envelope = payload::envelope_from_json(first->raw, rules_.strictness);
+    if (!envelope) co_return rpc_error(envelope.error());
+    observer_.payload_transcoded(now() - started);
     const auto stored = co_await commit(std::move(*envelope), CommitVia::json);
     if (!stored) co_return stored.error();
     co_return std::string{"null"};

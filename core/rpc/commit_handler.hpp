@@ -31,7 +31,7 @@ public:
     boost::asio::awaitable<Result<void, RpcError>> commit(payload::Envelope envelope, CommitVia via);
 
     /// `conductor_commitUnsafePayload` by the exact decoder.
-    boost::asio::awaitable<Answer> commit_json(std::optional<json::RawValue> params);
+    boost::asio::awaitable<Answer> commit_json(Params params);
 
     /// The body of `POST /commit-unsafe-payload`.
     ///   errors  the message is the whole text of status 500

@@ -1,64 +1,53 @@
 #include "core/rpc/conductor_methods.hpp"
 
-#include "core/rpc/json_text.hpp"
+#include "core/base/json_write.hpp"
 
 namespace conductor::rpc {
 
 namespace {
 
-Answer json_bool(bool value) {
-    return std::string{value ? "true" : "false"};
+json::Object server_json(const std::string& id, const std::string& address, bool voter = true) {
+    return json::Object{}.add("id", id).add("addr", address).add("suffrage", voter ? 0 : 1);
 }
 
-std::string server_text(const std::string& id, const std::string& address, consensus::Suffrage suffrage) {
-    const int number = suffrage == consensus::Suffrage::voter ? 0 : 1;
-    return R"({"id":)" + json_string(id) + R"(,"addr":)" + json_string(address) + R"(,"suffrage":)" +
-           std::to_string(number) + "}";
-}
-
-std::string membership_text(const control::MembershipView& view) {
-    std::string servers{"null"};
-    if (view.known) {
-        servers = "[";
-        for (const auto& server : view.servers) {
-            if (servers.size() > 1) servers += ',';
-            servers += server_text(server.id.text(), server.address, server.suffrage);
-        }
-        servers += ']';
-    }
-    return R"({"servers":)" + servers + R"(,"version":)" + std::to_string(view.version.value()) + "}";
+json::Object membership_json(const control::MembershipView& view) {
+    json::Array servers;
+    for (const auto& server : view.servers)
+        servers.add(
+            server_json(server.id.text(), server.address, server.suffrage == consensus::Suffrage::voter));
+    return json::Object{}
+        .raw("servers", view.known ? servers.text() : "null")
+        .add("version", view.version.value());
 }
 
 }  // namespace
 
 void add_read_methods(MethodTable& table, const control::GroupView& group,
                       const control::ControlView& control) {
-    const auto read = Access::read;
-    table.add<>("conductor_active", read, [&] { return json_bool(!control.paused() && !control.stopped()); });
-    table.add<>("conductor_paused", read, [&] { return json_bool(control.paused()); });
-    table.add<>("conductor_stopped", read, [&] { return json_bool(control.stopped()); });
-    table.add<>("conductor_sequencerHealthy", read, [&] { return json_bool(control.sequencer_healthy()); });
-    table.add<>("conductor_leaderOverridden", read, [&] { return json_bool(control.leader_overridden()); });
-    table.add<>("conductor_leader", read,
-                [&] { return json_bool(control.leader_overridden() || group.holds_lease()); });
-    table.add<>("conductor_leaderWithID", read, [&]() -> Answer {
-        if (control.leader_overridden())
-            return server_text("N/A (Leader overridden)", "N/A", consensus::Suffrage::voter);
+    const auto add = [&table](const char* name, auto value) {
+        table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });
+    };
+    add("conductor_active", [&] { return !control.paused() && !control.stopped(); });
+    add("conductor_paused", [&] { return control.paused(); });
+    add("conductor_stopped", [&] { return control.stopped(); });
+    add("conductor_sequencerHealthy", [&] { return control.sequencer_healthy(); });
+    add("conductor_leaderOverridden", [&] { return control.leader_overridden(); });
+    add("conductor_leader", [&] { return control.leader_overridden() || group.holds_lease(); });
+    add("conductor_leaderWithID", [&] {
+        if (control.leader_overridden()) return server_json("N/A (Leader overridden)", "N/A");
         const auto leader = group.leader();
-        return server_text(leader.id.text(), leader.address, consensus::Suffrage::voter);
+        return server_json(leader.id.text(), leader.address);
     });
-    table.add<>("conductor_clusterMembership", read,
-                [&]() -> Answer { return membership_text(group.membership()); });
+    add("conductor_clusterMembership", [&] { return membership_json(group.membership()); });
 }
 
 void add_commit_method(MethodTable& table, CommitHandler& commits) {
-    table.add_raw(
-        "conductor_commitUnsafePayload", Access::write,
-        [&commits](const std::optional<json::RawValue>& params) { return commits.commit_json(params); });
+    table.add_raw("conductor_commitUnsafePayload", Access::write,
+                  [&commits](const Params& params) { return commits.commit_json(params); });
 }
 
 void add_server_methods(MethodTable& table, std::string version) {
-    table.add<>("health_status", Access::read, [text = json_string(version)]() -> Answer { return text; });
+    table.add<>("health_status", Access::read, [text = json::quote(version)]() -> Answer { return text; });
     table.add<>("rpc_modules", Access::read, [text = table.modules()]() -> Answer { return text; });
 }
 

@@ -18,8 +18,7 @@ RpcError invalid_request(std::string why = "invalid request") {
     return {code::invalid_request, std::move(why), {}};
 }
 
-// Subscriptions need a connection that can push; over HTTP there is none to subscribe on or from.
-/// Any text, or none.
+// HTTP cannot push notifications, so no subscription exists. The id is only checked to be a string or null.
 struct SubscriptionId {};
 
 params_detail::Refusal decode(const json::RawValue& value, SubscriptionId&) {
@@ -28,7 +27,7 @@ params_detail::Refusal decode(const json::RawValue& value, SubscriptionId&) {
            " into Go value of type rpc.ID";
 }
 
-RpcError unsubscribe(const std::optional<json::RawValue>& params) {
+RpcError unsubscribe(const Params& params) {
     const auto arguments = decode_params<SubscriptionId>(params);
     return arguments ? application_error("subscription not found") : arguments.error();
 }
@@ -78,14 +77,9 @@ asio::awaitable<Dispatcher::Outcome> Dispatcher::call(const Message& message, co
 
 asio::awaitable<Dispatcher::Outcome> Dispatcher::handle(const Message& message, const Caller& caller) const {
     const auto started = now();
-    Outcome outcome;
-    if (message.is_call() || message.is_notification()) {
-        outcome = co_await call(message, caller);
-    } else {
-        outcome = Outcome{invalid_request()};
-        outcome.label = {};
-    }
-    const auto id = message.has_valid_id() ? *message.id : std::string_view{"null"};
+    Outcome outcome{std::string_view{}, invalid_request()};
+    if (message.is_call() || message.is_notification()) outcome = co_await call(message, caller);
+    const auto id = message.response_id();
     std::string error;
     CallFacts facts;
     facts.method = outcome.label;
@@ -130,31 +124,22 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
     RpcAnswer answer;
     std::size_t items = 0;
     bool full = false;
-    const auto add = [&](const std::string& text) {
-        if (text.empty()) return;
-        answer.body += answer.body.empty() ? '[' : ',';
-        answer.body += text;
-    };
+    const RpcError too_large{code::too_large, "response too large", {}};
     while (const auto element = elements.next()) {
         if (++items > limits_.items) co_return transport_error(code::invalid_request, "batch too large");
         const auto message = read_message(*element);
         if (message.is_answer()) continue;
-        const auto id = message.has_valid_id() ? *message.id : std::string_view{"null"};
-        if (full || answer.from_transport) {
-            // As Go does once time or room ran out: what was not called is refused by name.
-            const RpcError too_large{code::too_large, "response too large", {}};
-            if (!message.is_notification()) add(error_text(id, full ? too_large : timed_out()));
-            continue;
+        // As in Go, once a limit of time or size is reached, each remaining call gets an error and is not run.
+        Outcome outcome;
+        if (!full && !answer.from_transport) {
+            outcome = co_await handle(message, caller);
+            answer.from_transport = outcome.late;
+            full = answer.body.size() + outcome.text.size() > limits_.answer_bytes;
         }
-        const auto outcome = co_await handle(message, caller);
-        answer.from_transport = outcome.late;
-        full = answer.body.size() + outcome.text.size() > limits_.answer_bytes;
-        if (!full) {
-            add(outcome.text);
-            continue;
-        }
-        const RpcError too_large{code::too_large, "response too large", {}};
-        add(error_text(id, too_large));
+        if (message.is_notification()) continue;
+        if (full || answer.from_transport)
+            outcome.text = error_text(message.response_id(), full ? too_large : timed_out());
+        answer.body.append(answer.body.empty() ? "[" : ",").append(outcome.text);
     }
     if (items == 0) co_return transport_error(code::invalid_request, "empty batch");
     if (answer.body.empty()) co_return answer;
@@ -164,11 +149,7 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
 }
 
 RpcAnswer transport_error(int error_code, std::string message) {
-    const RpcError error{error_code, std::move(message), {}};
-    RpcAnswer answer;
-    answer.body = error_text("null", error);
-    answer.from_transport = true;
-    return answer;
+    return {error_text("null", {error_code, std::move(message), {}}), true};
 }
 
 }  // namespace conductor::rpc

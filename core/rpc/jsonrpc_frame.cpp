@@ -1,6 +1,8 @@
 #include "core/rpc/jsonrpc_frame.hpp"
 
-#include "core/rpc/json_text.hpp"
+#include <boost/algorithm/string/replace.hpp>
+
+#include "core/base/json_write.hpp"
 
 namespace conductor::rpc {
 
@@ -24,9 +26,13 @@ void take_member(Message& message, const json::Member& member) {
     }
 }
 
-std::string opened(std::string_view id) {
-    std::string out{R"({"jsonrpc":"2.0","id":)"};
-    return out.append(escaped_token(id));
+// The id is echoed as it was written, except for the characters that Go's encoder always escapes.
+std::string response_start(std::string_view id) {
+    std::string out = R"({"jsonrpc":"2.0","id":)" + std::string{id};
+    if (!id.starts_with('"')) return out;
+    for (const auto* special : {"<", ">", "&", "\u2028", "\u2029"})
+        boost::algorithm::replace_all(out, special, json::quote(special).substr(1, 6));
+    return out;
 }
 
 }  // namespace
@@ -46,15 +52,17 @@ Message read_message(const json::RawValue& value) {
 }
 
 std::string result_text(std::string_view id, std::string_view result) {
-    return opened(id).append(R"(,"result":)").append(result).append("}");
+    auto out = response_start(id);
+    out.reserve(out.size() + result.size() +
+                32);  // also for newline and chunk end: a result can be a whole block
+    out.append(R"(,"result":)").append(result).append("}");
+    return out;
 }
 
 std::string error_text(std::string_view id, const RpcError& error) {
-    auto out = opened(id);
-    out.append(R"(,"error":{"code":)").append(std::to_string(error.code));
-    out.append(R"(,"message":)").append(json_string(error.message));
-    if (!error.data.empty()) out.append(R"(,"data":)").append(error.data);
-    return out.append("}}");
+    auto object = json::Object{}.add("code", error.code).add("message", error.message);
+    if (!error.data.empty()) object.raw("data", error.data);
+    return response_start(id) + R"(,"error":)" + object.text() + "}";
 }
 
 }  // namespace conductor::rpc

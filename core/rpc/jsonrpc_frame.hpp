@@ -43,6 +43,7 @@ struct Message {
     [[nodiscard]] bool has_valid_id() const noexcept {
         return id && !id->starts_with('{') && !id->starts_with('[');
     }
+    [[nodiscard]] std::string_view response_id() const noexcept { return has_valid_id() ? *id : "null"; }
     [[nodiscard]] bool is_call() const noexcept { return version_ok && has_valid_id() && !method.empty(); }
     [[nodiscard]] bool is_notification() const noexcept { return version_ok && !id && !method.empty(); }
     [[nodiscard]] bool is_answer() const noexcept {

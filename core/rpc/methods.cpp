@@ -3,7 +3,7 @@
 #include <set>
 
 #include "core/base/check.hpp"
-#include "core/rpc/json_text.hpp"
+#include "core/base/json_write.hpp"
 
 namespace conductor::rpc {
 
@@ -27,12 +27,9 @@ std::vector<std::string> MethodTable::names() const {
 std::string MethodTable::modules() const {
     std::set<std::string> names{"rpc"};
     for (const auto& [name, method] : methods_) names.insert(name.substr(0, name.find('_')));
-    std::string out{"{"};
-    for (const auto& name : names) {
-        if (out.size() > 1) out += ',';
-        out.append(json_string(name)).append(R"(:"1.0")");
-    }
-    return out + "}";
+    json::Object versions;
+    for (const auto& name : names) versions.add(name, "1.0");
+    return versions.text();
 }
 
 }  // namespace conductor::rpc

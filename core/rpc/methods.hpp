@@ -4,6 +4,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <cstdint>
 #include <functional>
 #include <map>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "core/rpc/params.hpp"
+#include "core/rpc/pending.hpp"
 
 namespace conductor::rpc {
 
@@ -22,15 +24,26 @@ using Answer = Result<std::string, RpcError>;
 enum class Access : std::uint8_t { read, write };
 
 struct Method {
+    using Coroutine = std::function<boost::asio::awaitable<Answer>(const Params&, std::string_view peer)>;
     Access access{Access::write};
-    std::function<Answer(const std::optional<json::RawValue>&)> now;
-    std::function<boost::asio::awaitable<Answer>(const std::optional<json::RawValue>&, std::string_view peer)>
-        later;  ///< if not `now`
+    std::function<Answer(const Params&)> now;
+    Coroutine later;  ///< used if `now` is empty
 };
 
 /// Ordinary failures.
 [[nodiscard]] inline RpcError application_error(std::string text) {
     return {code::application, std::move(text), {}};
+}
+
+/// For an operation that ends with a callback on another thread: calls `start` with that callback, waits for
+/// its value and converts it to an Answer.
+template <class Start, class T, class Converted>
+boost::asio::awaitable<Answer> answer_from_callback(Start start, Converted (*convert)(const T&)) {
+    const Pending<T> pending{co_await boost::asio::this_coro::executor};
+    start([pending](T result) { pending.give(std::move(result)); });
+    const auto value = co_await pending.wait();
+    if (!value) co_return application_error("request timed out");
+    co_return convert(*value);
 }
 
 class MethodTable {
@@ -43,13 +56,13 @@ public:
         Method method;
         method.access = access;
         if constexpr (std::is_same_v<std::invoke_result_t<F, Args...>, Answer>) {
-            method.now = [f = std::move(f)](const std::optional<json::RawValue>& params) -> Answer {
+            method.now = [f = std::move(f)](const Params& params) -> Answer {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) return arguments.error();
                 return std::apply(f, std::move(*arguments));
             };
         } else {
-            method.later = [f = std::move(f)](const std::optional<json::RawValue>& params,
+            method.later = [f = std::move(f)](const Params& params,
                                               std::string_view /*peer*/) -> boost::asio::awaitable<Answer> {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) co_return arguments.error();
@@ -62,22 +75,14 @@ public:
 
     /// For a method that reads its parameters itself.
     void add_raw(std::string name, Access access,
-                 std::function<boost::asio::awaitable<Answer>(const std::optional<json::RawValue>&)> f) {
+                 std::function<boost::asio::awaitable<Answer>(const Params&)> f) {
         add_asked(std::move(name), access,
-                  [f = std::move(f)](const std::optional<json::RawValue>& params, std::string_view /*peer*/) {
-                      return f(params);
-                  });
+                  [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
     }
 
     /// For a method that must know who asks: `peer` is `host:port`, valid until it has answered.
-    void add_asked(std::string name, Access access,
-                   std::function<boost::asio::awaitable<Answer>(const std::optional<json::RawValue>&,
-                                                                std::string_view peer)>
-                       f) {
-        Method method;
-        method.access = access;
-        method.later = std::move(f);
-        insert(std::move(name), std::move(method));
+    void add_asked(std::string name, Access access, Method::Coroutine f) {
+        insert(std::move(name), {access, {}, std::move(f)});
     }
 
     /// Null where there is none. Names are compared byte for byte.

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "core/base/text.hpp"
 #include "core/http/gzip.hpp"
 
 namespace conductor::rpc {
@@ -13,10 +14,8 @@ namespace {
 // How much `coding` is wanted, by name or by a star, as Go's metrics handler weighs it; -1: not spoken of.
 double weight_of(std::string_view accepted, std::string_view coding) {
     double weight = -1;
-    while (!accepted.empty()) {
-        auto one = accepted.substr(0, accepted.find(','));
-        accepted.remove_prefix(std::min(accepted.size(), one.size() + 1));
-        while (one.starts_with(' ') || one.starts_with('\t')) one.remove_prefix(1);
+    for (const auto item : text::split(accepted, ',')) {
+        const auto one = text::trim(item);
         const auto name = one.substr(0, one.find_first_of("; \t"));
         if (name != coding && name != "*") continue;
         const auto q = one.find("q=");
@@ -40,9 +39,7 @@ http::Admission MetricsRoute::admit(const http::RequestHead& head) {
         response.body = http::gzip(response.body);
         response.fields.emplace_back("Content-Encoding", "gzip");
     }
-    http::Admission admission;
-    admission.at_once = std::move(response);
-    return admission;
+    return {std::move(response)};
 }
 
 boost::asio::awaitable<http::HttpResponse> MetricsRoute::answer(http::HttpRequest&) {

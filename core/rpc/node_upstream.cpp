@@ -2,7 +2,7 @@
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <limits>
+#include <utility>
 
 #include "core/base/go_text.hpp"
 
@@ -14,19 +14,11 @@ namespace {
 
 RpcError error_of(const http::RpcFailure& failure, const http::Endpoint& node) {
     using Kind = http::RpcFailure::Kind;
-    switch (failure.kind) {
-        case Kind::remote: {
-            using Limits = std::numeric_limits<int>;
-            const bool fits = failure.code >= Limits::min() && failure.code <= Limits::max();
-            return {fits ? static_cast<int>(failure.code) : code::application, failure.message, failure.data};
-        }
-        case Kind::transport:
-            // As Go's url.Error.
-            return application_error("Post " + go_quote(node.shown()) + ": " + failure.message);
-        case Kind::status:
-        case Kind::no_answer:
-            break;
-    }
+    if (failure.kind == Kind::remote)
+        return {std::in_range<int>(failure.code) ? static_cast<int>(failure.code) : code::application,
+                failure.message, failure.data};
+    if (failure.kind == Kind::transport)  // the format of Go's url.Error
+        return application_error("Post " + go_quote(node.shown()) + ": " + failure.message);
     return application_error(failure.message);
 }
 

@@ -1,12 +1,11 @@
 #include "core/rpc/operator_methods.hpp"
 
 #include <algorithm>
-#include <boost/asio/this_coro.hpp>
 #include <utility>
 
 #include "core/base/hex.hpp"
-#include "core/rpc/json_text.hpp"
-#include "core/rpc/pending.hpp"
+#include "core/base/json_write.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::rpc {
 
@@ -21,22 +20,19 @@ namespace {
 
 using Begin = std::function<void(OperatorDone)>;
 using Version = std::optional<std::uint64_t>;
-using Params = std::optional<json::RawValue>;
 
-/// What is said where the caller's time ends first, and which outcome counts as success here.
-struct Wording {
-    std::string late{"request timed out"};
-    std::string harmless;
-};
+Answer null_or_error(const std::string& error) {
+    if (!error.empty()) return application_error(error);
+    return std::string{"null"};
+}
 
-asio::awaitable<Answer> outcome_of(Begin begin, Wording wording) {
-    const Pending<std::string> pending{co_await asio::this_coro::executor};
-    auto done = [pending](std::string error) { pending.give(std::move(error)); };
-    begin(std::move(done));
-    const auto error = co_await pending.wait();
-    if (!error) co_return application_error(std::move(wording.late));
-    if (!error->empty() && *error != wording.harmless) co_return application_error(*error);
-    co_return std::string{"null"};
+// op-conductor reports success for `conductor_transferLeader` on a follower, although nothing happens.
+Answer null_on_follower(const std::string& error) {
+    return null_or_error(error == "node is not the leader" ? "" : error);
+}
+
+asio::awaitable<Answer> outcome_of(Begin begin) {
+    return answer_from_callback(std::move(begin), &null_or_error);
 }
 
 /// Longer than anybody keeps an override on purpose, and far from where seconds overflow.
@@ -68,16 +64,13 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, Params params,
     if (const auto refused = read_override(params, order)) co_return *refused;
     order.by = std::move(by);
     Begin begin = [&control, order](OperatorDone done) { control.override_leader(order, std::move(done)); };
-    Wording wording;
-    co_return co_await outcome_of(std::move(begin), std::move(wording));
+    co_return co_await outcome_of(std::move(begin));
 }
 
 asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string by) {
     if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
     Begin begin = [&control, by](OperatorDone done) { control.pause(by, std::move(done)); };
-    Wording wording;
-    wording.late = "timeout to pause conductor";
-    co_return co_await outcome_of(std::move(begin), std::move(wording));
+    co_return co_await outcome_of(std::move(begin));
 }
 
 asio::awaitable<Answer> reset_head(GroupOperator& group, Params params) {
@@ -90,37 +83,25 @@ asio::awaitable<Answer> reset_head(GroupOperator& group, Params params) {
         co_return params_detail::invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
     std::ranges::copy(*bytes, hash.bytes.begin());
     Begin begin = [&group, hash](OperatorDone done) { group.reset_head(hash, std::move(done)); };
-    Wording wording;
-    co_return co_await outcome_of(std::move(begin), std::move(wording));
+    co_return co_await outcome_of(std::move(begin));
 }
 
-std::string names_json(const std::vector<std::string>& names) {
-    std::string out;
-    for (const auto& name : names) out += (out.empty() ? "" : ",") + json_string(name);
-    return '[' + out + ']';
-}
-
-asio::awaitable<Answer> reload(control::ConfigReloader& reloader) {
-    const Pending<control::ReloadReport> pending{co_await asio::this_coro::executor};
-    auto done = [pending](control::ReloadReport report) { pending.give(std::move(report)); };
-    reloader.reload(std::move(done));
-    const auto report = co_await pending.wait();
-    if (!report) co_return application_error("request timed out");
-    std::string problems;
-    for (const auto& problem : report->problems) problems += (problems.empty() ? "" : "; ") + problem;
-    if (!problems.empty()) co_return application_error("reload refused: " + problems);
-    co_return R"({"reloaded":)" + names_json(report->reloaded) + R"(,"kept":)" + names_json(report->kept) +
-        R"(,"needsRestart":)" + names_json(report->needs_restart) + R"(,"options":)" +
-        names_json(report->options) + "}";
+Answer reload_answer(const control::ReloadReport& report) {
+    if (!report.problems.empty())
+        return application_error("reload refused: " + text::join(report.problems, "; "));
+    return json::Object{}
+        .add("reloaded", report.reloaded)
+        .add("kept", report.kept)
+        .add("needsRestart", report.needs_restart)
+        .add("options", report.options)
+        .text();
 }
 
 asio::awaitable<Answer> change(GroupOperator& group, MemberChange what, std::string id, std::string address,
                                Version version) {
-    const LogIndex known{version.value_or(0)};
-    return outcome_of(
-        [&group, request = control::ChangeRequest{what, ServerId{std::move(id)}, std::move(address), known}](
-            OperatorDone done) { group.change(request, std::move(done)); },
-        {});
+    control::ChangeRequest request{what, ServerId{std::move(id)}, std::move(address),
+                                   LogIndex{version.value_or(0)}};
+    return outcome_of(std::bind_front(&GroupOperator::change, &group, std::move(request)));
 }
 
 }  // namespace
@@ -130,23 +111,23 @@ void add_control_methods(MethodTable& table, ControlOperator& control) {
     table.add_asked("conductor_pause", write, [&control](const Params& params, std::string_view peer) {
         return pause(control, params, std::string{peer});
     });
-    table.add<>("conductor_resume", write, [&control] {
-        return outcome_of([&control](OperatorDone done) { control.resume(std::move(done)); },
-                          {"timeout to resume conductor", {}});
-    });
-    table.add<>("conductor_stop", write, [&control] {
-        return outcome_of([&control](OperatorDone done) { control.stop(std::move(done)); }, {});
-    });
-    table.add<>("conductor_waivePeerCheck", write, [&control] {
-        return outcome_of([&control](OperatorDone done) { control.waive_peer_check(std::move(done)); }, {});
-    });
+    const auto add = [&](const char* name, auto operation) {
+        table.add<>(name, write,
+                    [&control, operation] { return outcome_of(std::bind_front(operation, &control)); });
+    };
+    add("conductor_resume", &ControlOperator::resume);
+    add("conductor_stop", &ControlOperator::stop);
+    add("conductor_waivePeerCheck", &ControlOperator::waive_peer_check);
     table.add_asked("conductor_overrideLeader", write, [&control](const Params& params, std::string_view peer) {
         return override_leader(control, params, std::string{peer});
     });
 }
 
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {
-    table.add<>("conductor_reload", Access::write, [&reloader] { return reload(reloader); });
+    table.add<>("conductor_reload", Access::write, [&reloader] {
+        return answer_from_callback([&reloader](auto done) { reloader.reload(std::move(done)); },
+                                    &reload_answer);
+    });
 }
 
 void add_config_method(MethodTable& table, std::string effective) {
@@ -173,18 +154,16 @@ void add_group_methods(MethodTable& table, GroupOperator& group) {
         table.add<Text, Version>(name, write, [&group, changed = what](Text id, Version version) {
             return change(group, changed, std::move(id), {}, version);
         });
-    // Go swallows this one refusal: a follower has done nothing, and says null.
     table.add<>("conductor_transferLeader", write, [&group] {
-        return outcome_of([&group](OperatorDone done) { group.transfer(std::nullopt, {}, std::move(done)); },
-                          {"leadership transfer timeout", "node is not the leader"});
+        Begin begin = [&group](OperatorDone done) { group.transfer(std::nullopt, {}, std::move(done)); };
+        return answer_from_callback(std::move(begin), &null_on_follower);
     });
     // Operators' documents show three arguments; the third says nothing (3.4.6).
     table.add<Text, Text, std::optional<json::RawValue>>(
         "conductor_transferLeaderToServer", write,
         [&group](Text id, Text address, const std::optional<json::RawValue>&) {
-            return outcome_of([&group, target = ServerId{std::move(id)}, address = std::move(address)](
-                                  OperatorDone done) { group.transfer(target, address, std::move(done)); },
-                              {"leadership transfer timeout", {}});
+            return outcome_of(
+                std::bind_front(&GroupOperator::transfer, &group, ServerId{std::move(id)}, std::move(address)));
         });
 }
 

@@ -1,8 +1,9 @@
 #include "core/rpc/params.hpp"
 
-#include <charconv>
 #include <cmath>
 #include <cstdlib>
+
+#include "core/base/text.hpp"
 
 namespace conductor::rpc {
 
@@ -34,11 +35,10 @@ Refusal decode(const json::RawValue& value, std::string& into) {
 Refusal decode(const json::RawValue& value, std::uint64_t& into) {
     if (value.kind == json::Kind::null) return std::nullopt;
     if (value.kind != json::Kind::number) return mismatch(json::kind_name(value.kind), "uint64");
-    const auto* const end = value.raw.data() + value.raw.size();
-    const auto [used, error] = std::from_chars(value.raw.data(), end, into);
-    if (error == std::errc{} && used == end) return std::nullopt;
-    into = 0;
-    return mismatch("number " + std::string{value.raw}, "uint64");
+    const auto number = text::to_integer<std::uint64_t>(value.raw);
+    if (!number) return mismatch("number " + std::string{value.raw}, "uint64");
+    into = *number;
+    return std::nullopt;
 }
 
 Refusal decode(const json::RawValue& value, json::RawValue& into) {
@@ -64,7 +64,7 @@ RpcError too_many(std::size_t most) {
 
 }  // namespace params_detail
 
-Result<std::optional<json::ElementCursor>, RpcError> positional(const std::optional<json::RawValue>& params) {
+Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params) {
     if (!params || params->kind == json::Kind::null) return std::optional<json::ElementCursor>{};
     // Go reads the token first, and has no float for this one.
     if (params->kind == json::Kind::number &&

@@ -12,6 +12,9 @@
 
 namespace conductor::rpc {
 
+/// The `params` member of a request, if it has one.
+using Params = std::optional<json::RawValue>;
+
 namespace params_detail {
 
 /// The text behind `invalid argument N: `, or nothing.
@@ -49,29 +52,22 @@ std::optional<RpcError> take(std::optional<json::ElementCursor>& elements, std::
     return std::nullopt;
 }
 
-template <class Tuple, std::size_t... Index>
-std::optional<RpcError> take_all(std::optional<json::ElementCursor>& elements, Tuple& into,
-                                 std::index_sequence<Index...> /*indices*/) {
-    std::optional<RpcError> refused;
-    (void)((refused = take(elements, Index, std::get<Index>(into)), refused.has_value()) || ...);
-    return refused;
-}
-
 }  // namespace params_detail
 
 /// Whether params are an array, or nothing at all.
 ///   errors  −32602 `non-array args`
-[[nodiscard]] Result<std::optional<json::ElementCursor>, RpcError> positional(
-    const std::optional<json::RawValue>& params);
+[[nodiscard]] Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params);
 
 template <class... Args>
-[[nodiscard]] Result<std::tuple<Args...>, RpcError> decode_params(const std::optional<json::RawValue>& params) {
+[[nodiscard]] Result<std::tuple<Args...>, RpcError> decode_params(const Params& params) {
     auto elements = positional(params);
     if (!elements) return elements.error();
     std::tuple<Args...> arguments{};
-    if (auto refused =
-            params_detail::take_all(*elements, arguments, std::make_index_sequence<sizeof...(Args)>{}))
-        return *refused;
+    std::optional<RpcError> refused;
+    [[maybe_unused]] std::size_t index = 0;
+    std::apply([&](auto&... into) { (void)((refused = params_detail::take(*elements, index++, into)) || ...); },
+               arguments);
+    if (refused) return *refused;
     if (*elements && (*elements)->next()) return params_detail::too_many(sizeof...(Args));
     return arguments;
 }

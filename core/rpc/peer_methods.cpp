@@ -1,11 +1,9 @@
 #include "core/rpc/peer_methods.hpp"
 
-#include <boost/asio/this_coro.hpp>
-#include <utility>
+#include <functional>
 
+#include "core/base/json_write.hpp"
 #include "core/peer_status/status_json.hpp"
-#include "core/rpc/json_text.hpp"
-#include "core/rpc/pending.hpp"
 
 namespace conductor::rpc {
 
@@ -17,21 +15,21 @@ using control::HealthReport;
 
 namespace {
 
-std::string milliseconds(const std::optional<std::chrono::nanoseconds>& span) {
-    if (!span) return "null";
-    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(*span).count());
+std::optional<std::int64_t> milliseconds(const std::optional<std::chrono::nanoseconds>& span) {
+    if (!span) return std::nullopt;
+    return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
 }
 
-std::string text_or_null(std::string_view text) {
-    return text.empty() ? std::string{"null"} : json_string(text);
+std::optional<std::string_view> unless_empty(std::string_view text) {
+    return text.empty() ? std::nullopt : std::optional{text};
 }
 
-std::string_view word_of(const control::HealthStatus& verdict) {
+std::string_view name_of(const control::HealthStatus& verdict) {
     if (!verdict.healthy) return "unhealthy";
     return verdict.degraded ? "degraded" : "healthy";
 }
 
-std::string_view word_of(FaultClass fault) {
+std::string_view name_of(FaultClass fault) {
     switch (fault) {
         case FaultClass::hard:
             return "hard";
@@ -51,65 +49,57 @@ std::string_view word_of(FaultClass fault) {
     return {};
 }
 
-std::string check_json(const HealthReport::Check& check) {
+json::Object check_json(const HealthReport::Check& check) {
     const auto& report = check.report;
     const bool faulty = report.status == CheckStatus::unhealthy || report.status == CheckStatus::degraded;
-    return R"({"instance":)" + json_string(report.instance) + R"(,"plugin":)" + text_or_null(check.plugin) +
-           R"(,"role":)" + (report.role == CheckRole::gate ? R"("gate")" : R"("advice")") + R"(,"verdict":)" +
-           text_or_null(control::to_text(report.status)) + R"(,"class":)" +
-           (faulty ? text_or_null(word_of(report.fault)) : std::string{"null"}) + R"(,"reason":)" +
-           text_or_null(report.reason) + R"(,"detail":)" + text_or_null(report.detail) + R"(,"sinceUnixMs":)" +
-           milliseconds(check.since) + R"(,"tookMs":)" + milliseconds(report.took) + "}";
+    return json::Object{}
+        .add("instance", report.instance)
+        .add("plugin", unless_empty(check.plugin))
+        .add("role", report.role == CheckRole::gate ? "gate" : "advice")
+        .add("verdict", unless_empty(control::to_text(report.status)))
+        .add("class", unless_empty(faulty ? name_of(report.fault) : ""))
+        .add("reason", unless_empty(report.reason))
+        .add("detail", unless_empty(report.detail))
+        .add("sinceUnixMs", milliseconds(check.since))
+        .add("tookMs", milliseconds(report.took));
 }
 
 std::string plugins_json(const std::vector<control::PluginRow>& rows) {
-    std::string out;
+    json::Array all;
     for (const auto& row : rows)
-        out += (out.empty() ? R"({"instance":)" : R"(,{"instance":)") + json_string(row.instance) +
-               R"(,"id":)" + json_string(row.id) + R"(,"kind":)" + json_string(row.kind) + R"(,"version":)" +
-               json_string(row.version) + R"(,"abi":)" + json_string(row.abi) + R"(,"path":)" +
-               json_string(row.path) + R"(,"state":)" + json_string(row.state) + "}";
-    return '[' + out + ']';
-}
-
-template <class T>
-asio::awaitable<Answer> answered(std::function<void(std::function<void(T)>)> ask,
-                                 std::string (*text)(const T&)) {
-    const Pending<T> pending{co_await asio::this_coro::executor};
-    auto done = [pending](T value) { pending.give(std::move(value)); };
-    ask(std::move(done));
-    const auto value = co_await pending.wait();
-    if (!value) co_return application_error("request timed out");
-    co_return text(*value);
+        all.add(json::Object{}
+                    .add("instance", row.instance)
+                    .add("id", row.id)
+                    .add("kind", row.kind)
+                    .add("version", row.version)
+                    .add("abi", row.abi)
+                    .add("path", row.path)
+                    .add("state", row.state));
+    return all.text();
 }
 
 }  // namespace
 
 std::string report_json(const HealthReport& report) {
-    std::string checks;
-    for (const auto& check : report.checks) checks += (checks.empty() ? "" : ",") + check_json(check);
-    return R"({"verdict":)" + (report.since ? json_string(word_of(report.verdict)) : std::string{"null"}) +
-           R"(,"sinceUnixMs":)" + milliseconds(report.since) + R"(,"checks":[)" + checks + "]}";
+    json::Array checks;
+    for (const auto& check : report.checks) checks.add(check_json(check));
+    return json::Object{}
+        .add("verdict", unless_empty(report.since ? name_of(report.verdict) : ""))
+        .add("sinceUnixMs", milliseconds(report.since))
+        .add("checks", checks)
+        .text();
 }
 
 void add_peer_methods(MethodTable& table, control::StatusProvider& node_status) {
-    const auto read = Access::read;
-    table.add<>("conductor_peerStatus", read, [&node_status] {
-        return answered<peer_status::Status>(
-            [&node_status](auto done) { node_status.own_status(std::move(done)); }, &peer_status::status_json);
-    });
-    table.add<>("conductor_peers", read, [&node_status] {
-        return answered<peer_status::View>([&node_status](auto done) { node_status.peers(std::move(done)); },
-                                           &peer_status::table_json);
-    });
-    table.add<>("conductor_healthReport", read, [&node_status] {
-        return answered<HealthReport>([&node_status](auto done) { node_status.health(std::move(done)); },
-                                      &report_json);
-    });
-    table.add<>("conductor_plugins", read, [&node_status] {
-        return answered<std::vector<control::PluginRow>>(
-            [&node_status](auto done) { node_status.plugins(std::move(done)); }, &plugins_json);
-    });
+    const auto add = [&](const char* name, auto query, auto to_json) {
+        table.add<>(name, Access::read, [start = std::bind_front(query, &node_status), to_json] {
+            return answer_from_callback(start, to_json);
+        });
+    };
+    add("conductor_peerStatus", &control::StatusProvider::own_status, &peer_status::status_json);
+    add("conductor_peers", &control::StatusProvider::peers, &peer_status::table_json);
+    add("conductor_healthReport", &control::StatusProvider::health, &report_json);
+    add("conductor_plugins", &control::StatusProvider::plugins, &plugins_json);
 }
 
 }  // namespace conductor::rpc

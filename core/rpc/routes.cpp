@@ -4,11 +4,11 @@
 #include <array>
 
 #include "core/base/go_text.hpp"
+#include "core/base/json_write.hpp"
 #include "core/http/cors.hpp"
 #include "core/http/gzip.hpp"
 #include "core/http/media_type.hpp"
 #include "core/http/url_path.hpp"
-#include "core/rpc/json_text.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/deadline.hpp"
 
@@ -31,11 +31,7 @@ bool is_json(const std::optional<std::string>& content_type) {
 }
 
 http::HttpResponse json_response(int status, std::string body) {
-    http::HttpResponse response;
-    response.status = status;
-    response.fields.emplace_back("Content-Type", "application/json");
-    response.body = std::move(body);
-    return response;
+    return {status, {{"Content-Type", "application/json"}}, std::move(body)};
 }
 
 // Go's redirect carries a link for people, for the two verbs that people use.
@@ -71,15 +67,11 @@ void compress(http::HttpResponse& response, const http::RequestHead& head) {
 }
 
 http::Admission at_once(http::HttpResponse response) {
-    http::Admission admission;
-    admission.at_once = std::move(response);
-    return admission;
+    return {std::move(response)};
 }
 
 http::Admission up_to(std::size_t limit) {
-    http::Admission admission;
-    admission.body_limit = limit;
-    return admission;
+    return {std::nullopt, limit};
 }
 
 bool is_status_path(std::string_view path) {
@@ -119,7 +111,7 @@ http::Admission Routes::admit(const http::RequestHead& head) {
 
 http::HttpResponse Routes::probe(const http::RequestHead& head) const {
     if (head.path.starts_with("/healthz"))
-        return json_response(200, R"({"version":)" + json_string(options_.version) + "}\n");
+        return json_response(200, R"({"version":)" + json::quote(options_.version) + "}\n");
     if (head.path.starts_with("/livez")) return json_response(200, "{\"live\":true}\n");
     if (head.path.starts_with("/leaderz")) {
         const bool leader = leads();
@@ -127,24 +119,21 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
     }
     const auto why = parts_.control.stopped() ? std::string{"stopped"} : parts_.group.not_ready();
     if (why.empty()) return json_response(200, "{\"ready\":true}\n");
-    return json_response(503, R"({"ready":false,"why":)" + json_string(why) + "}\n");
+    return json_response(503, R"({"ready":false,"why":)" + json::quote(why) + "}\n");
 }
 
 // In the order of Go: the dumb health check, then method, length, content type.
 http::Admission Routes::admit_rpc(const http::RequestHead& head) {
-    const auto refuse = [&](int status, std::string_view text) {
-        auto response = http::text_response(status, text);
+    const auto respond = [&](http::HttpResponse response) {
         http::add_cors_fields(response, head);
         compress(response, head);
         return at_once(std::move(response));
     };
+    const auto refuse = [&](int status, std::string_view text) {
+        return respond(http::text_response(status, text));
+    };
     if (auto preflight = http::preflight_answer(head)) return at_once(std::move(*preflight));
-    if (head.method == "GET" && !head.has_body() && head.query.empty()) {
-        http::HttpResponse response;
-        http::add_cors_fields(response, head);
-        compress(response, head);
-        return at_once(std::move(response));
-    }
+    if (head.method == "GET" && !head.has_body() && head.query.empty()) return respond({});
     if (head.method == "PUT" || head.method == "DELETE") return refuse(405, "method not allowed");
     if (head.content_length > options_.json_body_limit) {
         parts_.observer.body_refused(head.content_length, options_.json_body_limit);

@@ -28,6 +28,7 @@ error_code listen_at(tcp::acceptor& acceptor, tcp::endpoint place) {
     if (!error) acceptor.set_option(tcp::acceptor::reuse_address{true}, error);
     if (!error) acceptor.bind(place, error);
     if (!error) acceptor.listen(boost::asio::socket_base::max_listen_connections, error);
+    if (error_code ignored; error) acceptor.close(ignored);  // the caller may try again
     return error;
 }
 

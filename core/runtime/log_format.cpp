@@ -1,5 +1,6 @@
 #include "core/runtime/log_format.hpp"
 
+#include <algorithm>
 #include <array>
 #include <charconv>
 #include <cmath>
@@ -21,53 +22,20 @@ struct Overloaded : Ts... {
 template <class... Ts>
 Overloaded(Ts...) -> Overloaded<Ts...>;
 
-void append_padded(std::string& out, std::int64_t value, std::size_t width) {
-    const auto digits = std::to_string(value);
-    if (digits.size() < width) out.append(width - digits.size(), '0');
-    out += digits;
-}
-
-struct CivilTime {
+// Formats the local time as strftime does.
+std::string local_time(LogTime time, const char* format) {
+    const auto seconds =
+        static_cast<std::time_t>(std::chrono::floor<std::chrono::seconds>(time).time_since_epoch().count());
     std::tm parts{};
-    std::int64_t nanoseconds{0};
-};
-
-CivilTime civil(LogTime time) {
-    const auto seconds = std::chrono::floor<std::chrono::seconds>(time);
-    CivilTime out;
-    const auto unix_seconds = static_cast<std::time_t>(seconds.time_since_epoch().count());
-    localtime_r(&unix_seconds, &out.parts);
-    out.nanoseconds = (time - seconds).count();
-    return out;
+    localtime_r(&seconds, &parts);
+    std::array<char, 64> text{};
+    return {text.data(), std::strftime(text.data(), text.size(), format, &parts)};
 }
 
-void append_date(std::string& out, const CivilTime& time) {
-    append_padded(out, time.parts.tm_year + 1900, 4);
-    out += '-';
-    append_padded(out, time.parts.tm_mon + 1, 2);
-    out += '-';
-    append_padded(out, time.parts.tm_mday, 2);
-}
-
-void append_clock(std::string& out, const CivilTime& time) {
-    append_padded(out, time.parts.tm_hour, 2);
-    out += ':';
-    append_padded(out, time.parts.tm_min, 2);
-    out += ':';
-    append_padded(out, time.parts.tm_sec, 2);
-}
-
-void append_zone(std::string& out, const CivilTime& time, std::string_view between) {
-    const auto minutes = time.parts.tm_gmtoff / 60;
-    out += minutes < 0 ? '-' : '+';
-    append_padded(out, std::abs(minutes) / 60, 2);
-    out += between;
-    append_padded(out, std::abs(minutes) % 60, 2);
-}
-
-void append_milliseconds(std::string& out, const CivilTime& time) {
-    out += '.';
-    append_padded(out, time.nanoseconds / 1'000'000, 3);
+// The dot and the first `digits` decimals of the second.
+std::string fraction(LogTime time, std::size_t digits) {
+    const auto nanoseconds = (time - std::chrono::floor<std::chrono::seconds>(time)).count();
+    return '.' + std::to_string(1'000'000'000 + nanoseconds).substr(1, digits);
 }
 
 std::string shortest(double number, std::chars_format form) {
@@ -116,28 +84,29 @@ void append_logfmt_text(std::string& out, std::string_view text) {
         out += text;
 }
 
-void append_logfmt_value(std::string& out, const Value& value) {
-    constexpr int first_exponent = 6;  // strconv's 'g' with the shortest precision
-    std::visit(Overloaded{
-                   [&](std::monostate) { out += "<nil>"; },
-                   [&](std::string_view text) { append_logfmt_text(out, text); },
-                   [&](bool flag) { out += flag ? "true" : "false"; },
-                   [&](double number) { out += go_double(number, -4, first_exponent); },
-                   [&](std::chrono::nanoseconds time) { append_logfmt_text(out, go_duration(time)); },
-                   [&](const BlockHash& hash) { out += to_hex(hash); },
-                   [&](auto integer) { out += std::to_string(integer); },
-               },
-               value.kind());
+// The unquoted text of a value in logfmt. The other formats use it for the types that they write alike.
+std::string plain_text(const Value& value) {
+    return std::visit(Overloaded{
+                          [](std::monostate) { return std::string{"<nil>"}; },
+                          [](std::string_view text) { return std::string{text}; },
+                          [](bool flag) { return std::string{flag ? "true" : "false"}; },
+                          [](double number) { return go_double(number, -4, 6); },  // strconv's shortest 'g'
+                          [](std::chrono::nanoseconds time) { return go_duration(time); },
+                          [](const BlockHash& hash) { return to_hex(hash); },
+                          [](auto integer) { return std::to_string(integer); },
+                      },
+                      value.kind());
+}
+
+bool is_integer(const Value& value) noexcept {
+    return std::holds_alternative<std::int64_t>(value.kind()) ||
+           std::holds_alternative<std::uint64_t>(value.kind());
 }
 
 void render_logfmt(std::string& out, const Line& line, const Style& style) {
-    const auto time = civil(line.time);
-    out += "t=";
-    append_date(out, time);
-    out += 'T';
-    append_clock(out, time);
-    if (style.format == Format::logfmtms) append_milliseconds(out, time);
-    append_zone(out, time, "");
+    out += local_time(line.time, "t=%FT%T");
+    if (style.format == Format::logfmtms) out += fraction(line.time, 3);
+    out += local_time(line.time, "%z");
     out += " lvl=";
     out += level_name(line.level);
     out += " msg=";
@@ -146,7 +115,7 @@ void render_logfmt(std::string& out, const Line& line, const Style& style) {
         out += ' ';
         append_logfmt_text(out, key);
         out += '=';
-        append_logfmt_value(out, value);
+        append_logfmt_text(out, plain_text(value));
     };
     if (style.pid != 0) append("pid", style.pid);
     for (const auto& field : line.fields) append(field.key, field.value);
@@ -155,48 +124,32 @@ void render_logfmt(std::string& out, const Line& line, const Style& style) {
 // ---- JSON ---------------------------------------------------------------------------------------------------
 
 std::string json_double(double number) {
+    if (!std::isfinite(number)) return "\"!ERROR:json: unsupported value: " + go_double(number, 0, 0) + '"';
     auto out = go_double(number, -6, 21);
     if (const auto e = out.find("e-0"); e != std::string::npos)
         out.erase(e + 2, 1);  // encoding/json writes e-7
     return out;
 }
 
-void append_json_value(std::string& out, const Value& value) {
-    std::visit(Overloaded{
-                   [&](std::monostate) { out += "null"; },
-                   [&](std::string_view text) { json_quote(out, text); },
-                   [&](bool flag) { out += flag ? "true" : "false"; },
-                   [&](double number) {
-                       if (std::isfinite(number))
-                           out += json_double(number);
-                       else
-                           json_quote(out, "!ERROR:json: unsupported value: " + go_double(number, 0, 0));
-                   },
-                   [&](std::chrono::nanoseconds time) { json_quote(out, go_duration(time)); },
-                   [&](const BlockHash& hash) { json_quote(out, to_hex(hash)); },
-                   [&](auto integer) { out += std::to_string(integer); },
-               },
-               value.kind());
+std::string json_value(const Value& value) {
+    if (std::holds_alternative<std::monostate>(value.kind())) return "null";
+    if (const auto* number = std::get_if<double>(&value.kind())) return json_double(*number);
+    if (is_integer(value) || std::holds_alternative<bool>(value.kind())) return plain_text(value);
+    std::string out;
+    json_quote(out, plain_text(value));
+    return out;
 }
 
-void append_rfc3339(std::string& out, const CivilTime& time) {
-    append_date(out, time);
-    out += 'T';
-    append_clock(out, time);
-    if (time.nanoseconds != 0) {
-        out += '.';
-        append_padded(out, time.nanoseconds, 9);
-        out.erase(out.find_last_not_of('0') + 1);
-    }
-    if (time.parts.tm_gmtoff == 0)
-        out += 'Z';
-    else
-        append_zone(out, time, ":");
+std::string rfc3339(LogTime time) {
+    auto decimals = fraction(time, 9);
+    decimals.erase(decimals.find_last_not_of(".0") + 1);
+    auto zone = local_time(time, "%z");
+    return local_time(time, "%FT%T") + decimals + (zone == "+0000" ? "Z" : zone.insert(3, ":"));
 }
 
 void render_json(std::string& out, const Line& line, const Style& style) {
     out += R"({"t":")";
-    append_rfc3339(out, civil(line.time));
+    out += rfc3339(line.time);
     out += R"(","lvl":")";
     out += level_name(line.level);
     out += R"(","msg":)";
@@ -205,7 +158,7 @@ void render_json(std::string& out, const Line& line, const Style& style) {
         out += ',';
         json_quote(out, key);
         out += ':';
-        append_json_value(out, value);
+        out += json_value(value);
     };
     if (style.pid != 0) append("pid", style.pid);
     for (const auto& field : line.fields) append(field.key, field.value);
@@ -215,17 +168,10 @@ void render_json(std::string& out, const Line& line, const Style& style) {
 // ---- terminal -----------------------------------------------------------------------------------------------
 
 std::string terminal_text(std::string_view text) {
-    bool spaced = false;
-    for (auto rest = text; !rest.empty();) {
-        const auto rune = first_rune(rest);
-        if (rune.value == ' ' || rune.value == '=')
-            spaced = true;
-        else if (rune.value <= '"' || rune.value > '~')
-            return go_quote(text);
-        rest.remove_prefix(rune.size);
-    }
-    if (!spaced) return std::string{text};
-    return '"' + std::string{text} + '"';
+    const auto needs_escape = [](char c) { return (c <= '"' && c != ' ') || c > '~'; };
+    if (std::ranges::any_of(text, needs_escape)) return go_quote(text);
+    return text.find_first_of(" =") == std::string_view::npos ? std::string{text}
+                                                              : '"' + std::string{text} + '"';
 }
 
 std::string terminal_message(std::string_view text) {
@@ -236,50 +182,20 @@ std::string terminal_message(std::string_view text) {
     return std::string{text};
 }
 
-// 1,234,567; five digits and fewer stay as they are.
-std::string grouped(std::uint64_t number, bool negative) {
-    auto digits = std::to_string(number);
-    if (number >= 100'000)
-        for (auto at = digits.size(); at > 3;) {
-            at -= 3;
-            digits.insert(at, 1, ',');
-        }
-    return negative ? '-' + digits : digits;
-}
-
 std::string terminal_value(const Value& value) {
-    return std::visit(Overloaded{
-                          [](std::monostate) { return std::string{"<nil>"}; },
-                          [](std::string_view text) { return terminal_text(text); },
-                          [](bool flag) { return std::string{flag ? "true" : "false"}; },
-                          [](double number) { return fixed_3(number); },
-                          [](std::chrono::nanoseconds time) { return terminal_text(go_duration(time)); },
-                          [](const BlockHash& hash) { return to_hex(hash); },
-                          [](std::uint64_t number) { return grouped(number, false); },
-                          [](std::int64_t number) {
-                              const auto size = static_cast<std::uint64_t>(number);
-                              return number < 0 ? grouped(std::uint64_t{0} - size, true) : grouped(size, false);
-                          },
-                      },
-                      value.kind());
+    if (const auto* number = std::get_if<double>(&value.kind())) return fixed_3(*number);
+    auto text = plain_text(value);
+    if (!is_integer(value)) return terminal_text(text);
+    // Integers of six digits or more are grouped: 1,234,567.
+    const std::size_t sign = text.starts_with('-') ? 1 : 0;
+    if (text.size() - sign < 6) return text;
+    for (auto at = text.size(); at > sign + 3; at -= 3) text.insert(at - 3, 1, ',');
+    return text;
 }
 
 std::string_view color_of(Level level) noexcept {
-    switch (level) {
-        case Level::crit:
-            return "\x1b[35m";
-        case Level::error:
-            return "\x1b[31m";
-        case Level::warn:
-            return "\x1b[33m";
-        case Level::info:
-            return "\x1b[32m";
-        case Level::debug:
-            return "\x1b[36m";
-        case Level::trace:
-            return "\x1b[34m";
-    }
-    return "";
+    constexpr std::array colors{"\x1b[34m", "\x1b[36m", "\x1b[32m", "\x1b[33m", "\x1b[31m", "\x1b[35m"};
+    return colors[static_cast<std::size_t>(level)];
 }
 
 std::string_view aligned_name(Level level) noexcept {
@@ -287,10 +203,8 @@ std::string_view aligned_name(Level level) noexcept {
     return names[static_cast<std::size_t>(level)];
 }
 
-std::size_t runes_in(std::string_view text) noexcept {
-    std::size_t count = 0;
-    for (; !text.empty(); ++count) text.remove_prefix(first_rune(text).size);
-    return count;
+bool starts_character(char byte) noexcept {
+    return (static_cast<unsigned char>(byte) & 0xC0U) != 0x80U;  // not a UTF-8 continuation byte
 }
 
 void render_terminal(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {
@@ -299,15 +213,7 @@ void render_terminal(std::string& out, const Line& line, const Style& style, Ter
     out += color;
     out += aligned_name(line.level);
     out += plain;
-    out += '[';
-    const auto time = civil(line.time);
-    append_padded(out, time.parts.tm_mon + 1, 2);
-    out += '-';
-    append_padded(out, time.parts.tm_mday, 2);
-    out += '|';
-    append_clock(out, time);
-    append_milliseconds(out, time);
-    out += "] ";
+    out += local_time(line.time, "[%m-%d|%T") + fraction(line.time, 3) + "] ";
     const auto message = terminal_message(line.message);
     out += message;
     const bool any_field = style.pid != 0 || !line.fields.empty();
@@ -320,7 +226,7 @@ void render_terminal(std::string& out, const Line& line, const Style& style, Ter
         out += plain;
         out += '=';
         const auto text = terminal_value(value);
-        const auto width = runes_in(text);
+        const auto width = static_cast<std::size_t>(std::ranges::count_if(text, starts_character));
         auto known = padding.find(key);
         if (known == padding.end()) known = padding.emplace(std::string{key}, 0).first;
         if (known->second < width && width <= widest_padding) known->second = width;
@@ -340,25 +246,12 @@ std::string_view level_name(Level level) noexcept {
 }
 
 void render(std::string& out, const Line& line, const Style& style, TerminalPadding& padding) {
-    switch (style.format) {
-        case Format::json:
-        case Format::jsonms:
-            render_json(out, line, style);
-            break;
-        case Format::logfmt:
-        case Format::logfmtms:
-            render_logfmt(out, line, style);
-            break;
-        case Format::terminal:
-            render_terminal(out, line, style, padding);
-            break;
-        case Format::text:
-            if (style.color)
-                render_terminal(out, line, style, padding);
-            else
-                render_logfmt(out, line, style);
-            break;
-    }
+    if (style.format == Format::json || style.format == Format::jsonms)
+        render_json(out, line, style);
+    else if (style.format == Format::terminal || (style.format == Format::text && style.color))
+        render_terminal(out, line, style, padding);
+    else
+        render_logfmt(out, line, style);
     out += '\n';
 }
 

@@ -49,10 +49,6 @@ private:
     std::shared_ptr<Lookup> lookup_;
 };
 
-struct FreeList {
-    void operator()(addrinfo* list) const noexcept { freeaddrinfo(list); }
-};
-
 std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t port) {
     addrinfo hints{};
     hints.ai_socktype = SOCK_STREAM;
@@ -62,7 +58,7 @@ std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t 
     if (code == EAI_AGAIN) return {asio::error::host_not_found_try_again, {}};
     if (code != 0) return {asio::error::host_not_found, {}};
 
-    const std::unique_ptr<addrinfo, FreeList> list{found};
+    const std::unique_ptr<addrinfo, void (*)(addrinfo*)> list{found, &freeaddrinfo};
     Endpoints endpoints;
     for (const auto* item = list.get(); item != nullptr; item = item->ai_next) {
         asio::ip::tcp::endpoint endpoint;
@@ -88,11 +84,7 @@ void work(Lookups& lookups, const std::shared_ptr<Lookup>& lookup, const std::st
 asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string host, std::uint16_t port) {
     error_code not_literal;
     const auto address = asio::ip::make_address(host, not_literal);
-    if (!not_literal) {
-        Endpoints literal;
-        literal.emplace_back(address, port);
-        co_return literal;
-    }
+    if (!not_literal) co_return Endpoints(1, asio::ip::tcp::endpoint{address, port});
     if (lookups.under_way.fetch_add(1) >= lookups.most) {
         lookups.under_way.fetch_sub(1);
         co_return error_code{asio::error::try_again};

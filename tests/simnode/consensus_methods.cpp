@@ -1,5 +1,6 @@
 #include <array>
 
+#include "core/base/json_write.hpp"
 #include "core/payload/scalar.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/simnode/json.hpp"
@@ -104,7 +105,7 @@ std::string rollup_config(const Node& node) {
 // The two state roots are made up; what is hashed of them is nobody's business here.
 Answer output_at(const Node& node, const std::string& number_text) {
     std::array<std::uint8_t, 8> bytes{};
-    const auto quoted = rpc::json_string(number_text);
+    const auto quoted = json::quote(number_text);
     const auto read = payload::read_quantity({json::Kind::string, quoted}, {"", "", "hexutil.Uint64"}, bytes);
     if (!read) return rpc::params_detail::invalid_argument(0, read.error().text);
     std::uint64_t number = 0;

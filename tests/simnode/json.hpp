@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/rpc/json_text.hpp"
+#include "core/base/json_write.hpp"
 
 namespace conductor::simnode {
 
@@ -23,7 +23,7 @@ public:
         if (out_.size() > 1) out_ += ',';
         out_.append(1, '"').append(name).append("\":").append(value);
     }
-    void text(std::string_view name, std::string_view value) { raw(name, rpc::json_string(value)); }
+    void text(std::string_view name, std::string_view value) { raw(name, json::quote(value)); }
     void number(std::string_view name, std::uint64_t value) { raw(name, std::to_string(value)); }
     void flag(std::string_view name, bool value) { raw(name, value ? "true" : "false"); }
     [[nodiscard]] std::string done() const { return out_ + "}"; }

@@ -10,7 +10,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/result.hpp"
-#include "core/runtime/resolver.hpp"
+#include "core/runtime/connect.hpp"
 
 namespace conductor::transport {
 
@@ -20,8 +20,6 @@ struct HostPort {
 };
 /// Nothing unless there are a host and a port of 1 to 65535.
 [[nodiscard]] std::optional<HostPort> split_address(std::string_view address);
-
-void tune(boost::asio::ip::tcp::socket& socket);
 
 /// Tries what the name resolves to in turn, at most `limit` altogether; look-up and addresses share it.
 ///   errors  invalid_argument: no address; what the resolver said; connection_refused where every address of

@@ -1,12 +1,12 @@
 // The small parts, each alone.
 #include <catch2/catch.hpp>
 
+#include "core/base/json_write.hpp"
 #include "core/http/body_pool.hpp"
 #include "core/http/media_type.hpp"
 #include "core/http/message.hpp"
 #include "core/http/request_head.hpp"
 #include "core/http/url_path.hpp"
-#include "core/rpc/json_text.hpp"
 #include "core/rpc/jsonrpc_frame.hpp"
 #include "core/rpc/params.hpp"
 
@@ -86,11 +86,12 @@ TEST_CASE("media types are read as by mime.ParseMediaType", "[rpc][media_type]")
 }
 
 TEST_CASE("strings are printed as by Go's encoder", "[rpc][json_text]") {
-    CHECK(json_string("a\"\\\n\x01<>&") == R"("a\"\\\n\u0001\u003c\u003e\u0026")");
-    CHECK(json_string("\xff\xc0\x80") == R"("\ufffd\ufffd\ufffd")");
-    CHECK(json_string("\xed\xa0\x80") == R"("\ufffd\ufffd\ufffd")");
-    CHECK(json_string("\xe2\x80\xa8\xe2\x82\xac") == "\"\\u2028\xe2\x82\xac\"");
-    CHECK(escaped_token("\"<\xff\xe2\x80\xa9\"") == "\"\\u003c\xff\\u2029\"");
+    CHECK(json::quote("a\"\\\n\x01<>&") == R"("a\"\\\n\u0001\u003c\u003e\u0026")");
+    CHECK(json::quote("\xff\xc0\x80") == R"("\ufffd\ufffd\ufffd")");
+    CHECK(json::quote("\xed\xa0\x80") == R"("\ufffd\ufffd\ufffd")");
+    CHECK(json::quote("\xe2\x80\xa8\xe2\x82\xac") == "\"\\u2028\xe2\x82\xac\"");
+    CHECK(result_text("\"<\xff\xe2\x80\xa9\"", "1") ==
+          "{\"jsonrpc\":\"2.0\",\"id\":\"\\u003c\xff\\u2029\",\"result\":1}");
 }
 
 TEST_CASE("dates are those of RFC 7231", "[rpc][http_message]") {
