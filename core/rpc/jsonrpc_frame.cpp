@@ -59,6 +59,10 @@ std::string result_text(std::string_view id, std::string_view result) {
     return out;
 }
 
+std::string with_warning(std::string_view result, std::string_view warning) {
+    return std::string{result} + R"(,"warning":)" + json::quote(warning);
+}
+
 std::string error_text(std::string_view id, const RpcError& error) {
     auto object = json::Object{}.add("code", error.code).add("message", error.message);
     if (!error.data.empty()) object.raw("data", error.data);

@@ -65,5 +65,8 @@ enum class FrameErrc : std::uint8_t { empty, no_json };
 /// An answer object, without a line end. `id` as written, `null` where there is none.
 [[nodiscard]] std::string result_text(std::string_view id, std::string_view result);
 [[nodiscard]] std::string error_text(std::string_view id, const RpcError& error);
+/// Returns a `result` for result_text() that adds the member `warning` to the response. Clients ignore unknown
+/// members, so the result itself stays compatible.
+[[nodiscard]] std::string with_warning(std::string_view result, std::string_view warning);
 
 }  // namespace conductor::rpc

@@ -1,6 +1,7 @@
 #include "core/rpc/operator_methods.hpp"
 
 #include <algorithm>
+#include <memory>
 #include <utility>
 
 #include "core/base/hex.hpp"
@@ -98,10 +99,16 @@ Answer reload_answer(const control::ReloadReport& report) {
 }
 
 asio::awaitable<Answer> change(GroupOperator& group, MemberChange what, std::string id, std::string address,
-                               Version version) {
+                               Version version, bool may_warn) {
     control::ChangeRequest request{what, ServerId{std::move(id)}, std::move(address),
                                    LogIndex{version.value_or(0)}};
-    return outcome_of(std::bind_front(&GroupOperator::change, &group, std::move(request)));
+    // The core thread writes the warning before it reports success, and it is read only after success.
+    const auto warning = std::make_shared<std::string>();
+    if (may_warn) request.warn = [warning](std::string text) { *warning = std::move(text); };
+    Begin begin = std::bind_front(&GroupOperator::change, &group, std::move(request));
+    auto answer = co_await outcome_of(std::move(begin));
+    if (answer && !warning->empty()) co_return with_warning(*answer, *warning);
+    co_return answer;
 }
 
 }  // namespace
@@ -140,23 +147,23 @@ void add_reset_method(MethodTable& table, GroupOperator& group) {
                   [&group](const Params& params) { return reset_head(group, params); });
 }
 
-void add_group_methods(MethodTable& table, GroupOperator& group) {
+void add_group_methods(MethodTable& table, GroupOperator& group, bool compat_go) {
     using Text = std::string;
     const auto write = Access::write;
     for (const auto& [name, what] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
                                      std::pair{"conductor_addServerAsNonvoter", MemberChange::add_nonvoter}})
         table.add<Text, Text, Version>(
-            name, write, [&group, added = what](Text id, Text address, Version version) {
-                return change(group, added, std::move(id), std::move(address), version);
+            name, write, [&group, compat_go, added = what](Text id, Text address, Version version) {
+                return change(group, added, std::move(id), std::move(address), version, !compat_go);
             });
     for (const auto& [name, what] : {std::pair{"conductor_demoteVoter", MemberChange::demote_voter},
                                      std::pair{"conductor_removeServer", MemberChange::remove}})
-        table.add<Text, Version>(name, write, [&group, changed = what](Text id, Version version) {
-            return change(group, changed, std::move(id), {}, version);
+        table.add<Text, Version>(name, write, [&group, compat_go, changed = what](Text id, Version version) {
+            return change(group, changed, std::move(id), {}, version, !compat_go);
         });
-    table.add<>("conductor_transferLeader", write, [&group] {
+    table.add<>("conductor_transferLeader", write, [&group, compat_go] {
         Begin begin = [&group](OperatorDone done) { group.transfer(std::nullopt, {}, std::move(done)); };
-        return answer_from_callback(std::move(begin), &null_on_follower);
+        return answer_from_callback(std::move(begin), compat_go ? &null_on_follower : &null_or_error);
     });
     // Operators' documents show three arguments; the third says nothing (3.4.6).
     table.add<Text, Text, std::optional<json::RawValue>>(

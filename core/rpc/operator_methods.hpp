@@ -10,7 +10,8 @@ namespace conductor::rpc {
 
 /// Everything given outlives the table. Before `add_server_methods`, as all others.
 void add_control_methods(MethodTable& table, control::ControlOperator& control);
-void add_group_methods(MethodTable& table, control::GroupOperator& group);
+/// With `compat_go`, `conductor_transferLeader` succeeds on a follower, and responses contain no `warning`.
+void add_group_methods(MethodTable& table, control::GroupOperator& group, bool compat_go = false);
 /// `conductor_reload`: for a daemon with `rpc.enable-admin` only (P-39).
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader);
 /// `conductor_effectiveConfig`, likewise: `effective` is JSON, its secrets masked (1.6.5). Audited, for it

@@ -19,6 +19,7 @@ std::string plain(std::string text) {
         {R"(127\.0\.0\.1:[0-9]{4,5})", "127.0.0.1:#"},
         {R"(for 0x[0-9a-f]{8,})", "for #"},
         {R"(seq-[0-9])", "seq-#"},
+        {R"(,"warning":".*"\})", "}"},  // advice after a membership change; it depends on the other member
         {R"(latest is [0-9]+)", "latest is #"},
         {R"((\{Voter seq-# 127\.0\.0\.1:#\} ?)+)", "{Voter seq-# 127.0.0.1:#} "},
         {R"((\{Nonvoter seq-# 127\.0\.0\.1:#\} ?)+)", ""},

@@ -92,6 +92,7 @@ std::string FakeOperator::by() const {
 }
 
 void FakeOperator::change(control::ChangeRequest request, control::OperatorDone done) {
+    if (request.warn && !warning.empty()) request.warn(warning);
     constexpr const char* names[] = {"add voter", "add nonvoter", "demote", "remove"};
     take(names[static_cast<std::size_t>(request.change)] + (" " + request.id.text()) + " " + request.address +
              " " + std::to_string(request.version.value()),
@@ -150,7 +151,7 @@ Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictn
     add_read_methods(methods_, node, node);
     add_commit_method(methods_, commits_);
     add_control_methods(methods_, operators);
-    add_group_methods(methods_, operators);
+    add_group_methods(methods_, operators, options.compat_go);
     if (options.admin) {
         add_config_method(methods_, R"({"options":{}})");
         add_reset_method(methods_, operators);

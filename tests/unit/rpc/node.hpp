@@ -91,6 +91,7 @@ public:
     void transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) override;
     void reset_head(BlockHash hash, control::OperatorDone done) override;
 
+    std::string warning;  ///< for membership changes; set it before the first call
     void answer_with(std::string error);
     void keep_silent() { silent_ = true; }
     [[nodiscard]] std::vector<std::string> taken() const;
@@ -138,6 +139,7 @@ struct NodeOptions {
     RouteOptions routes;
     payload::Strictness strictness;
     bool refuse_bad_hash{false};
+    bool compat_go{false};
     bool admin{false};  ///< `rpc.enable-admin`
 };
 /// The defaults of op-conductor v1.19: 5 MiB, its version text; waits short enough for tests.

@@ -119,10 +119,24 @@ TEST_CASE("a transfer to an empty id names nobody, and leaves no choice", "[rpc]
     CHECK(node.operators.taken() == std::vector<std::string>{"transfer  ", "transfer  "});
 }
 
-TEST_CASE("only the transfer without a target takes a follower's refusal for null", "[rpc][operator][3.4]") {
-    Node node;
+TEST_CASE("a membership change returns its warning next to the result, except with compat=go",
+          "[rpc][operator]") {
+    auto options = as_go();
+    options.compat_go = GENERATE(false, true);
+    Node node{options};
+    node.operators.warning = R"("b" is paused)";
+    const std::string warned = R"({"jsonrpc":"2.0","id":1,"result":null,"warning":"\"b\" is paused"})";
+    CHECK(call(node, "addServerAsVoter", R"(["b","x:1"])") ==
+          (options.compat_go ? null_result : warned + '\n'));
+}
+
+TEST_CASE("conductor_transferLeader fails on a follower, except with compat=go", "[rpc][operator]") {
+    auto options = as_go();
+    options.compat_go = GENERATE(false, true);
+    Node node{options};
     node.operators.answer_with("node is not the leader");
-    CHECK(call(node, "transferLeader") == null_result);
+    CHECK(call(node, "transferLeader") ==
+          (options.compat_go ? null_result : refused(-32000, "node is not the leader")));
     CHECK(call(node, "transferLeaderToServer", R"(["b","x:1"])") == refused(-32000, "node is not the leader"));
     CHECK(call(node, "removeServer", R"(["b"])") == refused(-32000, "node is not the leader"));
     node.operators.answer_with("cannot find peer");
