@@ -49,7 +49,7 @@ boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcC
     const auto id = next_id_++;
     auto body = json::Object{}.add("jsonrpc", "2.0").add("id", id).add("method", call.method);
     if (!call.params.empty() && call.params != "[]") body.raw("params", call.params);  // as Go's client does
-    Call request{std::move(call.url), body.text()};
+    Call request{call.url, body.text()};
     request.fields.insert(request.fields.end(), call.fields.begin(), call.fields.end());
     request.limit = call.limit;
     request.answer_limit = call.answer_limit;
@@ -66,8 +66,10 @@ boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcC
     if (answer->status < 200 || answer->status > 299) {
         failure.kind = RpcFailure::Kind::status;
         failure.code = answer->status;
-        failure.message =
-            "HTTP status " + std::to_string(answer->status) + ": " + answer->body.substr(0, quoted_body);
+        const auto reason = std::string{text::trim(answer->body).substr(0, quoted_body)};
+        failure.message = "HTTP status " + std::to_string(answer->status) + ": " + reason;
+        if (answer->status == 403 && reason == "invalid host specified")
+            failure.message += " (add " + call.url.host + " to op-geth's --http.vhosts or --authrpc.vhosts)";
         co_return failure;
     }
     co_return read_rpc_answer(answer->body, id);

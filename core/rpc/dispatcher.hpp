@@ -15,7 +15,7 @@ namespace conductor::rpc {
 
 struct BatchLimits {
     std::size_t items{10'000};
-    std::size_t answer_bytes{std::size_t{64} << 20U};
+    std::size_t answer_bytes{std::size_t{512} << 20U};  ///< as for one proxied response
 };
 
 /// Who asks.

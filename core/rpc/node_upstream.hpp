@@ -15,8 +15,10 @@ public:
         http::Endpoint execution;
         http::Endpoint consensus;
     };
-    static constexpr Duration limit = std::chrono::seconds{10};          ///< Go's for op-node; for both here
-    static constexpr std::size_t answer_limit = std::size_t{32} << 20U;  ///< a big block with its transactions
+    static constexpr Duration limit = std::chrono::seconds{10};  ///< op-conductor's timeout for op-node
+    /// With full transactions, the JSON of a block is about six times its SSZ: 100 MB for the largest commit
+    /// that the default limits allow. The limit only protects the memory from a node that sends without end.
+    static constexpr std::size_t answer_limit = std::size_t{512} << 20U;
 
     /// `executor` is a strand or one thread. Must go before its context does.
     NodeUpstream(boost::asio::any_io_executor executor, Nodes nodes)

@@ -60,7 +60,10 @@ http::HttpResponse star(const http::RequestHead& head) {
 
 // What Go's gzip handler does around the JSON-RPC route: any mention of gzip counts, whatever its weight.
 void compress(http::HttpResponse& response, const http::RequestHead& head) {
-    if (response.plain || response.status == 204) return;
+    // Compressing a large block would occupy this thread, which also serves commits, beyond op-node's 1 s
+    // timeout.
+    constexpr std::size_t largest_compressed = std::size_t{1} << 20U;
+    if (response.plain || response.status == 204 || response.body.size() > largest_compressed) return;
     if (head.accept_encoding.find("gzip") == std::string::npos) return;
     response.body = http::gzip(response.body);
     response.fields.emplace_back("Content-Encoding", "gzip");

@@ -347,6 +347,21 @@ TEST_CASE("an address that swallows packets leaves time for the next", "[runtime
     if (!answer) CHECK(answer.error().code == Errc::timed_out);
 }
 
+TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[runtime][jsonrpc]") {
+    const std::string body = GENERATE("invalid host specified\n", "wrong token\n");
+    Peer peer{{[&](Line& line) {
+        line.read_request();
+        line.say("HTTP/1.1 403 Forbidden\r\n\r\n" + body);
+    }}};
+    World world;
+    JsonRpcClient client{world.client};
+    const auto result = test::run(world.context, client.call(RpcCall{call_to(peer.port()).url, "m"}));
+    REQUIRE_FALSE(result.has_value());
+    CHECK(result.error().code == 403);
+    CHECK((result.error().message.find("add 127.0.0.1 to op-geth's --http.vhosts") != std::string::npos) ==
+          body.starts_with("invalid"));
+}
+
 TEST_CASE("calls over a socket: a result, then an HTTP status, then silence for ever", "[runtime][jsonrpc]") {
     std::string request;
     std::string bare;

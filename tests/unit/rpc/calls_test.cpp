@@ -352,6 +352,42 @@ TEST_CASE("the nodes behind the proxy are asked over HTTP from any thread", "[rp
     }
 }
 
+TEST_CASE("a proxied block of 70 MiB arrives whole and uncompressed, also in a batch", "[rpc][proxy]") {
+    const auto block = '"' + std::string(std::size_t{70} << 20U, 'a') + '"';
+    Node behind;
+    behind.upstream.answer_ = block;
+    IoThreads threads{1};
+    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(behind.port()));
+    NodeUpstream upstream{threads.next(), {{url}, {url}}};
+    const auto result =
+        boost::asio::co_spawn(threads.next(),
+                              upstream.ask(Backend::execution, "eth_getBlockByNumber", R"(["0x1",true])"),
+                              boost::asio::use_future)
+            .get();
+    REQUIRE(result.has_value());
+    CHECK((*result == block));
+
+    const auto batch = ask(
+        behind, json_post(R"([{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["0x1",true]}])",
+                          "Accept-Encoding: gzip\r\n"));
+    CHECK_FALSE(batch.field("Content-Encoding"));
+    CHECK((batch.body == "[" + result_text("1", block) + "]\n"));
+}
+
+TEST_CASE("GET /status serves the status page if there is one", "[rpc][paths]") {
+    Node without;
+    CHECK(ask(without, get("/status")).status == 404);
+    auto options = as_go();
+    options.routes.status_page = []() -> boost::asio::awaitable<std::string> { co_return "<p>ok"; };
+    Node node{options};
+    const auto answer = ask(node, get("/status"));
+    CHECK(answer.body == "<p>ok");
+    CHECK(answer.field("Content-Type") == "text/html; charset=utf-8");
+    CHECK(answer.field("Cache-Control") == "no-store");
+    CHECK(answer.field("X-Content-Type-Options") == "nosniff");
+    CHECK(ask(node, "POST /status HTTP/1.1\r\nHost: t\r\n\r\n").status == 405);
+}
+
 TEST_CASE("a node behind the proxy may speak TLS, and an error names it as such", "[rpc][proxy][tls]") {
     const conductor::test::Certificate certificate{"IP:127.0.0.1"};
     const conductor::test::Certificate other{"IP:127.0.0.1"};
