@@ -308,7 +308,7 @@ TEST_CASE("a name without addresses is told from a peer that refuses", "[runtime
         {asio::error::try_again, "dial tcp: lookup gone.example: too many lookups under way"},
     }));
     Client client{
-        [error = error](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> { co_return error; }};
+        [failure = error](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> { co_return failure; }};
     const auto answer = test::run(context, client.exchange(Call{*read_url("http://gone.example")}));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::no_address);
