@@ -1,4 +1,4 @@
-// Bytes that several owners share and nobody changes: one encoded payload goes to the disk and to every
+// An immutable byte buffer with shared ownership, so that one encoded payload goes to the disk and to every
 // follower without a copy. Copying a Bytes copies a pointer. Pure; any thread.
 #pragma once
 
@@ -15,7 +15,7 @@ using ByteSpan = std::span<const std::uint8_t>;
 class Bytes {
 public:
     Bytes() noexcept = default;
-    /// `view` stays valid for as long as `owner` lives; the last Bytes to go releases it.
+    /// `view` must stay valid while `owner` lives. The last copy of this object releases `owner`.
     Bytes(std::shared_ptr<const void> owner, ByteSpan view) noexcept : owner_{std::move(owner)}, view_{view} {}
 
     [[nodiscard]] static Bytes copy_of(ByteSpan bytes);
@@ -29,7 +29,7 @@ public:
     /// A part of the same bytes, under the same owner. `offset + count` must not exceed size().
     [[nodiscard]] Bytes slice(std::size_t offset, std::size_t count) const;
 
-    /// Equal bytes, whoever owns them.
+    /// Compares the contents.
     friend bool operator==(const Bytes& a, const Bytes& b) noexcept;
 
 private:
@@ -37,7 +37,7 @@ private:
     ByteSpan view_;
 };
 
-/// Bytes seen as text, and text as bytes; nothing is copied.
+/// Conversions between bytes and text, without a copy.
 [[nodiscard]] inline std::string_view as_text(ByteSpan bytes) noexcept {
     return {reinterpret_cast<const char*>(bytes.data()), bytes.size()};
 }

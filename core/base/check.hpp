@@ -1,5 +1,6 @@
-// Checks that stay on in release: a server that has lost its reasoning falls, and its peers elect another.
-// For our own mistakes only; what another program or a disk did is a Result. Pure; any thread.
+// Assertions that stay enabled in release builds. A server with a broken invariant aborts, and its peers elect
+// another leader. Use them only for bugs of this program; a failure of a peer or a disk is a Result. Any
+// thread.
 #pragma once
 
 namespace conductor {
@@ -9,6 +10,6 @@ namespace conductor {
 
 }  // namespace conductor
 
-/// One condition each, so that the message says which one failed.
+/// Check one condition at a time, so that the message identifies the failure.
 #define CONDUCTOR_CHECK(condition) \
     (static_cast<bool>(condition) ? void() : ::conductor::check_failed(#condition, __FILE__, __LINE__))

@@ -1,5 +1,5 @@
-// Points in time as the pure modules see them: they are handed in, never read. An Instant counts on a clock
-// that goes on during suspend (CLOCK_BOOTTIME), because a lease does so too; runtime/clock reads it. Pure.
+// The time types. Pure modules receive the time as an argument; core/runtime/clock reads it. An Instant is on
+// CLOCK_BOOTTIME, which keeps running during suspend, because a lease must also expire then.
 #pragma once
 
 #include <chrono>

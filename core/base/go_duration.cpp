@@ -14,7 +14,7 @@ namespace {
 using std::chrono::nanoseconds;
 
 constexpr std::uint64_t second = 1'000'000'000;
-// Go lets a duration reach -2^63 ns, one more than 2^63-1 on the other side.
+// The largest magnitude: Go's durations range from -2^63 to 2^63-1 ns.
 constexpr std::uint64_t limit = std::uint64_t{1} << 63U;
 
 constexpr std::array<std::pair<std::string_view, std::uint64_t>, 8> units{{
@@ -28,7 +28,7 @@ constexpr std::array<std::pair<std::string_view, std::uint64_t>, 8> units{{
     {"h", 3600 * second},
 }};
 
-// `value` of `unit` nanoseconds each, without trailing zeros: 1500 of 1000 is "1.5".
+// `value / unit` as a decimal number without trailing zeros: 1500 / 1000 is "1.5".
 std::string decimal(std::uint64_t value, std::uint64_t unit) {
     auto out = std::to_string(value / unit);
     auto rest = value % unit;
@@ -55,7 +55,7 @@ Result<Part, ErrorText> first_part(std::string_view text, const std::string& quo
     double scale = 1;
     bool digits = at > 0;
     if (at < text.size() && text[at] == '.') {
-        bool full = false;  // what no longer fits is dropped, as in Go
+        bool full = false;  // as in Go, digits that would overflow are dropped
         for (++at; at < text.size() && text::is_digit(text[at]); ++at) {
             digits = true;
             const auto next = fraction * 10 + static_cast<std::uint64_t>(text[at] - '0');
@@ -76,7 +76,7 @@ Result<Part, ErrorText> first_part(std::string_view text, const std::string& quo
         if (unit != name) continue;
         if (whole > limit / size) return invalid;
         auto value = whole * size;
-        // The one use of floating point: Go computes the fraction so, and its answer is the one to give.
+        // Go computes the fraction in floating point, and the rounding must be the same.
         value +=
             static_cast<std::uint64_t>(static_cast<double>(fraction) * (static_cast<double>(size) / scale));
         if (value > limit) return invalid;
@@ -117,7 +117,7 @@ Result<nanoseconds, ErrorText> parse_go_duration(std::string_view text) {
     while (!rest.empty()) {
         const auto part = first_part(rest, quoted);
         if (!part) return part.error();
-        total += part->nanoseconds;  // both at most 2^63: cannot wrap to something small before the test
+        total += part->nanoseconds;  // each term is at most 2^63
         if (total > limit) return invalid;
         rest = part->rest;
     }

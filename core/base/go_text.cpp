@@ -11,7 +11,7 @@ namespace {
 // The escape letters of the consecutive characters \a to \r.
 constexpr std::string_view control_letters = "abtnvfr";
 
-// Controls, format characters, separators, surrogates and private use above ASCII, first to last.
+// Inclusive ranges above ASCII: controls, format characters, separators, surrogates and private use.
 constexpr std::array<std::pair<std::uint32_t, std::uint32_t>, 24> unprintable{{
     {0x80, 0xA0},       {0xAD, 0xAD},       {0x600, 0x605},     {0x61C, 0x61C},      {0x6DD, 0x6DD},
     {0x70F, 0x70F},     {0x890, 0x891},     {0x8E2, 0x8E2},     {0x1680, 0x1680},    {0x180E, 0x180E},
@@ -45,7 +45,7 @@ bool is_html(std::uint32_t rune) noexcept {
     return rune == '<' || rune == '>' || rune == '&';
 }
 
-// What stands behind the backslash; 0: there is no short form.
+// The character after the backslash, or 0 if the rune has no short escape.
 char short_form(std::uint32_t rune, JsonDialect dialect) noexcept {
     if (rune == '"' || rune == '\\') return static_cast<char>(rune);
     const bool encoder_only = dialect == JsonDialect::encoder && (rune == '\b' || rune == '\f');

@@ -1,4 +1,4 @@
-// Text as Go quotes it, for log lines and messages that must read like those of a Go program. Pure; any thread.
+// Quotes text as Go does, for log lines and errors that must match those of op-conductor. Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -7,7 +7,7 @@
 
 namespace conductor {
 
-/// One code point of UTF-8. `valid` is false for a byte that begins none; then `size` is 1.
+/// One UTF-8 code point. For an invalid byte, `valid` is false and `size` is 1.
 struct Rune {
     std::uint32_t value{0xFFFD};
     std::size_t size{1};
@@ -16,19 +16,18 @@ struct Rune {
 /// `text` must not be empty.
 [[nodiscard]] Rune first_rune(std::string_view text) noexcept;
 
-/// As Go's unicode.IsPrint: neither control nor format character, no blank but the plain space. Code points
-/// that Unicode has not assigned count as printable here, because their list changes with every edition.
+/// As Go's unicode.IsPrint: false for control and format characters and for all whitespace except the space.
+/// Unassigned code points count as printable here, because their list changes with every Unicode version.
 [[nodiscard]] bool is_printable(std::uint32_t rune) noexcept;
 
 /// As Go's strconv.Quote; the form with `out` appends.
 void go_quote(std::string& out, std::string_view text);
 [[nodiscard]] std::string go_quote(std::string_view text);
 
-/// Whose escapes a JSON string has: Go's log/slog leaves `<`, `>`, `&` and has no short form of backspace and
-/// form feed; Go's encoding/json is the other way round.
+/// Go's encoding/json (`encoder`) escapes `<`, `>` and `&`, and writes `\b` and `\f`. log/slog does neither.
 enum class JsonDialect : std::uint8_t { slog, encoder };
 
-/// As a JSON string with its quotes, appended to `out`; what is not UTF-8 becomes U+FFFD.
+/// Appends `text` as a quoted JSON string. Invalid UTF-8 becomes U+FFFD.
 void json_quote(std::string& out, std::string_view text, JsonDialect dialect = JsonDialect::slog);
 
 }  // namespace conductor

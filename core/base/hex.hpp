@@ -1,5 +1,4 @@
-// Hexadecimal text for people, logs and tests: plain loops. The kernels of the hot path, which scan,
-// check and decode at once, are payload/hex_kernel. Pure.
+// Hexadecimal text for messages, logs and tests. Commits use the faster core/payload/hex_kernel. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,11 +10,11 @@
 
 namespace conductor {
 
-/// Two lower-case digits a byte, no prefix.
+/// Two lower-case digits per byte, without a prefix.
 [[nodiscard]] std::string hex(std::span<const std::uint8_t> bytes);
-/// The same behind `0x`.
+/// The same with the prefix `0x`.
 [[nodiscard]] std::string hex_with_prefix(std::span<const std::uint8_t> bytes);
-/// Digits in either case, with or without `0x`; nothing on an odd count or any other character.
+/// Accepts both cases and an optional `0x`. Returns nothing for an odd length or any other character.
 [[nodiscard]] std::optional<std::vector<std::uint8_t>> from_hex(std::string_view text);
 
 }  // namespace conductor

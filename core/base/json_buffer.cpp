@@ -47,8 +47,7 @@ std::string_view JsonBuffer::text() const noexcept {
     return memory_ ? std::string_view{memory_.get(), size_} : std::string_view{};
 }
 
-// The scanners may look at the slack, so it must hold something definite: no read of ours may depend on
-// what an earlier, longer text left there.
+// The scanners read past the end. Their result must not depend on the remains of an earlier, longer text.
 void JsonBuffer::end_text() noexcept {
     std::memset(memory_.get() + size_, 0, slack);
 }

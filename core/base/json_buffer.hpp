@@ -1,6 +1,6 @@
-// The only way into RapidJSON. Text with one zero byte and 64 bytes of readable slack behind it, because
-// the SSE4.2 scanner reads 16 bytes past the end and the AVX2 hex kernel 32. Keeps its memory between
-// uses: page faults cost more than the transcoding. One owner at a time.
+// The only buffer that may be passed to RapidJSON. The text is followed by 64 zero bytes, because the SSE4.2
+// scanner reads 16 bytes past the end and the AVX2 hex kernel 32. The memory is kept between uses, because page
+// faults cost more than transcoding. Not thread-safe.
 #pragma once
 
 #include <cstddef>
@@ -18,16 +18,16 @@ public:
     /// Holds a copy of `text`.
     explicit JsonBuffer(std::string_view text);
 
-    /// Room for `bytes` of text; what was held before is kept.
+    /// Makes room for `bytes` of text in total and keeps the contents.
     void reserve(std::size_t bytes);
-    /// Where the next bytes of text go; write at most `capacity() - size()` there, then call grew().
+    /// The unused capacity. Write into it, then call grew().
     [[nodiscard]] std::span<char> free_space() noexcept;
-    /// `bytes` more of free_space() are text now.
+    /// Adds the first `bytes` of free_space() to the text.
     void grew(std::size_t bytes);
     void append(std::string_view text);
     void clear() noexcept;
 
-    /// The text, ended by a zero byte and the slack. Mutable, because in-situ parsing wants it so.
+    /// The text, followed by the zero bytes. It is mutable for in-situ parsing.
     [[nodiscard]] char* data() noexcept { return memory_ ? memory_.get() : empty_; }
     [[nodiscard]] std::size_t size() const noexcept { return size_; }
     [[nodiscard]] std::size_t capacity() const noexcept { return capacity_; }

@@ -21,8 +21,8 @@ bool is_blank(char c) noexcept {
     return c == ' ' || c == '\t' || c == '\n' || c == '\r';
 }
 
-// Skips bytes that mean nothing inside a string, eight at a time: a payload is almost nothing but such
-// bytes. Stops at a quote, a backslash, a control character, or the end.
+// Skips ordinary string bytes, eight at a time, because a payload consists almost only of those. Stops at a
+// quote, a backslash, a control character or the end.
 const char* skip_plain(const char* at, const char* end) noexcept {
     constexpr std::uint64_t ones = 0x0101010101010101;
     constexpr std::uint64_t high = 0x8080808080808080;
@@ -32,7 +32,7 @@ const char* skip_plain(const char* at, const char* end) noexcept {
         std::memcpy(&v, at, 8);
         const auto control = (v - ones * 0x20) & ~v & high;
         const auto found = control | has_zero(v ^ (ones * '"')) | has_zero(v ^ (ones * '\\'));
-        // The lowest mark is always true; those above it may be echoes of a borrow.
+        // The lowest set bit is always a real match. Higher ones can come from a borrow.
         if (found != 0) return at + std::countr_zero(found) / 8;
         at += 8;
     }
@@ -40,7 +40,7 @@ const char* skip_plain(const char* at, const char* end) noexcept {
     return at;
 }
 
-// One pass with an explicit stack of one bit a level, so that depth costs no call frames.
+// Uses an explicit stack of one bit per level, so that deep nesting cannot overflow the call stack.
 class Scanner {
 public:
     Scanner(std::string_view text, std::size_t depth) noexcept
@@ -217,7 +217,7 @@ private:
     std::bitset<max_depth> objects_;  // for each open container: object (true) or array
 };
 
-// The functions below walk text that the scanner let pass, so they need no end: the bracket ends them.
+// The functions below read validated text, so a closing bracket always stops them before the end.
 const char* past_blanks(const char* at) noexcept {
     while (is_blank(*at)) ++at;
     return at;
@@ -301,7 +301,7 @@ private:
         return static_cast<unsigned char>(control == std::string_view::npos ? letter : "\b\f\n\r\t"[control]);
     }
 
-    // A high half takes the low half behind it along; any other surrogate stands for nothing.
+    // A high surrogate combines with a following low one. Any other surrogate becomes U+FFFD.
     char32_t utf16() noexcept {
         const char32_t first = four_digits(at_);
         at_ += 4;
@@ -344,7 +344,7 @@ Result<RawValue, ScanError> first_value(std::string_view text, std::size_t depth
     return Scanner{text, depth}.run();
 }
 
-// A cursor stands on the opening bracket, or on the comma before the next item, or on the closing bracket.
+// A cursor points at the opening bracket, at the comma before the next item, or at the closing bracket.
 MemberCursor::MemberCursor(const RawValue& object) noexcept
     : at_{object.raw.data()}, end_{at_ + object.raw.size()} {
     CONDUCTOR_CHECK(object.kind == Kind::object);

@@ -1,7 +1,7 @@
-// JSON as Go's encoding/json reads it, without building values: the scanner checks the syntax of one value and
-// yields its bytes, cursors walk what was checked. For whoever must give Go's answer to any text, byte for
-// byte: escapes stay as they came, invalid UTF-8 passes, control characters and depth 10,001 do not.
-// Nothing is copied, nothing allocated except by unescape(). Pure; any thread.
+// A JSON scanner that accepts the same texts as Go's encoding/json and builds no values. first_value() checks
+// the syntax of one value and returns its bytes; cursors then iterate over it. Escapes stay as written. Invalid
+// UTF-8 is accepted; control characters in strings and a depth above 10,000 are not. Only unescape() copies or
+// allocates. json_view.hpp is a simpler interface on top. Pure; any thread.
 #pragma once
 
 #include <cstddef>
@@ -16,10 +16,10 @@ namespace conductor::json {
 
 enum class Kind : std::uint8_t { null, boolean, number, string, array, object };
 
-/// What Go's messages call it: `cannot unmarshal number into …`.
+/// The name in Go's error messages: `cannot unmarshal number into …`.
 [[nodiscard]] std::string_view kind_name(Kind kind) noexcept;
 
-/// A value as it stands in the text: a string with its quotes, a container with its brackets, no blanks around.
+/// The source text of a value, including its quotes or brackets, without surrounding whitespace.
 struct RawValue {
     Kind kind{Kind::null};
     std::string_view raw;
@@ -27,7 +27,7 @@ struct RawValue {
 };
 
 enum class ScanErrc : std::uint8_t {
-    empty,    ///< nothing but blanks
+    empty,    ///< only whitespace
     cut_off,  ///< ends inside the value; more text could have completed it
     syntax,   ///< no continuation could make this JSON
     depth,    ///< nested deeper than allowed
@@ -35,22 +35,21 @@ enum class ScanErrc : std::uint8_t {
 
 struct ScanError {
     ScanErrc code{ScanErrc::syntax};
-    std::size_t offset{0};  ///< of the byte that cannot stand where it is, or the length of the text
+    std::size_t offset{0};  ///< of the offending byte, or the length of the text
     friend bool operator==(const ScanError&, const ScanError&) = default;
 };
 
-constexpr std::size_t max_depth = 10'000;  ///< Go's; containers around a scalar, so `[]` has depth 1
+constexpr std::size_t max_depth = 10'000;  ///< as in Go; `[]` has depth 1
 
-/// The first complete value; whatever follows it is neither read nor judged.
-/// Bounded: constant stack, one pass.
+/// Returns the first complete value and ignores the text after it. Takes one pass and a constant stack.
 [[nodiscard]] Result<RawValue, ScanError> first_value(std::string_view text, std::size_t depth = max_depth);
 
 struct Member {
-    std::string_view key;  ///< with its quotes, escapes as they came
+    std::string_view key;  ///< including quotes and escapes
     RawValue value;
 };
 
-/// The members of an object that first_value() let pass, in their order, duplicates included.
+/// Iterates in order over the members of an object that first_value() accepted, including duplicates.
 class MemberCursor {
 public:
     explicit MemberCursor(const RawValue& object) noexcept;
@@ -61,7 +60,7 @@ private:
     const char* end_;
 };
 
-/// The elements of an array that first_value() let pass.
+/// Iterates over the elements of an array that first_value() accepted.
 class ElementCursor {
 public:
     explicit ElementCursor(const RawValue& array) noexcept;
@@ -72,7 +71,7 @@ private:
     const char* end_;
 };
 
-/// The text a string token stands for, as UTF-8. Lone surrogates and invalid bytes become U+FFFD, as in Go.
+/// Decodes a string token to UTF-8. Lone surrogates and invalid bytes become U+FFFD, as in Go.
 [[nodiscard]] std::string unescape(std::string_view raw_string);
 
 /// Whether Go would store the member `raw_key` in the field `name` (ASCII): equal once unescaped, or equal

@@ -1,5 +1,5 @@
-// What a log line is made of, for modules that have something to say but no logger: they return lines, a shell
-// writes them (runtime/logging). Values only. Pure.
+// Log lines as values. Pure modules have no logger: they return lines, and their caller writes them with
+// core/runtime/logging.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ enum class Level : std::uint8_t { trace, debug, info, warn, error, crit };
 /// `text` is `terminal` with colour and `logfmt` without; `…ms` differ in the resolution of the time.
 enum class Format : std::uint8_t { text, terminal, logfmt, logfmtms, json, jsonms };
 
-/// A line that waits for its logger.
+/// A line that will be logged later.
 struct HeldLine {
     Level level{Level::info};
     std::string message;

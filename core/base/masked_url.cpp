@@ -9,7 +9,7 @@ void append_masked_query(std::string& out, std::string_view query) {
     while (!query.empty()) {
         const auto pair = query.substr(0, query.find('&'));
         const auto equals = pair.find('=');
-        // Without a name the whole word may be the key.
+        // A parameter without `=` may itself be the secret.
         out += equals == std::string_view::npos ? mask : pair.substr(0, equals + 1);
         if (equals != std::string_view::npos && equals + 1 < pair.size()) out += mask;
         query.remove_prefix(pair.size());
@@ -26,7 +26,7 @@ std::string masked_url(std::string_view url) {
     if (scheme == std::string_view::npos) return std::string{url};
     const auto authority = scheme + 3;
     auto end = url.find_first_of("/?#", authority);
-    // A password may itself hold `/`, `?` or `#`, unescaped: then the last `@` ends the credentials.
+    // A password may contain an unescaped `/`, `?` or `#`, so the last `@` ends the credentials.
     const auto at = url.rfind('@');
     const bool credentials = at != std::string_view::npos && at >= authority;
     auto rest = url.substr(authority);
@@ -53,7 +53,7 @@ std::string masked_urls(std::string_view text) {
     while (!text.empty()) {
         const auto word = text.substr(0, text.find_first_of(around));
         const auto scheme = word.find("://");
-        // `id=http://…`: what stands before the scheme is a name and stays.
+        // In `id=http://…`, the text before the scheme is a name and is kept.
         const auto start =
             scheme == std::string_view::npos ? std::string_view::npos : word.find_last_of("=(<", scheme);
         const auto name = start == std::string_view::npos ? std::size_t{0} : start + 1;

@@ -1,4 +1,4 @@
-// URLs fit for logs, reports and metrics: providers put their keys into user, password and query. Pure.
+// Removes secrets from URLs for logs, reports and metrics. Providers put keys in user, password or query. Pure.
 #pragma once
 
 #include <string>
@@ -6,11 +6,10 @@
 
 namespace conductor {
 
-/// `url` with `xxxxx` in place of user, password, and each value of the query. What has none of them, and what
-/// is no URL, comes back as it is.
+/// Replaces user, password and each query value with `xxxxx`. A text that is not a URL is returned unchanged.
 [[nodiscard]] std::string masked_url(std::string_view url);
 
-/// Every URL within a text masked: for lists and messages.
+/// Masks every URL in a list or message.
 [[nodiscard]] std::string masked_urls(std::string_view text);
 
 }  // namespace conductor

@@ -1,4 +1,4 @@
-// Which name was meant. Pure; any thread.
+// Suggests the intended name for a misspelled one. Pure; any thread.
 #pragma once
 
 #include <optional>
@@ -8,8 +8,8 @@
 
 namespace conductor {
 
-/// The one of `names` that a slip of the finger would turn into `wrong`, if any: at most a third of its letters
-/// differ. Names longer than 128 bytes are neither guessed nor guessed at.
+/// The entry of `names` that is closest to `wrong`, if at most a third of the letters differ. Names longer than
+/// 128 bytes are not compared.
 [[nodiscard]] std::optional<std::string> near_name(std::string_view wrong, std::span<const std::string> names);
 
 }  // namespace conductor

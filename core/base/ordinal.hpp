@@ -1,5 +1,5 @@
-// Identities. Numbers, names and hashes that mean different things have different types, so that a term
-// can never stand where an index is asked for. Pure; for everyone.
+// Distinct types for terms, indices, block numbers, server ids and hashes, so that the compiler rejects a term
+// where an index is expected. Pure; any thread.
 #pragma once
 
 #include <array>
@@ -12,7 +12,7 @@
 
 namespace conductor {
 
-/// An integer with an identity: values of different tags neither compare nor convert.
+/// A tagged integer. Values with different tags cannot be compared or converted.
 template <class Tag>
 class Ordinal {
 public:
@@ -31,7 +31,7 @@ using LogIndex = Ordinal<struct IndexTag>;     ///< 1-based; 0: nothing yet
 using WriteTicket = Ordinal<struct WriteTag>;  ///< one write; they complete in this order
 using BlockNumber = Ordinal<struct BlockTag>;  ///< height of a block
 
-/// The name of a member, byte-equal to `Server.ID` in the replicated configuration. Empty: nobody.
+/// The id of a member, identical to `Server.ID` in the Raft configuration. Empty means no member.
 class ServerId {
 public:
     ServerId() = default;

@@ -1,5 +1,5 @@
-// Expected failure is a value: Result<T> carries a T or a boost error_code, Result<T, E> an error of the
-// module's own with a text for the operator. Only start-up throws. Pure.
+// Expected failures are returned as values. Result<T> holds a T or a Boost error_code; Result<T, E> holds a T
+// or a module's own error with a text for the operator. See docs/design/cpp-traps.md#errors.
 #pragma once
 
 #include <boost/system/result.hpp>
@@ -10,8 +10,7 @@ namespace conductor {
 template <class T, class E = boost::system::error_code>
 using Result = boost::system::result<T, E>;
 
-/// An error that is only a sentence for a person. Modules whose callers decide by the kind of error
-/// have their own type.
+/// An error that consists only of a message. If callers must distinguish errors, define a separate type.
 struct ErrorText {
     std::string text;
     friend bool operator==(const ErrorText&, const ErrorText&) = default;

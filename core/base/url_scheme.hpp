@@ -1,4 +1,4 @@
-// How a URL begins. Pure.
+// Tests the scheme of a URL. Pure.
 #pragma once
 
 #include <strings.h>
@@ -7,7 +7,7 @@
 
 namespace conductor {
 
-/// Whether `url` begins with `scheme`, `http://`, in small letters or in capitals (RFC 3986 3.1).
+/// True if `url` begins with `scheme`, such as `http://`, in any letter case (RFC 3986).
 [[nodiscard]] inline bool has_scheme(std::string_view url, std::string_view scheme) noexcept {
     return url.size() >= scheme.size() && ::strncasecmp(url.data(), scheme.data(), scheme.size()) == 0;
 }

@@ -9,7 +9,7 @@ namespace conductor::daemon {
 
 namespace {
 
-// A timer far in the future would overflow the clock's arithmetic; whoever is woken early looks again.
+// A timer far in the future would overflow the clock. If woken early, the control loop sets the timer again.
 constexpr Duration longest_wait = std::chrono::hours{1};
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The core thread as the control loop sees it: an io_context that one thread runs, and one timer.
+// Implements the control loop's event loop with the io_context of the core thread and one timer.
 #pragma once
 
 #include <boost/asio/io_context.hpp>

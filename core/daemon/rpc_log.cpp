@@ -9,13 +9,13 @@ namespace {
 constexpr std::size_t longest_name = 64;
 constexpr std::size_t longest_params = 512;
 
-// Commits come with every block, and are no order of anybody; what is proxied changes the node, not us.
+// Commits are routine, and proxied calls change the node rather than the conductor, so neither is audited.
 bool by_an_operator(const rpc::CallFacts& facts) {
     return facts.changes && facts.method.starts_with("conductor_") &&
            facts.method != "conductor_commitUnsafePayload";
 }
 
-// As op-conductor says it (3.6.5): batchers call it all the time, and an operator must see when it is lost.
+// The same lines as in op-conductor. Batchers call this method constantly, so only a lost call is a warning.
 void proxied(const rpc::CallFacts& facts) {
     if (!facts.error_code) {
         logging::debug("successfully proxied miner_setMaxDASize call");

@@ -1,5 +1,5 @@
-// What the RPC server reports, as log lines; among them one for each call by which somebody changes something
-// (P-37). Any thread.
+// Logs the events of the RPC server, including an audit line for each call that changes the conductor's state.
+// Any thread.
 #pragma once
 
 #include "core/rpc/observer.hpp"

@@ -1,4 +1,4 @@
-# HTTP/1.1 both ways: the server of the RPC and metrics ports, and the client that asks nodes and other conductors.
+# The HTTP/1.1 server of the RPC and metrics ports, and the client for nodes and other conductors.
 conductor_module(http
   SOURCES answer.cpp body_pool.cpp client.cpp connection.cpp connection_body.cpp cors.cpp endpoint.cpp gzip.cpp
     jsonrpc_client.cpp media_type.cpp message.cpp parser.cpp request_head.cpp server.cpp tls_session.cpp url.cpp url_path.cpp

@@ -13,13 +13,13 @@ struct Body::Shared {
     const BodyPoolLimits limits;
     std::mutex mutex;
     std::size_t in_use{0};
-    std::vector<std::unique_ptr<JsonBuffer>> at_rest;
+    std::vector<std::unique_ptr<JsonBuffer>> unused;
 
     void give_back(std::unique_ptr<JsonBuffer> buffer, bool charged) {
         const std::lock_guard lock{mutex};
         if (charged) in_use -= buffer->capacity();
         if (buffer->capacity() == 0 || buffer->capacity() > limits.kept_bytes) return;
-        if (at_rest.size() < limits.kept_buffers) at_rest.push_back(std::move(buffer));
+        if (unused.size() < limits.kept_buffers) unused.push_back(std::move(buffer));
     }
 };
 
@@ -66,9 +66,9 @@ BodyPool::BodyPool(BodyPoolLimits limits) : shared_{std::make_shared<Body::Share
 
 Body BodyPool::take() {
     const std::lock_guard lock{shared_->mutex};
-    if (shared_->at_rest.empty()) return {shared_, std::make_unique<JsonBuffer>()};
-    auto buffer = std::move(shared_->at_rest.back());
-    shared_->at_rest.pop_back();
+    if (shared_->unused.empty()) return {shared_, std::make_unique<JsonBuffer>()};
+    auto buffer = std::move(shared_->unused.back());
+    shared_->unused.pop_back();
     buffer->clear();
     shared_->in_use += buffer->capacity();
     return {shared_, std::move(buffer)};

@@ -1,5 +1,5 @@
-// The memory that request bodies are read into: buffers that keep their pages between requests, because page
-// faults cost more than transcoding, and one budget for all of them. Any thread.
+// A pool of buffers for request bodies, with one memory budget for all of them. Buffers are reused, because
+// page faults cost more than transcoding a payload. Any thread.
 #pragma once
 
 #include <cstddef>
@@ -12,13 +12,13 @@ namespace conductor::http {
 
 struct BodyPoolLimits {
     std::size_t total_bytes{std::size_t{1} << 30U};  ///< of all bodies being read or answered
-    std::size_t kept_buffers{8};                     ///< at rest
+    std::size_t kept_buffers{8};                     ///< unused buffers in the pool
     std::size_t kept_bytes{std::size_t{32} << 20U};  ///< a larger buffer is freed rather than kept
 };
 
 class BodyPool;
 
-/// One body. Gives its memory back when it dies.
+/// The buffer of one request body. The destructor returns it to the pool.
 class Body {
 public:
     Body(Body&&) noexcept;
@@ -26,10 +26,10 @@ public:
     ~Body();
 
     [[nodiscard]] JsonBuffer& buffer() noexcept { return *buffer_; }
-    /// Room for `bytes` in all; false, and nothing changes, where the pool's budget does not allow it.
+    /// Makes room for `bytes` in total. Returns false and changes nothing if that would exceed the budget.
     [[nodiscard]] bool reserve(std::size_t bytes);
-    /// The bytes as something that may live as long as anyone wants it: the buffer itself, or a copy where
-    /// the buffer is much larger than what it holds. The body is empty afterwards.
+    /// Moves the contents into a Bytes, which may outlive the request. A buffer that is less than half full is
+    /// copied instead. The body is empty afterwards.
     [[nodiscard]] Bytes into_bytes();
 
 private:
@@ -45,7 +45,7 @@ class BodyPool {
 public:
     explicit BodyPool(BodyPoolLimits limits);
     [[nodiscard]] Body take();
-    /// Bytes that bodies in use hold now.
+    /// The total capacity of the bodies in use.
     [[nodiscard]] std::size_t bytes_in_use() const;
 
 private:

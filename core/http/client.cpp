@@ -64,7 +64,7 @@ std::string request_text(const Call& call) {
     return text + "\r\n" + call.body;
 }
 
-// A line end within a field would let whoever wrote the value write the rest of the request.
+// A line break in a field would allow header injection.
 bool is_sendable(const Call& call) noexcept {
     const auto has_control = [](std::string_view text) {
         return std::any_of(text.begin(), text.end(),

@@ -1,8 +1,8 @@
-// HTTP/1.1 for asking nodes and other conductors, in the clear or over TLS: one exchange a call, connections
-// kept per host and port, every wait and buffer bounded, no compression asked for. No redirect is followed: it
-// would take a command to a node that nobody configured.
+// An HTTP/1.1 client for nodes and other conductors, plain or over TLS. It keeps idle connections per host and
+// port, limits every wait and buffer, and requests no compression. It follows no redirect, because that could
+// send a command to a node that the operator did not configure.
 //
-// All calls on one executor, which is one thread or a strand; several may be under way at once.
+// All calls must run on one thread or strand. Several may be in progress at once.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -26,41 +26,40 @@
 namespace conductor::http {
 
 enum class Errc : std::uint8_t {
-    no_address,    ///< the name resolves to nothing
-    refused,       ///< nobody listens: the peer has not seen the request
+    no_address,    ///< the host name could not be resolved
+    refused,       ///< connection refused: the peer has not seen the request
     unreachable,   ///< no connection for another reason: the peer has not seen the request
     timed_out,     ///< whether the peer acted is unknown
     too_large,     ///< the answer exceeds the limit
-    bad_response,  ///< what came is no HTTP/1.x answer
+    bad_response,  ///< the response is not valid HTTP/1.x
     closed,        ///< the connection ended before the answer did; whether the peer acted is unknown
 };
 
 struct Failure {
     Errc code{Errc::unreachable};
-    std::string text;  ///< as a Go program would say it
+    std::string text;  ///< in the format of Go's HTTP client
 };
 
-/// What happens when a kept connection turns out to be dead before a byte of the answer came. Where part of
-/// the request never left this machine, the peer cannot have acted: then the call always goes on, once, over a
-/// fresh connection.
+/// The retry policy for a reused connection that closes before any byte of the response. If the request was not
+/// completely sent, the peer cannot have acted, so the client always retries once on a new connection.
 enum class Repeat : std::uint8_t {
-    never,  ///< `closed`: the peer may have acted
-    once,   ///< asked again on a fresh connection: for requests that may arrive twice
+    never,  ///< fail with `closed`, because the peer may have acted
+    once,   ///< retry on a new connection; for idempotent requests
 };
 
 struct Call {
     // A constructor, because GCC 12 destroys an aggregate made within a co_await expression twice.
     explicit Call(Url where, std::string what = {}) : url{std::move(where)}, body{std::move(what)} {}
 
-    std::string method{"POST"};  ///< not HEAD: its answer would be waited for
+    std::string method{"POST"};  ///< not HEAD: the client would wait for a body
     Url url;
     std::string body;
     std::vector<std::pair<std::string, std::string>> fields{{"Content-Type", "application/json"}};
-    Duration limit{std::chrono::seconds{5}};  ///< name, connection, repeat and answer together
-    /// Bytes of body. A head has the bounds of AnswerReader.
+    Duration limit{std::chrono::seconds{5}};  ///< for lookup, connect, retry and response together
+    /// The largest response body, in bytes. The head may have 64 KiB.
     std::size_t answer_limit{std::size_t{4} << 20U};
     Repeat repeat{Repeat::never};
-    std::shared_ptr<const TlsTrust> trust;  ///< who may vouch for the peer; null: asked in the clear
+    std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
 };
 
 using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::string, std::uint16_t)>;
@@ -69,7 +68,7 @@ class Client {
 public:
     static constexpr std::size_t kept_per_place = 4;
     static constexpr std::size_t kept_in_all = 64;
-    static constexpr Duration idle_limit = std::chrono::seconds{60};  ///< op-node closes after 120
+    static constexpr Duration idle_limit = std::chrono::seconds{60};  ///< op-node closes after 120 s
 
     Client();
     /// `resolve` must end when it is cancelled.
@@ -78,10 +77,10 @@ public:
     Client(const Client&) = delete;
     Client& operator=(const Client&) = delete;
 
-    /// The client outlives the call. An outer cancellation ends it by the exception of its cancellation.
+    /// The client must outlive the call. If the caller is cancelled, the call throws `operation_aborted`.
     boost::asio::awaitable<Result<Answer, Failure>> exchange(Call call);
 
-    /// Connections that wait for the next call.
+    /// The number of idle connections.
     [[nodiscard]] std::size_t kept() const noexcept { return pool_.size(); }
 
 private:

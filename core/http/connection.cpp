@@ -64,7 +64,7 @@ void HttpConnection::wind_down() {
     asio::post(socket_.get_executor(), std::move(close));
 }
 
-// One timer instead of one per operation: most waits end long before it, and a body is many reads.
+// One timer for many operations is cheaper than one for each, because a body takes many reads.
 void HttpConnection::watch_until(Instant when) {
     expired_ = false;
     watchdog_.expires_after(std::max(when - now(), Duration{0}));
@@ -121,7 +121,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& len
     idle_since_ns_.store(0, std::memory_order_relaxed);
     watch_until(now() + options_.read_timeout);
 
-    // Old clients send one line too much behind a POST.
+    // Some old clients send an extra line break after a POST.
     for (int spare = 4; after_post_ && spare > 0; --spare) {
         if (input_.empty() && !co_await read_more(head_step)) co_return Next::close;
         if (input_.front() != '\r' && input_.front() != '\n') break;
@@ -137,7 +137,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& len
         }
         const auto got = co_await read_more(head_step);
         if (got) continue;
-        // As Go: silence for who says nothing or is too slow, an answer for who stopped in mid-head.
+        // As in Go, only a client that closes in the middle of a head gets a response. A timeout gets none.
         if (got.error() != asio::error::eof || input_.find('\n') == std::string_view::npos)
             co_return Next::close;
         co_await write_text(bad_request().answer);
@@ -188,13 +188,13 @@ asio::awaitable<bool> HttpConnection::write_text(std::string text) {
     co_return !error;
 }
 
-// A close with bytes unread makes the kernel send a reset, which may overtake the answer: so our half is
-// closed first, and the client has a moment to take the answer and close his.
+// Closing a socket with unread input sends a reset, which can destroy the response before the client reads it.
+// So shut down only the sending side, and discard input until the client closes or the linger time ends.
 asio::awaitable<void> HttpConnection::linger() {
     error_code ignored;
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
     watch_until(now() + options_.linger);
-    constexpr std::size_t most = 256U << 20U;  // a client that only sends is left sooner
+    constexpr std::size_t most = 256U << 20U;  // close earlier if the client keeps sending
     for (std::size_t taken = 0; taken < most;) {
         input_.clear();
         const auto got = co_await read_more(64 * 1024);

@@ -1,6 +1,6 @@
-// One client of the HTTP server, from accept to close, as one coroutine: wait for a request, read its head,
-// ask the handler, read the body straight into its final buffer, answer, again. One watchdog timer bounds
-// every wait of the socket. All of it on the connection's strand, except where a member says otherwise.
+// Serves one HTTP connection in one coroutine. For each request it reads the head, lets the handler admit it,
+// reads the body straight into its final buffer and writes the response. One watchdog timer limits every wait
+// on the socket. Runs on the connection's executor unless a function says otherwise.
 #pragma once
 
 #include <atomic>
@@ -22,12 +22,12 @@ public:
     HttpConnection(boost::asio::ip::tcp::socket socket, HttpHandler& handler, ServerObserver& observer,
                    const HttpServerOptions& options, BodyPool& bodies);
 
-    /// The whole story. The connection lives as long as it runs.
+    /// Serves requests until the connection closes, and keeps this object alive meanwhile.
     boost::asio::awaitable<void> run();
 
-    /// Ends now if it waits for a request, otherwise with the answer at work. From any thread.
+    /// Closes the connection now if it is idle, or else after the current response. Any thread.
     void wind_down();
-    /// Since when it waits for a request; nothing while one is at work. From any thread.
+    /// The time at which the connection became idle; nothing during a request. Any thread.
     [[nodiscard]] std::optional<Instant> idle_since() const noexcept;
 
 private:
@@ -39,7 +39,7 @@ private:
     boost::asio::awaitable<BodyEnd> read_body(const RequestHead& head, Body& body, std::size_t limit);
     boost::asio::awaitable<BodyEnd> read_sized(Body& body, std::size_t length);
     boost::asio::awaitable<BodyEnd> read_chunked(Body& body, std::size_t limit);
-    /// Whether the body is gone and the connection can go on.
+    /// Returns true if the whole body was skipped, so that the connection can be reused.
     boost::asio::awaitable<bool> discard_body(const RequestHead& head);
     boost::asio::awaitable<Next> write(const RequestHead& head, HttpResponse response, bool close);
 
@@ -49,7 +49,7 @@ private:
     boost::asio::awaitable<Result<std::size_t>> read_some(std::span<char> into);
     boost::asio::awaitable<Result<std::size_t>> read_more(std::size_t step);
 
-    /// From now on every wait of the socket ends at `when`.
+    /// Sets the deadline for all following waits on the socket.
     void watch_until(Instant when);
 
     boost::asio::ip::tcp::socket socket_;
@@ -62,12 +62,12 @@ private:
 
     std::string input_;                    ///< received and not yet parsed
     std::optional<RequestParser> parser_;  ///< of the current request
-    std::uint64_t watch_{0};               ///< which call of watch_until() counts
+    std::uint64_t watch_{0};               ///< counts calls of watch_until(), so that a stale timer is ignored
     bool expired_{false};
     bool winding_down_{false};
     bool after_post_{false};
-    bool peer_ended_{false};                      ///< the client has closed his half
-    std::atomic<std::int64_t> idle_since_ns_{0};  ///< 0: at work
+    bool peer_ended_{false};                      ///< the client has shut down its sending side
+    std::atomic<std::int64_t> idle_since_ns_{0};  ///< 0 during a request
     Instant write_by_;
 };
 

@@ -1,5 +1,5 @@
-// How bodies come in: bytes go from the socket to where they will be parsed, 1 MiB at a time. Memory follows
-// what has arrived, whatever a client announced.
+// Reads request bodies. A body with a length goes from the socket straight into the buffer in which it is
+// parsed, 1 MiB at a time. Memory grows with the received bytes, not with the declared length.
 #include <algorithm>
 #include <boost/asio/error.hpp>
 
@@ -15,7 +15,7 @@ constexpr std::size_t read_step = std::size_t{1} << 20U;
 // Most payloads fit without a second allocation; untouched pages cost nothing.
 constexpr std::size_t first_reserve = std::size_t{4} << 20U;
 constexpr std::size_t chunk_step = 64 * 1024;
-// What Go reads of a body that nobody wanted, to keep the connection.
+// As in Go, an unwanted body up to this size is read and discarded to keep the connection open.
 constexpr std::size_t discard_limit = 256 * 1024;
 
 BodyEnd end_of(const boost::system::error_code& error) {

@@ -1,5 +1,5 @@
-// Cross-origin rules: Go's headers, so that pages read what they read there, and our rule of who may write
-// (conductor 3.1.5). Pure.
+// CORS: the same response headers as op-conductor, and the rule that limits web pages to read methods
+// (docs/design/rpc.md#requests-from-web-pages). Pure.
 #pragma once
 
 #include <optional>
@@ -10,11 +10,11 @@
 
 namespace conductor::http {
 
-/// The answer to a preflight; nothing where the request is none.
+/// The response to a preflight request; nothing for any other request.
 [[nodiscard]] std::optional<HttpResponse> preflight_answer(const RequestHead& head);
-/// What every other answer of the JSON-RPC route carries.
+/// Adds the fields that all other responses of the JSON-RPC route have.
 void add_cors_fields(HttpResponse& response, const RequestHead& head);
-/// Whether the request may change something: no page sent it, or one of a listed origin; `*` lists all.
+/// True if the request has no Origin, or if `origins` contains its origin or `*`.
 [[nodiscard]] bool may_write(const RequestHead& head, const std::vector<std::string>& origins);
 
 }  // namespace conductor::http

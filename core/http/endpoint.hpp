@@ -1,4 +1,4 @@
-// Whom to ask over HTTP, and whose certificates count there.
+// The URL of an HTTP server together with the certificate authorities that are trusted for it.
 #pragma once
 
 #include <memory>
@@ -11,15 +11,14 @@ namespace conductor::http {
 
 struct Endpoint {
     Url url;
-    std::shared_ptr<const TlsTrust> trust{};  ///< null: asked in the clear
+    std::shared_ptr<const TlsTrust> trust{};  ///< null for plain HTTP
 
-    /// `https://host:port`: the path may hold a provider's key.
+    /// `https://host:port` for messages. The path is omitted, because it may contain a provider's key.
     [[nodiscard]] std::string shown() const;
 };
 
-/// `http` or `https`. The authorities for https, `ca` or the system's, are read here; for http `ca` means
-/// nothing.
-///   errors  those of read_url() and TlsTrust::make()
+/// Parses an http or https URL. For https it loads the authorities from the file `ca`, or the system's if `ca`
+/// is empty. Fails with the errors of read_url() and TlsTrust::make().
 [[nodiscard]] Result<Endpoint, ErrorText> read_endpoint(const std::string& url, const std::string& ca);
 
 }  // namespace conductor::http

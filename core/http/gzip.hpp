@@ -1,4 +1,4 @@
-// gzip of whole answers. Pure.
+// Compresses a complete response body with gzip. Pure.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What the HTTP server asks of the routes behind it. Called on a connection's strand, from several threads.
+// The interface between the HTTP server and its routes. Called concurrently on the threads of the connections.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -12,15 +12,15 @@
 
 namespace conductor::http {
 
-/// Decided from the head alone, before a byte of the body is read.
+/// The handler's decision on a request, made from the head before the body is read.
 struct Admission {
-    std::optional<HttpResponse> at_once;  ///< the answer; the body is thrown away
-    std::size_t body_limit{0};            ///< otherwise: bytes of body that answer() may see
+    std::optional<HttpResponse> at_once;  ///< if set, this is the response, and the body is discarded
+    std::size_t body_limit{0};            ///< otherwise answer() gets at most this many bytes of the body
 };
 
 enum class BodyEnd : std::uint8_t {
     complete,
-    over_limit,  ///< more than the limit came; the body holds `limit` bytes
+    over_limit,  ///< the body was truncated at the limit
     cut_off,     ///< the client stopped sending in mid-body
     timed_out,   ///< the read timeout ended first
     malformed,   ///< broken chunk framing
@@ -31,15 +31,15 @@ struct HttpRequest {
     const RequestHead& head;
     Body& body;
     BodyEnd body_end{BodyEnd::complete};
-    Instant answer_by;      ///< after this an answer is cut off on its way
-    std::string_view peer;  ///< who asks, `host:port`
+    Instant answer_by;      ///< a later response may be cut off by the write timeout
+    std::string_view peer;  ///< `host:port` of the client
 };
 
 class HttpHandler {
 public:
     virtual ~HttpHandler() = default;
     [[nodiscard]] virtual Admission admit(const RequestHead& head) = 0;
-    /// Ends by `answer_by`, or soon after its cancellation.
+    /// Must return by `answer_by`, or soon after it is cancelled.
     virtual boost::asio::awaitable<HttpResponse> answer(HttpRequest& request) = 0;
 };
 

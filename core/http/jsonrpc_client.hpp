@@ -1,4 +1,4 @@
-// JSON-RPC 2.0 over the HTTP client: one call, its raw result or why there is none. Same thread as its client.
+// JSON-RPC 2.0 calls over http::Client. A call returns the raw result or an error. Runs on the client's thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -24,16 +24,16 @@ struct RpcCall {
     Duration limit{std::chrono::seconds{5}};
     std::size_t answer_limit{std::size_t{4} << 20U};
     Repeat repeat{Repeat::never};
-    std::shared_ptr<const TlsTrust> trust;  ///< as Call's
+    std::shared_ptr<const TlsTrust> trust;  ///< null for plain HTTP
 };
 
 /// Why a call has no result.
 struct RpcFailure {
     enum class Kind : std::uint8_t {
-        transport,  ///< no answer: `cause` says why
-        status,     ///< an HTTP status other than 2xx; `code` is it
+        transport,  ///< no response; see `cause`
+        status,     ///< `code` is an HTTP status other than 2xx
         remote,     ///< the peer answered with an error object: code, message and data are the peer's
-        no_answer,  ///< what came is no JSON-RPC answer to this call
+        no_answer,  ///< the body is not a JSON-RPC response to this call
     };
     Kind kind{Kind::transport};
     Errc cause{Errc::unreachable};
@@ -45,7 +45,7 @@ struct RpcFailure {
 class JsonRpcClient {
 public:
     explicit JsonRpcClient(Client& http) : http_{http} {}
-    /// The JSON text of `result` as it came, `null` included.
+    /// Returns the unchanged JSON text of `result`, which may be `null`.
     boost::asio::awaitable<Result<std::string, RpcFailure>> call(RpcCall call);
 
 private:
@@ -53,7 +53,7 @@ private:
     std::uint64_t next_id_{1};
 };
 
-/// The answer to the call `id` within `body`. Pure.
+/// Parses `body` as the response to the call with `id`. Pure.
 [[nodiscard]] Result<std::string, RpcFailure> read_rpc_answer(std::string_view body, std::uint64_t id);
 
 }  // namespace conductor::http

@@ -40,7 +40,7 @@ bool skip_quoted(std::string_view& text) {
     return true;
 }
 
-// `; name=value`, consumed; false where it is anything else. A name may come again with the same value.
+// Consumes `name=value`. Returns false if it is malformed, or repeats a name with another value.
 bool skip_parameter(std::string_view& text, std::map<std::string, std::string_view>& seen) {
     const auto name = take_token(text);
     if (name.empty() || !take_mark(text, '=')) return false;

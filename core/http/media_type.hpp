@@ -7,7 +7,7 @@
 
 namespace conductor::http {
 
-/// The type in lower case, without its parameters; nothing where the value or a parameter is malformed.
+/// The type in lower case, without parameters. Returns nothing if the type or a parameter is malformed.
 [[nodiscard]] std::optional<std::string> media_type(std::string_view content_type);
 
 }  // namespace conductor::http

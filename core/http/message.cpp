@@ -11,7 +11,8 @@ namespace conductor::http {
 
 namespace {
 
-// Go buffers this much of an answer; a longer one starts to leave before its length is known, hence chunked.
+// Go buffers this many bytes. It starts to send a longer response before it knows the length, so it uses
+// chunks.
 constexpr std::size_t unchunked_limit = 2048;
 
 std::string hex_length(std::size_t value) {
@@ -55,7 +56,7 @@ std::string http_date(std::int64_t unix_s) {
     return {text.data(), static_cast<std::size_t>(size)};
 }
 
-// Go's order: what handlers set, sorted by name; then what the server adds, in the order of the server.
+// The fields have Go's order: first the handler's, sorted by name, then those that the server adds.
 WireResponse to_wire(HttpResponse response, const RequestHead& request, std::string_view connection,
                      std::string_view date) {
     const bool bodiless = response.status == 204;

@@ -1,4 +1,5 @@
-// A request's head and an answer, as the layers of the server hand them on. Values only.
+// The request head and the response that the HTTP server exchanges with its routes, and the serialization of a
+// response in the format of Go's server. Pure.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +11,7 @@
 
 namespace conductor::http {
 
-/// What the server and its routes ask of a request; other header fields are forgotten.
+/// The parts of a request head that the server and its routes use. Other fields are dropped.
 struct RequestHead {
     std::string method;        ///< as sent, any token
     std::string path;          ///< percent-decoded; empty where the target is `*`
@@ -20,7 +21,7 @@ struct RequestHead {
     bool star{false};          ///< the target is `*`
     bool keep_alive{true};
     bool expects_continue{false};
-    bool expects_unknown{false};  ///< an expectation that nobody can meet
+    bool expects_unknown{false};  ///< Expect has a value other than `100-continue`
     bool chunked{false};
     std::uint64_t content_length{0};  ///< 0 where none was declared or the body is chunked
     std::optional<std::string> content_type;
@@ -38,18 +39,18 @@ struct HttpResponse {
     int status{200};
     std::vector<HeaderField> fields;  ///< any order, canonical names; written sorted, as Go does
     std::string body;
-    /// As where Go's handler sets the length and flushes: Content-Length is sorted among `fields`, and the
+    /// Imitates a Go handler that sets the length and flushes: Content-Length is sorted among `fields`, and the
     /// body is neither compressed nor chunked.
     bool plain{false};
-    bool last{false};  ///< the server ends: so does the connection, and the header says it
+    bool last{false};  ///< close the connection after this response, with `Connection: close`
 };
 
-/// `text` and a newline, as http.Error of Go answers.
+/// A plain-text response with a final newline, like Go's http.Error.
 [[nodiscard]] HttpResponse text_response(int status, std::string_view text);
 
 struct WireResponse {
     std::string head;
-    std::string body;  ///< as it travels: chunked where Go would do so
+    std::string body;  ///< chunked if Go would chunk it
 };
 /// `connection` is the value of the Connection field that the server adds; empty for none.
 [[nodiscard]] WireResponse to_wire(HttpResponse response, const RequestHead& request,

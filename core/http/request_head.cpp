@@ -21,7 +21,7 @@ bool is_host_character(char c) {
            std::string_view{"!$%&()*+,-.:;=[]'_~"}.find(c) != std::string_view::npos;
 }
 
-// Whether a request line is well formed but for its version: `HTTP/2.0`, say.
+// True if the request line ends in an unsupported version such as `HTTP/2.0`.
 bool names_other_version(std::string_view block) {
     const auto line = block.substr(0, block.find("\r\n"));
     const auto version = line.substr(line.rfind(' ') + 1);
@@ -29,7 +29,7 @@ bool names_other_version(std::string_view block) {
            !version.starts_with("HTTP/1.");
 }
 
-// `/a?b`, `http://host/a?b`, `*`; anything else is no target for this server. A `#` means nothing in a request.
+// Accepts `/a?b`, `http://host/a?b` and `*`. A `#` is an ordinary character in a request target.
 bool take_target(RequestHead& head, std::string_view target) {
     if (target == "*") {
         head.star = true;

@@ -1,5 +1,5 @@
-// The head of one HTTP request, read from the bytes of a whole header block. Refusals are answers of Go's
-// server, byte for byte. Pure apart from Beast's parser; any thread.
+// Validates the head of an HTTP request by the rules of Go's server, and builds Go's error responses. Pure; any
+// thread.
 #pragma once
 
 #include <string>
@@ -11,7 +11,7 @@
 
 namespace conductor::http {
 
-/// What is wrong, and the whole answer, after which the connection ends.
+/// A complete error response. The server closes the connection after it.
 struct HeadRefusal {
     std::string answer;
 };

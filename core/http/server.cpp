@@ -31,7 +31,7 @@ constexpr Duration stop_poll = std::chrono::milliseconds{10};
 
 }  // namespace
 
-// Connections live on several threads; what they share is this set, hence the mutex.
+// Connections run on several threads. The mutex guards the set of connections.
 struct HttpServer::Shared {
     Shared(NextThread threads, HttpHandler& handles, ServerObserver& observes, HttpServerOptions given)
         : next{std::move(threads)},
@@ -56,8 +56,8 @@ struct HttpServer::Shared {
     asio::awaitable<void> accept_all();
     asio::awaitable<void> serve(std::shared_ptr<HttpConnection> connection);
 
-    // A place for one more: where all are taken, the connection that waited longest for a request goes. Go
-    // has no limit; without one, clients that only connect would use up the descriptors of the raft ports.
+    // At the connection limit, closes the connection that has been idle longest; returns false if none is idle.
+    // Go has no limit, but without one idle clients could use up the file descriptors that Raft needs.
     bool make_room() {
         std::shared_ptr<HttpConnection> oldest;
         {
@@ -122,7 +122,7 @@ asio::awaitable<void> HttpServer::Shared::accept_all() {
         auto [error, socket] = co_await acceptor.async_accept(thread, asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
         if (error) {
-            // Out of descriptors, most likely, which spinning does not help.
+            // The usual cause is a lack of file descriptors, so pause before the next attempt.
             if (error_log.due(now()))
                 logging::error(
                     "connections are not accepted",

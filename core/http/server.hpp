@@ -1,7 +1,7 @@
-// HTTP/1.1 over TCP, with the limits and habits of Go's net/http: keep-alive, pipelining, chunked bodies,
-// 100-continue, read, write and idle timeouts. Knows no route. Every wait and every buffer has a bound.
+// An HTTP/1.1 server that behaves like Go's net/http: keep-alive, pipelining, chunked bodies, 100-continue, and
+// read, write and idle timeouts. An HttpHandler supplies the routes. Every wait and buffer has a limit.
 //
-// Each connection lives on one of the threads it is given; its members may be called from any thread.
+// Each connection stays on one thread. The server's functions may be called from any thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -19,17 +19,17 @@
 
 namespace conductor::http {
 
-/// Timeouts as in conductor 3.1.6.
+/// The read, write and idle timeouts default to those of op-conductor.
 struct HttpServerOptions {
     std::string address{"0.0.0.0"};  ///< name or literal; empty: every interface, both families
     std::uint16_t port{8545};        ///< 0: any free one
-    std::string name{"rpc"};         ///< whose address it is, in complaints
+    std::string name{"rpc"};         ///< names the server in errors and logs
     Duration read_timeout{std::chrono::seconds{30}};   ///< a request, head and body
     Duration write_timeout{std::chrono::seconds{30}};  ///< from the end of the head to the end of the answer
     Duration idle_timeout{std::chrono::seconds{120}};  ///< between requests
     Duration answer_reserve{std::chrono::milliseconds{100}};  ///< of write_timeout, kept for sending
-    Duration linger{std::chrono::milliseconds{500}};          ///< for a client to take the last answer
-    Duration stop_grace{std::chrono::seconds{5}};             ///< for requests at work when the server stops
+    Duration linger{std::chrono::milliseconds{500}};          ///< for the client to read the last response
+    Duration stop_grace{std::chrono::seconds{5}};             ///< for requests in progress at stop()
     std::size_t head_limit{(std::size_t{1} << 20U) + 4096};
     std::size_t max_connections{1024};
     BodyPoolLimits bodies;
@@ -37,25 +37,25 @@ struct HttpServerOptions {
 
 class HttpServer {
 public:
-    /// Where the next connection is to live: a thread of its own (runtime/io_threads), or a strand. From any
+    /// Returns the executor for the next connection: one thread (see IoThreads) or a strand. Called on any
     /// thread.
     using NextThread = std::function<boost::asio::any_io_executor()>;
     /// Threads, handler and observer outlive the server.
     HttpServer(NextThread next, HttpHandler& handler, ServerObserver& observer, HttpServerOptions options);
     HttpServer(const HttpServer&) = delete;
     HttpServer& operator=(const HttpServer&) = delete;
-    /// stop() has ended, or listen() was never called.
+    /// After listen() or admit(), stop() must have completed.
     ~HttpServer();
 
-    /// Binds and starts to accept; the port that was bound. Resolves names: for start-up only.
-    ///   errors  a sentence that names address and cause
+    /// Binds, starts to accept and returns the port. It blocks to resolve a name, so call it only at startup.
+    /// An error names the address and the cause.
     [[nodiscard]] Result<std::uint16_t, ErrorText> listen();
-    /// As listen(), but whoever connects waits until admit(): once, and not after stop().
+    /// Like listen(), but clients wait in the backlog until admit(). Call admit() once, and not after stop().
     [[nodiscard]] Result<std::uint16_t, ErrorText> bind();
     void admit();
 
-    /// Accepts no more, closes idle connections, lets requests at work end within `stop_grace`, then cancels
-    /// them. From any thread or strand.
+    /// Stops accepting and closes idle connections. Requests in progress get `stop_grace` and are then
+    /// cancelled.
     boost::asio::awaitable<void> stop();
 
     [[nodiscard]] std::size_t connections() const;

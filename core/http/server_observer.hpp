@@ -1,4 +1,4 @@
-// What the HTTP server tells whoever counts and logs. Called on net threads, several at once; must not block.
+// Events of the HTTP server, for metrics and logs. Called concurrently on network threads; must not block.
 #pragma once
 
 #include <cstdint>
@@ -8,9 +8,9 @@ namespace conductor::http {
 class ServerObserver {
 public:
     virtual ~ServerObserver() = default;
-    /// 413, or a body beyond the budget (`limit` 0).
+    /// A body exceeded its limit (413), or the budget of all bodies (503; `limit` is 0).
     virtual void body_refused(std::uint64_t /*declared*/, std::uint64_t /*limit*/) {}
-    /// A connection beyond the limit: the longest idle one was closed, or the new one where none was idle.
+    /// The connection limit was reached. The server closed the longest idle connection, or else the new one.
     virtual void connection_refused() {}
 };
 

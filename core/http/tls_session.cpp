@@ -35,14 +35,14 @@ std::string reason() {
     return text == nullptr ? "connection broken" : text;
 }
 
-// `5cd81ad7.0`, as OpenSSL finds them.
+// OpenSSL looks up certificates by file names such as `5cd81ad7.0`.
 bool is_hashed(const std::filesystem::path& file) {
     const auto end = file.extension().string();
     return end.size() == 2 && end[1] >= '0' && end[1] <= '9';
 }
 
-// All at once: left to itself, OpenSSL opens the files of the directory in the midst of a greeting, and a disk
-// that hangs would hold up the thread that greets.
+// Loads all certificates now. Otherwise OpenSSL would open files during a handshake, and a hanging disk would
+// block the network thread.
 void trust_system(SSL_CTX* ssl) {
     (void)::SSL_CTX_set_default_verify_file(ssl);
     const char* const named = std::getenv(::X509_get_default_cert_dir_env());
@@ -64,13 +64,14 @@ TlsTrust::~TlsTrust() {
 }
 
 Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::string& ca_file) {
-    // The system's take some 60 ms, and half a dozen parts of a daemon ask a node behind TLS.
+    // Loading the system's authorities takes about 60 ms, and about six components need them, so they are
+    // cached.
     static std::mutex reading;
-    static std::weak_ptr<const TlsTrust> of_system;
+    static std::weak_ptr<const TlsTrust> system_trust;
     std::unique_lock lock{reading, std::defer_lock};
     if (ca_file.empty()) {
         lock.lock();
-        if (auto known = of_system.lock()) return known;
+        if (auto known = system_trust.lock()) return known;
     }
 
     std::shared_ptr<const TlsTrust> trust{new TlsTrust};
@@ -83,7 +84,7 @@ Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::str
     } else if (::SSL_CTX_load_verify_file(ssl, ca_file.c_str()) != 1) {
         return ErrorText{"ca " + ca_file + " cannot be read or holds no certificate: " + reason()};
     }
-    if (ca_file.empty()) of_system = trust;
+    if (ca_file.empty()) system_trust = trust;
     return trust;
 }
 

@@ -1,6 +1,6 @@
-// TLS over a socket that somebody else waits for: whose certificates count, and one session with somebody who
-// shows one of them. Nothing here blocks: a step that lacks bytes, or room for them, says so and is repeated.
-// A session is one thread's at a time.
+// A TLS client session on a non-blocking socket, and the certificate authorities that it trusts. No session
+// function blocks: it reports that it needs to read or write, and the caller waits for the socket and repeats
+// the call. A session is not thread-safe.
 #pragma once
 
 #include <chrono>
@@ -18,11 +18,11 @@ struct ssl_st;
 
 namespace conductor {
 
-/// Whose certificates count. Any thread.
+/// A set of trusted certificate authorities. Any thread.
 class TlsTrust {
 public:
-    /// Those of that PEM file alone, read here; without one the system's, read once for all who hold them.
-    ///   errors  the file cannot be read or holds none
+    /// Trusts only the certificates in the PEM file, or the system's if `ca_file` is empty. The system's are
+    /// loaded once and shared. Fails if the file is unreadable or contains no certificate.
     [[nodiscard]] static Result<std::shared_ptr<const TlsTrust>, ErrorText> make(const std::string& ca_file);
     ~TlsTrust();
     TlsTrust(const TlsTrust&) = delete;
@@ -36,12 +36,12 @@ private:
 
 class TlsSession {
 public:
-    /// What became of a step.
+    /// The result of an operation.
     enum class Step : std::uint8_t {
         done,
-        wants_read,   ///< the same again once the socket can be read
-        wants_write,  ///< or written
-        broken,       ///< why() says how; the session has ended
+        wants_read,   ///< repeat the call when the socket is readable
+        wants_write,  ///< repeat the call when the socket is writable
+        broken,       ///< the session has failed; why() has the reason
     };
 
     explicit TlsSession(const TlsTrust& trust);
@@ -49,13 +49,13 @@ public:
     TlsSession(const TlsSession&) = delete;
     TlsSession& operator=(const TlsSession&) = delete;
 
-    /// Before any step. `socket` is connected, does not block, and outlives the session; `host` is what the
-    /// certificate must name.
+    /// Call first. `socket` must be connected and non-blocking, and must outlive the session. The certificate
+    /// must be valid for `host` without its IPv6 zone or final dot. greet() then performs the handshake.
     void begin(int socket, const std::string& host);
     [[nodiscard]] Step greet();
-    /// Takes off the front of `bytes` what has left this machine; done once that is all.
+    /// Removes the sent bytes from the front of `bytes`. Returns `done` when none is left.
     [[nodiscard]] Step send(std::string_view& bytes);
-    /// `got` bytes have come; done with none: the peer sends no more.
+    /// Sets `got` to the number of bytes read. `done` with 0 bytes is the end of the stream.
     [[nodiscard]] Step receive(std::span<char> space, std::size_t& got);
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
     /// True if OpenSSL has read bytes from the socket that receive() has not returned yet.

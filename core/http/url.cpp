@@ -28,12 +28,12 @@ std::optional<std::string> basic_authorization(std::string_view user_info) {
     return "Basic " + std::string(base64.begin(), base64.end() - 1);
 }
 
-// `port_of_scheme` where the text names none.
+// `port_of_scheme` is the default port.
 Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std::uint16_t port_of_scheme) {
     const auto wrong = [text](const std::string& why) {
         return ErrorText{"URL \"" + masked_url(text) + "\": " + why};
     };
-    // A blank or a control character would end the request line early.
+    // A space or a control character would end the request line early.
     if (std::any_of(text.begin(), text.end(), [](char c) { return c <= ' ' || c == '\x7f'; }))
         return wrong("contains a space or a control character");
     auto rest = text.substr(0, text.find('#'));

@@ -1,4 +1,4 @@
-// The parts of a URL that a client needs to dial and to ask. Pure.
+// Parses a URL into the parts that the client needs to connect and to send a request. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,20 +15,19 @@ namespace conductor::http {
 struct Url {
     std::string host;  ///< name or literal, without brackets
     std::uint16_t port{80};
-    std::string target{"/"};  ///< path and query as they stand; begins with '/'
-    /// The `Authorization` that user and password of the URL stand for, as Go's client sends it; mostly empty.
-    /// Never shown.
+    std::string target{"/"};  ///< path and query as written; begins with '/'
+    /// The `Authorization` value for the URL's user and password, as Go sends it; usually empty. Never log it.
     std::string authorization;
 
     [[nodiscard]] std::string place() const { return host_and_port(host, port); }
     friend bool operator==(const Url&, const Url&) = default;
 };
 
-/// `http` only. A fragment is dropped; user and password may hold %-escapes.
-///   errors  a sentence that names the URL without its secrets and what is wrong with it
+/// Accepts only `http`. A fragment is dropped. User and password may contain %-escapes. An error shows the URL
+/// with its secrets masked.
 [[nodiscard]] Result<Url, ErrorText> read_url(std::string_view text);
 
-/// `https://…`; port 443 where none is named. Otherwise as read_url, for whoever can speak TLS.
+/// The same for `https`, with the default port 443.
 [[nodiscard]] bool is_tls_url(std::string_view text) noexcept;
 [[nodiscard]] Result<Url, ErrorText> read_tls_url(std::string_view text);
 

@@ -7,13 +7,13 @@
 
 namespace conductor::http {
 
-/// Nothing where a '%' is not followed by two hexadecimal digits.
+/// Returns nothing if a '%' is not followed by two hexadecimal digits.
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view escaped);
 
 /// The path that Go redirects to: empty, `.` and `..` segments resolved, a trailing slash kept.
 [[nodiscard]] std::string clean_path(std::string_view path);
 
-/// Safe in a Location field: bytes that no URL may hold are percent-encoded.
+/// Percent-encodes the bytes that a URL must not contain, for use in a Location field.
 [[nodiscard]] std::string percent_encode_unsafe(std::string_view path);
 
 }  // namespace conductor::http

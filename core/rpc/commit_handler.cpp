@@ -55,8 +55,8 @@ asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope 
     co_return Result<void, RpcError>{};
 }
 
-// Go decodes an argument, counts how many there are, and only then looks at what it has: one that cannot be
-// read is bad with a second behind it, too, one that means nothing is then one too many.
+// Errors have Go's order: decoding errors of the first argument, then too many arguments, then an invalid
+// payload.
 asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
     auto elements = positional(params);
     if (!elements) co_return elements.error();

@@ -1,5 +1,5 @@
-// Commits as clients ask for them: from JSON or SSZ to an envelope, to the quorum, to the text that an
-// op-conductor would have answered (conductor 3.5, 3.7; payload 4.3, 4.4). Any net thread.
+// Handles a commit request: decodes the JSON or SSZ payload, waits for its replication and reports errors in
+// op-conductor's words (docs/design/rpc.md#commit). Any network thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -18,7 +18,7 @@ namespace conductor::rpc {
 
 struct CommitRules {
     payload::Strictness strictness;
-    bool refuse_bad_hash{false};  ///< `commit.check-hash` is `sync`; costs milliseconds a megabyte
+    bool refuse_bad_hash{false};  ///< `commit.check-hash` is `sync`; costs milliseconds per megabyte
 };
 
 class CommitHandler {
@@ -26,15 +26,14 @@ public:
     /// `committer` and `observer` outlive the handler.
     CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules);
 
-    /// Stores the envelope on a quorum. Its caller bounds it; a commit that was given up may still happen.
-    ///   errors  the whole sentence of ERR-A or ERR-F; −32602 for a hash that is not the payload's
+    /// Stores the envelope on a quorum. The caller sets the timeout; a commit that timed out may still succeed.
+    /// Fails with `failed to apply payload envelope…`, or with −32602 for a wrong block hash.
     boost::asio::awaitable<Result<void, RpcError>> commit(payload::Envelope envelope, CommitVia via);
 
-    /// `conductor_commitUnsafePayload` by the exact decoder.
+    /// Serves `conductor_commitUnsafePayload` with the exact decoder.
     boost::asio::awaitable<Answer> commit_json(Params params);
 
-    /// The body of `POST /commit-unsafe-payload`.
-    ///   errors  the message is the whole text of status 500
+    /// Serves `POST /commit-unsafe-payload`. The message of an error is the body of the 500 response.
     boost::asio::awaitable<Result<void, RpcError>> commit_ssz(Bytes ssz);
 
 private:

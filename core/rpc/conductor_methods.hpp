@@ -1,4 +1,5 @@
-// The read methods of the conductor, and the two that every go-ethereum server has (conductor 3.1.10, 3.3).
+// Registers the conductor's read methods, the commit method, `health_status` and `rpc_modules`
+// (docs/design/rpc.md#methods).
 #pragma once
 
 #include <string>
@@ -9,8 +10,8 @@
 
 namespace conductor::rpc {
 
-/// Everything given outlives the table. Whoever adds methods adds them before `add_server_methods`, which
-/// freezes the list that `rpc_modules` shows.
+/// All arguments must outlive the table. Call add_server_methods() last, because it records the namespaces that
+/// `rpc_modules` returns.
 void add_read_methods(MethodTable& table, const control::GroupView& group, const control::ControlView& control);
 void add_commit_method(MethodTable& table, CommitHandler& commits);
 void add_server_methods(MethodTable& table, std::string version);

@@ -39,7 +39,7 @@ struct Dispatcher::Outcome {
     explicit Outcome(RpcError why) : answer{std::move(why)} {}
     Outcome(std::string_view name, Answer got) : answer{std::move(got)}, label{name} {}
 
-    std::string text;  ///< of the answer object; empty where none is due
+    std::string text;  ///< the response object; empty for a notification
     Answer answer{std::string{}};
     std::string_view label{"unknown"};
     bool late{false};
@@ -117,8 +117,8 @@ asio::awaitable<RpcAnswer> Dispatcher::dispatch(Frame frame, Caller caller) cons
     co_return answer;
 }
 
-// Go answers a batch of any length with an answer of any length; forty bytes of answer for each byte of
-// request let one client use up the memory of the host, hence the limits.
+// op-conductor does not limit batches. A response can be 40 times as large as its request, so without limits
+// one client could exhaust the host's memory.
 asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
     json::ElementCursor elements{frame.value};
     RpcAnswer answer;

@@ -1,5 +1,5 @@
-// From a request body to the body of its answer: frames, batches, notifications, deadlines (conductor 3.1.8,
-// 3.2). Knows the table of methods, not what they do. Any net thread.
+// Runs the JSON-RPC calls of one request through the method table and builds the response body. Handles
+// batches, notifications and the deadline (docs/design/rpc.md#json-rpc). Any network thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -18,18 +18,18 @@ struct BatchLimits {
     std::size_t answer_bytes{std::size_t{512} << 20U};  ///< as for one proxied response
 };
 
-/// Who asks.
+/// The client of a request.
 struct Caller {
     Caller(bool may_write, Instant until, std::string_view from)
         : trusted{may_write}, answer_by{until}, peer{from} {}
-    bool trusted{true};  ///< false: a page of an origin that is not on the list; read methods only
+    bool trusted{true};  ///< false for a web page of an unlisted origin, which may call only read methods
     Instant answer_by;
     std::string_view peer;  ///< `host:port`; outlives the call
 };
 
 struct RpcAnswer {
     std::string body;
-    /// Made by the transport itself: no line end behind it, never compressed (conductor 3.1.7).
+    /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.
     bool from_transport{false};
 };
 
@@ -38,7 +38,7 @@ public:
     /// `methods` and `observer` outlive the dispatcher.
     Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits);
 
-    /// `body` must stay where it is until the answer is there. Bounded by `caller.answer_by`.
+    /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
     boost::asio::awaitable<RpcAnswer> dispatch(Frame frame, Caller caller) const;
 
 private:
@@ -52,7 +52,7 @@ private:
     BatchLimits limits_;
 };
 
-/// An answer without a request: the body was no JSON, or never came.
+/// An error response with the id `null`, for example for a body that is not JSON or did not arrive.
 [[nodiscard]] RpcAnswer transport_error(int error_code, std::string message);
 
 }  // namespace conductor::rpc

@@ -8,7 +8,7 @@ namespace conductor::rpc {
 
 namespace {
 
-// Go's decoder leaves a field as it was where the value has the wrong kind, and goes on.
+// As in Go, a value of the wrong type leaves the field unchanged.
 void take_member(Message& message, const json::Member& member) {
     const auto& value = member.value;
     if (json::key_matches(member.key, "jsonrpc")) {

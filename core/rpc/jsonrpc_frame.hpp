@@ -1,6 +1,5 @@
-// JSON-RPC 2.0 frames as go-ethereum's server reads and writes them (conductor 3.1.8, 3.2): what is a call,
-// what an answer echoes, what is no JSON-RPC at all. Views into the request's body; nothing is copied but
-// method names. Pure.
+// Parses JSON-RPC 2.0 requests and writes responses as go-ethereum's server does (docs/design/rpc.md#json-rpc).
+// Parsed values point into the request body; only method names are copied. Pure.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +31,7 @@ constexpr int too_large = -32003;
 constexpr int application = -32000;
 }  // namespace code
 
-/// One request object, or whatever stood in its place.
+/// One request, valid or not.
 struct Message {
     bool version_ok{false};
     std::optional<std::string_view> id;  ///< as written; `null` is an id
@@ -59,10 +58,10 @@ struct Frame {
 enum class FrameErrc : std::uint8_t { empty, no_json };
 
 [[nodiscard]] Result<Frame, FrameErrc> read_frame(std::string_view body);
-/// Never fails: what is no object has no id.
+/// Never fails. A value that is not an object yields a message without an id.
 [[nodiscard]] Message read_message(const json::RawValue& value);
 
-/// An answer object, without a line end. `id` as written, `null` where there is none.
+/// A response object without a final newline. `id` is the request's id as written, or `null`.
 [[nodiscard]] std::string result_text(std::string_view id, std::string_view result);
 [[nodiscard]] std::string error_text(std::string_view id, const RpcError& error);
 /// Returns a `result` for result_text() that adds the member `warning` to the response. Clients ignore unknown

@@ -1,6 +1,5 @@
-// The table of JSON-RPC methods: one line adds one. A method takes its positional parameters by type and
-// answers JSON text or an error, at once or as a coroutine; both run on a net thread. The table is complete
-// before the server listens and never changes afterwards.
+// The table of JSON-RPC methods. A method takes typed positional parameters and returns JSON text or an error,
+// directly or as a coroutine. It runs on a network thread. The table must not change once the server listens.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -20,7 +19,7 @@ namespace conductor::rpc {
 
 using Answer = Result<std::string, RpcError>;
 
-/// Whether a page in a browser may call it (conductor 3.1.5).
+/// Any web page may call a `read` method (docs/design/rpc.md#requests-from-web-pages).
 enum class Access : std::uint8_t { read, write };
 
 struct Method {
@@ -30,7 +29,7 @@ struct Method {
     Coroutine later;  ///< used if `now` is empty
 };
 
-/// Ordinary failures.
+/// An error with the general code −32000.
 [[nodiscard]] inline RpcError application_error(std::string text) {
     return {code::application, std::move(text), {}};
 }
@@ -48,9 +47,9 @@ boost::asio::awaitable<Answer> answer_from_callback(Start start, Converted (*con
 
 class MethodTable {
 public:
-    /// add<std::string, std::optional<std::uint64_t>>("conductor_x", Access::write, f): `f` is called with
-    /// these arguments, on several threads at once, and returns Answer or awaitable<Answer>. What a coroutine
-    /// returns after `answer_by` nobody reads; it is cancelled then.
+    /// Example: `add<std::string, std::optional<std::uint64_t>>("conductor_x", Access::write, f)`.
+    /// `f` receives the decoded arguments and returns Answer or awaitable<Answer>. It is called concurrently. A
+    /// coroutine is cancelled at the request's deadline, and its result is then discarded.
     template <class... Args, class F>
     void add(std::string name, Access access, F f) {
         Method method;
@@ -80,12 +79,12 @@ public:
                   [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
     }
 
-    /// For a method that must know who asks: `peer` is `host:port`, valid until it has answered.
+    /// For a method that needs the client's address. `peer` is `host:port` and valid until the method returns.
     void add_asked(std::string name, Access access, Method::Coroutine f) {
         insert(std::move(name), {access, {}, std::move(f)});
     }
 
-    /// Null where there is none. Names are compared byte for byte.
+    /// Returns null for an unknown method. Names are case-sensitive.
     [[nodiscard]] const Method* find(std::string_view name) const;
     /// Sorted.
     [[nodiscard]] std::vector<std::string> names() const;

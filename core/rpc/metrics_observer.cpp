@@ -18,7 +18,7 @@ void MetricsObserver::commit_answered(const CommitFacts& facts) {
     metrics_.commit_answered(
         facts.via == CommitVia::json ? metrics::CommitRoute::json : metrics::CommitRoute::binary,
         stored ? metrics::Outcome::success : metrics::Outcome::failure, facts.took, facts.bytes);
-    // The same wait is what op-conductor of Base calls the raft apply of a commit that succeeded.
+    // Base's fork of op-conductor reports this duration as the Raft apply time of a successful commit.
     if (stored) metrics_.payload_replicated(facts.took);
     next_.commit_answered(facts);
 }

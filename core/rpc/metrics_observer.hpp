@@ -1,4 +1,4 @@
-// What the RPC server reports, counted and handed on to who logs it. Any net thread.
+// Counts the RPC server's events in the metrics and forwards them to another observer. Any network thread.
 #pragma once
 
 #include "core/metrics/metrics.hpp"

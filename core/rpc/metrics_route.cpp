@@ -11,7 +11,7 @@ namespace conductor::rpc {
 
 namespace {
 
-// How much `coding` is wanted, by name or by a star, as Go's metrics handler weighs it; -1: not spoken of.
+// The q-value of `coding` or `*` in Accept-Encoding, as Go's metrics handler reads it; -1 if neither is listed.
 double weight_of(std::string_view accepted, std::string_view coding) {
     double weight = -1;
     for (const auto item : text::split(accepted, ',')) {
@@ -28,7 +28,7 @@ double weight_of(std::string_view accepted, std::string_view coding) {
 
 }  // namespace
 
-// Answered from the head: nobody's body is read.
+// Responds from the head alone. A body is discarded.
 http::Admission MetricsRoute::admit(const http::RequestHead& head) {
     http::HttpResponse response;
     response.fields.emplace_back("Content-Type",

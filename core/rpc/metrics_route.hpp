@@ -1,5 +1,5 @@
-// The metrics port: whatever path is asked with whatever verb, the answer is the scrape, as op-conductor's
-// server answers (conductor.md 7.1). Text 0.0.4 alone, whatever the client accepts. Any net thread.
+// The handler of the metrics port. As in op-conductor, every path and method returns the metrics. The format is
+// always Prometheus text 0.0.4, regardless of the Accept field. Any network thread.
 #pragma once
 
 #include "core/http/handler.hpp"

@@ -34,7 +34,7 @@ asio::awaitable<Answer> NodeUpstream::exchange(http::Endpoint node, std::string 
     http::RpcCall call{node, std::move(method), std::move(params)};
     call.limit = limit;
     call.answer_limit = answer_limit;
-    // Reads may arrive twice, and the one command of the list sets what it says.
+    // A retry is safe: the default methods only read, except `miner_setMaxDASize`, which is idempotent.
     call.repeat = http::Repeat::once;
     auto answer = co_await client_.call(std::move(call));
     if (!answer) co_return error_of(answer.error(), node);

@@ -1,5 +1,5 @@
-// The nodes behind the proxy, over HTTP. Whoever asks may be on any thread; the client itself has an executor
-// of its own.
+// Sends proxied calls to op-node and the execution client over HTTP. ask() may be called on any thread; the
+// HTTP client runs on its own executor.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -20,7 +20,7 @@ public:
     /// that the default limits allow. The limit only protects the memory from a node that sends without end.
     static constexpr std::size_t answer_limit = std::size_t{512} << 20U;
 
-    /// `executor` is a strand or one thread. Must go before its context does.
+    /// `executor` is a strand or one thread. Destroy this object before the executor's context.
     NodeUpstream(boost::asio::any_io_executor executor, Nodes nodes)
         : executor_{std::move(executor)}, nodes_{std::move(nodes)} {}
 

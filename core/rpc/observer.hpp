@@ -1,4 +1,4 @@
-// What the RPC server tells whoever counts and logs. Called on net threads, several at once; must not block.
+// Events of the RPC server, for metrics and logs. Called concurrently on network threads; must not block.
 #pragma once
 
 #include <cstddef>
@@ -12,16 +12,17 @@
 
 namespace conductor::rpc {
 
-/// One call, answered. `method` is a registered name, `unknown`, or empty for what was no call (conductor 7.2:
-/// Go labels with whatever was sent, without a bound). Texts are valid during the call of the observer only.
+/// A completed call. `method` is a registered name, `unknown`, or empty for an invalid request. That bounds the
+/// number of metric labels; op-conductor uses any name that a client sends. The views are valid only during the
+/// observer's call.
 struct CallFacts {
     std::string_view method;
     std::string_view asked;   ///< the method as it was sent, of any length
     std::string_view id;      ///< JSON as it was sent
-    std::string_view params;  ///< JSON as it was sent; empty: none, or a payload
+    std::string_view params;  ///< JSON as it was sent; empty if absent or for a commit
     std::string_view error;   ///< empty: it succeeded
-    std::string_view peer;    ///< who asked, `host:port`
-    bool changes{false};      ///< a method that may change something
+    std::string_view peer;    ///< `host:port` of the client
+    bool changes{false};      ///< the method has Access::write
     Duration took{};
     std::size_t params_bytes{0};
     std::size_t result_bytes{0};
@@ -31,7 +32,7 @@ struct CallFacts {
 
 enum class CommitVia : std::uint8_t { json, binary };
 
-/// A payload that reached the backend.
+/// A payload that was passed to Raft.
 struct CommitFacts {
     CommitVia via{CommitVia::json};
     BlockNumber number;
@@ -44,7 +45,7 @@ struct CommitFacts {
 class RpcObserver : public http::ServerObserver {
 public:
     virtual void call_answered(const CallFacts&) {}
-    /// A payload on its way to the backend: what it took to make SSZ of it, nothing where it came as SSZ.
+    /// The time that the conversion of a payload to SSZ took; zero if it arrived as SSZ.
     virtual void payload_transcoded(Duration) {}
     virtual void commit_begins(BlockNumber, const BlockHash&) {}
     virtual void commit_answered(const CommitFacts&) {}

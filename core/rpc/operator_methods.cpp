@@ -36,10 +36,11 @@ asio::awaitable<Answer> outcome_of(Begin begin) {
     return answer_from_callback(std::move(begin), &null_or_error);
 }
 
-/// Longer than anybody keeps an override on purpose, and far from where seconds overflow.
+/// One year: longer than any intended override, and far from an overflow.
 constexpr std::uint64_t longest_override_s = 31'536'000;
 
-// kona-node names no value, and means true (3.4.6); a null is Go's zero value. Go has no second argument.
+// No argument means true, because kona-node sends none. `null` means false, as in Go. The second argument, a
+// time to live, does not exist in op-conductor.
 std::optional<RpcError> read_override(const Params& params, LeaderOverride& order) {
     auto elements = positional(params);
     if (!elements) return elements.error();
@@ -165,7 +166,7 @@ void add_group_methods(MethodTable& table, GroupOperator& group, bool compat_go)
         Begin begin = [&group](OperatorDone done) { group.transfer(std::nullopt, {}, std::move(done)); };
         return answer_from_callback(std::move(begin), compat_go ? &null_on_follower : &null_or_error);
     });
-    // Operators' documents show three arguments; the third says nothing (3.4.6).
+    // Published runbooks pass a third argument. It is ignored.
     table.add<Text, Text, std::optional<json::RawValue>>(
         "conductor_transferLeaderToServer", write,
         [&group](Text id, Text address, const std::optional<json::RawValue>&) {

@@ -1,5 +1,5 @@
-// The methods by which operators change something (conductor 3.4): what the control loop does, who is a member,
-// who leads. Each waits for its outcome, on a net thread, without holding it.
+// Registers the methods with which an operator changes the control loop, the membership or the leader
+// (docs/design/rpc.md#methods). Each waits for its outcome without blocking the network thread.
 #pragma once
 
 #include "core/control/interfaces.hpp"
@@ -8,16 +8,16 @@
 
 namespace conductor::rpc {
 
-/// Everything given outlives the table. Before `add_server_methods`, as all others.
+/// All arguments must outlive the table. Call these functions before add_server_methods().
 void add_control_methods(MethodTable& table, control::ControlOperator& control);
 /// With `compat_go`, `conductor_transferLeader` succeeds on a follower, and responses contain no `warning`.
 void add_group_methods(MethodTable& table, control::GroupOperator& group, bool compat_go = false);
-/// `conductor_reload`: for a daemon with `rpc.enable-admin` only (P-39).
+/// `conductor_reload`. This method and the next two are registered only with `rpc.enable-admin`.
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader);
-/// `conductor_effectiveConfig`, likewise: `effective` is JSON, its secrets masked (1.6.5). Audited, for it
-/// names every host that this one speaks to.
+/// `conductor_effectiveConfig`. `effective` is JSON with masked secrets. The method has Access::write and is
+/// audited, because it reveals every host that the conductor connects to.
 void add_config_method(MethodTable& table, std::string effective);
-/// `conductor_resetUnsafeHead`, likewise.
+/// `conductor_resetUnsafeHead`.
 void add_reset_method(MethodTable& table, control::GroupOperator& group);
 
 }  // namespace conductor::rpc

@@ -66,7 +66,7 @@ RpcError too_many(std::size_t most) {
 
 Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params) {
     if (!params || params->kind == json::Kind::null) return std::optional<json::ElementCursor>{};
-    // Go reads the token first, and has no float for this one.
+    // Go decodes the token first, which fails for a number outside the range of float64.
     if (params->kind == json::Kind::number &&
         std::isinf(std::strtod(std::string{params->raw}.c_str(), nullptr)))
         return params_detail::invalid_params(

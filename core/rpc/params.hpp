@@ -1,5 +1,5 @@
-// Positional parameters, decoded and refused as go-ethereum does (conductor 3.1.12, 3.2.1): an array or
-// nothing, `null` is the zero value, pointers of Go (std::optional here) may be left out. Pure.
+// Decodes positional parameters with the rules and error texts of go-ethereum (docs/design/rpc.md#parameters).
+// `null` is the zero value of a type. A std::optional, like a pointer in Go, may be omitted. Pure.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@ using Params = std::optional<json::RawValue>;
 
 namespace params_detail {
 
-/// The text behind `invalid argument N: `, or nothing.
+/// The text after `invalid argument N: `; empty on success.
 using Refusal = std::optional<std::string>;
 
 Refusal decode(const json::RawValue& value, bool& into);
@@ -54,8 +54,7 @@ std::optional<RpcError> take(std::optional<json::ElementCursor>& elements, std::
 
 }  // namespace params_detail
 
-/// Whether params are an array, or nothing at all.
-///   errors  −32602 `non-array args`
+/// A cursor over the array, or no cursor if `params` is absent or null. Fails with −32602 `non-array args`.
 [[nodiscard]] Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params);
 
 template <class... Args>

@@ -1,5 +1,5 @@
-// The methods by which a conductor says how it is: to its peers, what it knows of them, and what its health
-// checks found, and which plugins are at work (conductor.md 3.4.9).
+// Registers the status methods that op-conductor lacks: the state of this member, of the other members, of the
+// health checks and of the plugins (docs/design/rpc.md#methods).
 #pragma once
 
 #include "core/control/status_provider.hpp"
@@ -7,10 +7,10 @@
 
 namespace conductor::rpc {
 
-/// `node_status` outlives the table. Before `add_server_methods`, as all others.
+/// `node_status` must outlive the table. Call this before add_server_methods().
 void add_peer_methods(MethodTable& table, control::StatusProvider& node_status);
 
-/// As `conductor_healthReport` shows it. Pure.
+/// The result of `conductor_healthReport`. Pure.
 [[nodiscard]] std::string report_json(const control::HealthReport& report);
 
 }  // namespace conductor::rpc

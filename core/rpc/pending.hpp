@@ -1,5 +1,5 @@
-// One answer that another thread will give: a promise for a callback, an awaitable for a coroutine. Whoever
-// waits may give up; an answer that comes later finds nobody and is dropped.
+// Passes one value from a callback on any thread to a waiting coroutine. If the coroutine was cancelled, a
+// later value is dropped.
 #pragma once
 
 #include <boost/asio/as_tuple.hpp>
@@ -20,7 +20,7 @@ public:
     explicit Pending(const boost::asio::any_io_executor& executor)
         : shared_{std::make_shared<Shared>(executor)} {}
 
-    /// From any thread; the first answer counts.
+    /// Any thread. Only the first value is kept.
     void give(T answer) const {
         auto arrive = [shared = shared_, answer = std::move(answer)]() mutable {
             if (shared->answer) return;
@@ -30,7 +30,7 @@ public:
         boost::asio::post(shared_->arrived.get_executor(), std::move(arrive));
     }
 
-    /// Nothing where the waiting was cancelled. Bound it by a deadline.
+    /// Returns nothing if the wait is cancelled. The caller must set a timeout.
     boost::asio::awaitable<std::optional<T>> wait() const {
         const auto shared = shared_;
         if (!shared->answer)

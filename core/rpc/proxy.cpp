@@ -30,12 +30,12 @@ const char* quantity_error(std::string_view text, bool big = false) {
     return nullptr;
 }
 
-// Parameters that are only looked at: the text itself is passed on.
+// These types only select a validation. The original text is forwarded.
 struct BlockReference {};
 struct BigNumber {};
 
 params_detail::Refusal decode(const json::RawValue& value, BlockReference&) {
-    auto text = value.raw;  // go-ethereum takes the quotes off whatever has them, and reads what is left
+    auto text = value.raw;  // go-ethereum strips quotes, if any, and parses the rest
     if (value.kind == json::Kind::string) text = text.substr(1, text.size() - 2);
     constexpr std::array<std::string_view, 5> tags{"earliest", "latest", "pending", "finalized", "safe"};
     if (std::ranges::find(tags, text) != tags.end()) return std::nullopt;
@@ -60,7 +60,7 @@ Refused check(const Params& params) {
     return std::nullopt;
 }
 
-// A string to go-ethereum; op-conductor itself decodes it, hence −32000.
+// op-conductor takes a string and decodes the number itself, so the error code is −32000.
 Refused check_output_at_block(const Params& params) {
     const auto arguments = decode_params<std::string>(params);
     if (!arguments) return arguments.error();

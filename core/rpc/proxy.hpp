@@ -1,7 +1,6 @@
-// Methods of the sequencer's own nodes, asked through the conductor, so that batchers and proposers follow the
-// leader (conductor 3.6): parameters and answers pass as they came, and nobody but the leader answers.
-// Leadership is judged before the node is asked and again afterwards: an answer that was begun under one leader
-// must not be given under another. Any net thread.
+// Forwards calls to op-node and the execution client, so that batchers and proposers can follow the leader
+// (docs/design/rpc.md#proxied-methods). Parameters and results pass unchanged. Leadership is checked before and
+// after the call, so that a member that lost it meanwhile returns no stale result. Any network thread.
 #pragma once
 
 #include <functional>
@@ -18,24 +17,23 @@ enum class Backend : std::uint8_t { execution, consensus };
 class Upstream {
 public:
     virtual ~Upstream() = default;
-    /// The JSON text of the `result`, or the error to answer with: the node's own, code, message and data, or
-    /// −32000 where there was none. Bounded. Must end when it is cancelled; called on net threads, several at
-    /// once.
+    /// Returns the JSON text of `result`, the node's own error (code, message and data), or −32000 for any
+    /// other failure. Must have a timeout and react to cancellation. Called concurrently on network threads.
     virtual boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) = 0;
 };
 
 struct ProxyPorts {
-    std::function<bool()> serves;  ///< whether this node leads or is overridden, judged now; from any thread
+    std::function<bool()> serves;  ///< true if this member leads now or is overridden; any thread
     Upstream& upstream;            ///< outlives the table
 };
 
-/// What `add_proxied_methods` would say of `methods`, a sentence each.
+/// One error message for each method that add_proxied_methods() would reject.
 [[nodiscard]] std::vector<std::string> proxy_complaints(const std::vector<std::string>& methods);
 
-/// Adds `methods` (`proxy.methods`) to the table. Those of op-conductor refuse the parameters that it refuses;
-/// others of `eth net web3 txpool optimism opp2p` pass as they are. Nothing of `admin` and `miner` beyond
-/// op-conductor's: whoever could start the sequencer through the proxy would pass the control loop by.
-///   errors  a sentence that names the method; the table then holds some of them
+/// Adds `methods` (`proxy.methods`) to the table. op-conductor's six methods validate their parameters as it
+/// does. Other methods of `eth net web3 txpool optimism opp2p` are forwarded unchecked. Other methods of
+/// `admin` and `miner` are rejected, because a client could start the sequencer without the control loop. An
+/// error names the method and leaves the table partly filled.
 [[nodiscard]] Result<void, ErrorText> add_proxied_methods(MethodTable& table,
                                                           const std::vector<std::string>& methods,
                                                           const ProxyPorts& ports);

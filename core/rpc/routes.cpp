@@ -34,7 +34,7 @@ http::HttpResponse json_response(int status, std::string body) {
     return {status, {{"Content-Type", "application/json"}}, std::move(body)};
 }
 
-// Go's redirect carries a link for people, for the two verbs that people use.
+// As in Go, a redirect of GET or HEAD is an HTML page with a link.
 http::HttpResponse redirect(const http::RequestHead& head, const std::string& path) {
     auto location = http::percent_encode_unsafe(path);
     if (!head.query.empty()) location.append("?").append(head.query);
@@ -58,7 +58,7 @@ http::HttpResponse star(const http::RequestHead& head) {
     return response;
 }
 
-// What Go's gzip handler does around the JSON-RPC route: any mention of gzip counts, whatever its weight.
+// As in Go's gzip handler, any mention of gzip in Accept-Encoding counts, even with q=0.
 void compress(http::HttpResponse& response, const http::RequestHead& head) {
     // Compressing a large block would occupy this thread, which also serves commits, beyond op-node's 1 s
     // timeout.
@@ -125,7 +125,7 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
     return json_response(503, R"({"ready":false,"why":)" + json::quote(why) + "}\n");
 }
 
-// In the order of Go: the dumb health check, then method, length, content type.
+// The checks have Go's order: an empty GET as health check, then method, length and content type.
 http::Admission Routes::admit_rpc(const http::RequestHead& head) {
     const auto respond = [&](http::HttpResponse response) {
         http::add_cors_fields(response, head);
@@ -173,7 +173,7 @@ asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     response.plain = answer.from_transport;
     http::add_cors_fields(response, request.head);
     response.last = parts_.control.stopped();
-    // Where Go's handler writes nothing, nothing is compressed.
+    // As in Go, an empty body is not compressed.
     if (!response.body.empty()) compress(response, request.head);
     co_return response;
 }

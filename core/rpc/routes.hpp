@@ -1,5 +1,5 @@
-// The paths of the conductor's one listener: JSON-RPC on `/`, the binary commit, and what load balancers ask
-// (conductor 3.1, 3.7). Decides by the head what may be read, answers what was read. Any net thread.
+// The routes of the RPC port: JSON-RPC on `/`, the binary commit, the probes for load balancers and the status
+// page (docs/design/rpc.md#http). Any network thread.
 #pragma once
 
 #include <functional>
@@ -15,7 +15,7 @@
 namespace conductor::rpc {
 
 struct RouteOptions {
-    std::string version;                                    ///< as /healthz says it
+    std::string version;                                    ///< returned by /healthz
     std::size_t json_body_limit{std::size_t{32} << 20U};    ///< `rpc.http-body-limit-mb`
     std::size_t binary_body_limit{std::size_t{16} << 20U};  ///< `rpc.binary-body-limit-mb`
     std::vector<std::string> cors_origins;                  ///< `rpc.cors-origins`

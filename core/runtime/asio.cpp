@@ -1,2 +1,2 @@
-// All of Asio that is no template, compiled here once; every other unit sees declarations only.
+// Compiles the non-template parts of Asio once. Other units see only their declarations.
 #include <boost/asio/impl/src.hpp>

@@ -1,2 +1,2 @@
-// All of Beast that is no template, compiled here once; every other unit sees declarations only.
+// Compiles the non-template parts of Beast once. Other units see only their declarations.
 #include <boost/beast/src.hpp>

@@ -1,5 +1,5 @@
-// The two clocks of the shells: instants for waiting and leases, wall time for logs, headers and stamps.
-// Any thread.
+// Reads the two clocks: monotonic time for timeouts and leases, wall time for logs, headers and timestamps. Any
+// thread.
 #pragma once
 
 #include <chrono>
@@ -8,10 +8,10 @@
 
 namespace conductor {
 
-/// Now on CLOCK_BOOTTIME: never steps back, and goes on while the machine sleeps, as a lease does.
+/// CLOCK_BOOTTIME: never goes back and keeps running during suspend, as leases require.
 [[nodiscard]] Instant now() noexcept;
 
-/// Now as people read it; may step in either direction. Never compare it with an Instant.
+/// Can jump in either direction. Never compare it with an Instant.
 [[nodiscard]] std::chrono::system_clock::time_point wall_clock() noexcept;
 
 }  // namespace conductor

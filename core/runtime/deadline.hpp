@@ -1,8 +1,8 @@
-// An operation or a timer, whichever ends first, written once: Boost 1.81 has no cancel_after, and `a || b`
-// takes an exception of the operation for "not yet" and waits for the timer instead.
+// Runs a coroutine with a timeout. Boost 1.81 has no cancel_after, and `operation || timer` keeps waiting for
+// the timer if the operation throws.
 //
-// Runs on the caller's executor, which must be one thread or a strand. The loser is cancelled and awaited, so
-// an operation that ignores cancellation is waited for beyond its limit: bound such calls elsewhere.
+// The caller's executor must be one thread or a strand. On timeout the operation is cancelled and awaited, so
+// an operation that ignores cancellation exceeds the limit and needs another bound.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -36,11 +36,9 @@ inline bool is_cancellation(const std::exception_ptr& failure) {
 
 }  // namespace deadline_detail
 
-/// What `operation` returns, or `timed_out` when `limit` (counted from the call) ends first.
-///   before  T is default-constructible
-///   errors  boost::asio::error::timed_out; what the operation throws is thrown, unless the timer cut it off.
-///           An operation that answers its cancellation with a value of its own has answered: that value counts
-///           as timed out, too, when the timer had ended first.
+/// Returns the result of `operation`, or asio::error::timed_out if `limit` expires first. A value that the
+/// operation returns after the timeout is discarded. Its exceptions are rethrown, except the cancellation that
+/// the timeout causes. T must be default-constructible.
 template <class T>
 boost::asio::awaitable<Result<T>> within(Duration limit, boost::asio::awaitable<T> operation) {
     namespace asio = boost::asio;

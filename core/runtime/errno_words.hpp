@@ -1,4 +1,4 @@
-// What Go's net package says of a failed system call, because clients and operators match on it. Pure.
+// The text of a failed system call as Go writes it, because clients and operators match on it. Pure.
 #pragma once
 
 #include <boost/system/error_code.hpp>
@@ -6,7 +6,7 @@
 
 namespace conductor {
 
-/// `connection refused`: the system's own words, which Go begins with a small letter.
+/// The system's message with a lower-case first letter: `connection refused`.
 [[nodiscard]] std::string errno_words(const boost::system::error_code& error);
 
 }  // namespace conductor

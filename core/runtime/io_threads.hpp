@@ -1,5 +1,5 @@
-// A few threads, each with an io_context of its own: whoever lives on one needs no strand, and an event wakes
-// nobody but the thread that it is for. (Two threads on one io_context wake each other for every event.)
+// A pool of threads, each with its own io_context. Code on one of them needs no strand, and an event wakes only
+// its own thread. Two threads on a shared io_context would wake each other for every event.
 #pragma once
 
 #include <atomic>
@@ -14,14 +14,14 @@ public:
     explicit IoThreads(unsigned threads);
     IoThreads(const IoThreads&) = delete;
     IoThreads& operator=(const IoThreads&) = delete;
-    /// As stop() and join().
+    /// Calls stop() and join().
     ~IoThreads();
 
-    /// One of them, each in turn. From any thread.
+    /// Returns the executors in round-robin order. Any thread.
     [[nodiscard]] boost::asio::any_io_executor next() noexcept;
     /// Work that has not begun is dropped. From any thread.
     void stop();
-    /// Ends when all work has ended, or after stop(). Not from one of the threads.
+    /// Returns when all work is done, or after stop(). Must not be called from a thread of the pool.
     void join();
 
 private:

@@ -1,4 +1,5 @@
-// Ports as Go's net.Listen opens them, so that whoever reached an op-conductor reaches us. Nothing here waits.
+// Opens sockets as Go's net.Listen does, so that every client that reached op-conductor also reaches
+// conductord. No function here blocks.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>
@@ -8,19 +9,18 @@
 
 namespace conductor {
 
-/// Of the addresses of a name, which are one at least: the first of IPv4, where there is one.
+/// The first IPv4 address, or else the first address. `endpoints` must not be empty.
 [[nodiscard]] boost::asio::ip::tcp::endpoint preferred(const Endpoints& endpoints);
 
-/// Opens `acceptor` there. 0.0.0.0 and :: both mean every address of this host, of either family.
+/// Binds and listens. 0.0.0.0 and :: both mean all IPv4 and IPv6 addresses. Closes the acceptor on failure.
 [[nodiscard]] boost::system::error_code listen_at(boost::asio::ip::tcp::acceptor& acceptor,
                                                   boost::asio::ip::tcp::endpoint place);
 
-/// Opens `caller`, which is to connect there, so that its own port can be listened on while it lives and after.
-/// Linux gives callers any port from 32768 on, also the one on which a conductor wants to start again. Where it
-/// cannot be opened, connecting says why.
+/// Opens an outgoing socket with SO_REUSEADDR. Linux gives it any local port from 32768 up, possibly the port
+/// on which a restarting conductor must listen. If opening fails, the following connect reports the error.
 void open_caller(boost::asio::ip::tcp::socket& caller, const boost::asio::ip::tcp::endpoint& to);
 
-/// An IPv4 address as people know it: a port of both families has it inside an IPv6 one.
+/// Converts an IPv4-mapped IPv6 address, as a dual-stack socket reports it, to IPv4.
 [[nodiscard]] boost::asio::ip::address plain(const boost::asio::ip::address& address);
 
 }  // namespace conductor

@@ -70,7 +70,7 @@ bool logfmt_wants_quotes(std::string_view text) {
         const auto rune = first_rune(text);
         if (!rune.valid || rune.value == 0xFFFD) return true;
         if (rune.value <= ' ' || rune.value == '=' || rune.value == '"') return true;
-        // Go asks its table of JSON-safe bytes here, in which DEL stands.
+        // Go uses its table of JSON-safe bytes here, which includes DEL.
         if (rune.value != 0x7F && !is_printable(rune.value)) return true;
         text.remove_prefix(rune.size);
     }

@@ -1,6 +1,6 @@
-// One log line as text, in the formats of go-ethereum's and op-service's log handlers, so that the pipelines
-// and alert rules of a Go cluster go on working. Nothing here writes or reads a clock; the time comes in. Local
-// time zone. Any thread, but one TerminalPadding belongs to one thread at a time.
+// Formats a log line as the handlers of go-ethereum and op-service do, so that log pipelines and alert rules
+// for op-conductor keep working. Times are in the local time zone. Does no I/O and reads no clock. Any thread,
+// but a TerminalPadding must not be used concurrently.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@
 
 namespace conductor::logging {
 
-/// The value behind a key. Text is borrowed: a Value lives no longer than the statement that made it.
+/// The value of a field. Text is not copied, so a Value must not outlive the statement that creates it.
 class Value {
 public:
     using Kinds = std::variant<std::monostate, std::string_view, std::int64_t, std::uint64_t, bool, double,
@@ -65,7 +65,7 @@ struct Line {
     FieldSpan fields;
 };
 
-/// What a terminal line remembers, so that equal keys of successive lines stand in one column.
+/// The widest value of each key so far. The terminal format uses it to align successive lines.
 using TerminalPadding = std::map<std::string, std::size_t, std::less<>>;
 
 struct Style {

@@ -1,4 +1,4 @@
-// For a complaint that could come a hundred times a second: when it is due. One thread.
+// Limits a log line that could otherwise appear a hundred times per second. One thread.
 #pragma once
 
 #include <chrono>
@@ -10,7 +10,7 @@ namespace conductor {
 
 class LogRateLimiter {
 public:
-    /// True the first time, and then every 30 seconds at most (conductor.md 5.11.4).
+    /// True on the first call, and then at most every 30 seconds.
     [[nodiscard]] bool due(Instant now) {
         if (last_ && now - *last_ < std::chrono::seconds{30}) return false;
         last_ = now;

@@ -13,26 +13,26 @@
 namespace conductor::logging {
 namespace {
 
-// A buffer that once held a huge line gives the memory back.
+// After a longer line, the buffer is freed.
 constexpr std::size_t kept_capacity = 64 * 1024;
-// A slow reader is waited for, but all the waits together cost no leader its lease.
+// The logger waits for a slow reader, but too briefly and rarely for a leader to lose its lease.
 constexpr std::chrono::milliseconds time_limit{200};
 constexpr std::chrono::seconds between_waits{2};
 
-/// How standard output stands with its reader.
-struct Outlet {
-    std::chrono::steady_clock::time_point patient_from;  ///< until then nobody waits again
-    std::atomic<std::uint64_t> lost{0};                  ///< lines, not yet told of; any logger looks
-    bool torn{false};                                    ///< the last one lacks its end
+/// The state of standard output, shared by all loggers.
+struct OutputState {
+    std::chrono::steady_clock::time_point next_wait;  ///< no write waits before this time
+    std::atomic<std::uint64_t> lost{0};               ///< dropped lines that have not been reported yet
+    bool torn{false};                                 ///< the last line was written only in part
 };
-constinit Outlet outlet;
+constinit OutputState output_state;
 
 bool has_room() noexcept {
     pollfd state{STDOUT_FILENO, POLLOUT, 0};
-    if (::poll(&state, 1, 0) > 0) return true;  // or broken, which write() finds out
+    if (::poll(&state, 1, 0) > 0) return true;  // also on an error, which write() then reports
     const auto now = std::chrono::steady_clock::now();
-    if (now < outlet.patient_from) return false;
-    outlet.patient_from = now + between_waits;
+    if (now < output_state.next_wait) return false;
+    output_state.next_wait = now + between_waits;
     return ::poll(&state, 1, static_cast<int>(time_limit.count())) > 0;
 }
 
@@ -49,7 +49,7 @@ StandardOutput& standard_output() {
     return sink;
 }
 
-// Leaked on purpose, see global(); held for ever, so that a leak checker finds it.
+// Never destroyed, see global(). The static reference keeps leak checkers from reporting it.
 Logger& first() {
     static auto& logger = *[] {
         Options options;
@@ -66,19 +66,19 @@ std::atomic<Logger*>& current() noexcept {
 
 }  // namespace
 
-// What has room takes a piece of this size without making us wait.
+// A writable pipe accepts PIPE_BUF bytes without blocking.
 void StandardOutput::write(std::string_view line) noexcept {
     const auto size = line.size();
     while (!line.empty()) {
-        const auto piece = outlet.torn ? std::string_view{"\n"} : line.substr(0, PIPE_BUF);
+        const auto piece = output_state.torn ? std::string_view{"\n"} : line.substr(0, PIPE_BUF);
         const auto written = has_room() ? ::write(STDOUT_FILENO, piece.data(), piece.size()) : 0;
         if (written < 0 && errno == EINTR) continue;
         if (written <= 0) {
-            ++outlet.lost;
-            outlet.torn = outlet.torn || line.size() < size;
+            ++output_state.lost;
+            output_state.torn = output_state.torn || line.size() < size;
             return;
         }
-        if (!std::exchange(outlet.torn, false)) line.remove_prefix(static_cast<std::size_t>(written));
+        if (!std::exchange(output_state.torn, false)) line.remove_prefix(static_cast<std::size_t>(written));
     }
 }
 
@@ -93,10 +93,10 @@ void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     const std::lock_guard lock{mutex_};
     text_.clear();
     render(text_, Line{now_(), level, message, fields}, style_, padding_);
-    const auto lost = outlet.lost.load();
+    const auto lost = output_state.lost.load();
     sink_.write(text_);
-    if (lost != 0 && outlet.lost == lost) {  // the reader is back
-        outlet.lost = 0;
+    if (lost != 0 && output_state.lost == lost) {  // writing works again
+        output_state.lost = 0;
         text_.clear();
         const std::initializer_list<Field> facts{{"lines", lost}, {"event", "log_lines_lost"}};
         const Line line{
@@ -119,12 +119,12 @@ Logger& global() noexcept {
 }
 
 void configure(const Options& options) {
-    // Another thread may be inside the old logger: all that ever served stay, few as they are.
-    static auto& served = *new std::vector<std::unique_ptr<Logger>>;
+    // Another thread may still use the old logger, so all loggers are kept. There are only a few.
+    static auto& loggers = *new std::vector<std::unique_ptr<Logger>>;
     static std::mutex mutex;  // two threads may configure at once
     const std::lock_guard lock{mutex};
-    served.push_back(std::make_unique<Logger>(options, standard_output()));
-    current().store(served.back().get(), std::memory_order_release);
+    loggers.push_back(std::make_unique<Logger>(options, standard_output()));
+    current().store(loggers.back().get(), std::memory_order_release);
 }
 
 class Capture::Memory final : public Sink {

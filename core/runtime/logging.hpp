@@ -1,9 +1,10 @@
-// The one logger of the process: a constant message, then keys.
-//     logging::info("stepped down", {{"term", term}, {"why", why}});
-// error: a person must act; warn: degraded, healing; info: a role, membership or production change; debug: per
-// message. Never a secret, never a payload; masked_url (base) makes a URL fit. Any thread: a line is written
-// whole and by one call. Asking for the level costs one relaxed load; a line below it is dropped before it is
-// formatted.
+// The process-wide logger. A line has a constant message and key-value fields:
+// `logging::info("stepped down", {{"term", term}, {"why", why}});`
+//
+// Use `error` if an operator must act, `warn` for a degraded state that should recover, `info` for a change of
+// role, membership or block production, and `debug` for single messages. Never log a secret or a payload; pass
+// URLs through masked_url(). Any thread; lines never interleave. A line below the level costs one relaxed load
+// and is not formatted.
 #pragma once
 
 #include <atomic>
@@ -27,15 +28,15 @@ struct Options {
     bool pid{false};
 };
 
-/// Where lines end. `line` ends with `\n`. Calls do not overlap.
+/// The destination of log lines. `line` ends with `\n`. Calls do not overlap.
 class Sink {
 public:
     virtual ~Sink() = default;
     virtual void write(std::string_view line) noexcept = 0;
 };
 
-/// Standard output. A line that cannot be written is lost, because the reader has gone, or because it hangs:
-/// who logs keeps a group together, and cannot wait for a pipe that nobody empties. Lines of one logger.
+/// Writes to standard output. If the reader has exited or hangs, lines are dropped, because the Raft thread
+/// logs too and must not block on a full pipe. For one logger at a time.
 class StandardOutput final : public Sink {
 public:
     void write(std::string_view line) noexcept override;
@@ -64,15 +65,15 @@ private:
     const Style style_;
     Sink& sink_;
     const Now now_;
-    std::mutex mutex_;  // keeps lines whole and in the order of their times; guards the two below
+    std::mutex mutex_;  // keeps lines whole and in time order; guards the two members below
     TerminalPadding padding_;
     std::string text_;
 };
 
-/// The process's logger: before configure() that of Go, text on standard output from `info` up, coloured on a
-/// terminal. Never destroyed, so that the last destructor may still speak.
+/// The process-wide logger. Before configure() it has op-conductor's defaults: text on standard output, level
+/// `info`, colour on a terminal. It is never destroyed, so destructors of static objects can log.
 [[nodiscard]] Logger& global() noexcept;
-/// Replaces it. Lines under way still end in the old one, which is kept for that.
+/// Replaces the process-wide logger. The old one stays alive for calls in progress.
 void configure(const Options& options);
 
 inline bool enabled(Level level) noexcept {
@@ -100,7 +101,7 @@ inline void crit(std::string_view message, std::initializer_list<Field> fields =
     log(Level::crit, message, fields);
 }
 
-/// For tests: while it lives, the process's lines, logfmt from `level` up, are kept here. One at a time.
+/// For tests: collects all lines from `level` up, in logfmt, during its lifetime. Only one at a time.
 class Capture {
 public:
     explicit Capture(Level level = Level::trace);

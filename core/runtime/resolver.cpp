@@ -25,8 +25,8 @@ namespace {
 
 constinit Lookups common{16};
 
-// What waiter and worker share. The mutex keeps the worker from touching the waiter's executor after the waiter
-// has gone.
+// Shared by the caller and the lookup thread. The mutex prevents the thread from using the caller's executor
+// after the caller has returned.
 struct Lookup {
     using Channel = asio::experimental::concurrent_channel<void(error_code, Endpoints)>;
     explicit Lookup(const asio::any_io_executor& executor) : answer{std::in_place, executor, 1} {}
@@ -34,7 +34,7 @@ struct Lookup {
     std::optional<Channel> answer;
 };
 
-// Takes the channel away when the waiter leaves, also by cancellation.
+// Destroys the channel when the caller returns or is cancelled.
 class Waiting {
 public:
     explicit Waiting(std::shared_ptr<Lookup> lookup) : lookup_{std::move(lookup)} {}

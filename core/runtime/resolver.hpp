@@ -1,5 +1,5 @@
-// Names to addresses. getaddrinfo cannot be cancelled, so every lookup has a worker of its own that may be
-// abandoned; who waits can be cancelled or bounded at any time. Literal addresses need no worker. Any thread.
+// Resolves host names. getaddrinfo cannot be cancelled, so each lookup runs on its own thread, which is
+// abandoned if the caller is cancelled or times out. A literal address needs no thread. Any thread.
 #pragma once
 
 #include <atomic>
@@ -14,18 +14,18 @@ namespace conductor {
 
 using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
 
-/// Workers that may hang at once; a lookup beyond them fails at once. Those whose names may hang together share
-/// one, so that they leave the others alone. Static: abandoned workers come back to it at any time.
+/// A budget of concurrent lookups. Callers whose names may hang together share one, so that they cannot starve
+/// other callers. It must be static, because abandoned threads use it at any later time.
 struct Lookups {
     std::size_t most;
     std::atomic<std::size_t> under_way{0};
 };
 
-/// Resumes on the caller's executor, which must outlive the call.
-///   errors  of getaddrinfo; `try_again` when as many as `lookups` may have are under way
+/// Resumes on the caller's executor, which must outlive the call. Fails with the error of getaddrinfo, or
+/// immediately with `try_again` if the budget is used up.
 [[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string host,
                                                                       std::uint16_t port);
-/// Among the 16 of everybody who has none of their own.
+/// Uses the common budget of 16 lookups.
 [[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port);
 
 }  // namespace conductor

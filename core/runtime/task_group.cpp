@@ -31,8 +31,8 @@ struct Task {
     asio::cancellation_signal signal;
 };
 
-// Cancellation is how tasks end; whatever else leaves one is a mistake of ours that nobody would ever see.
-void fall_unless_cancelled(const std::exception_ptr& failure) {
+// Cancellation ends a task normally. Any other exception is a bug that would otherwise go unnoticed.
+void abort_unless_cancelled(const std::exception_ptr& failure) {
     if (!failure) return;
     try {
         std::rethrow_exception(failure);
@@ -47,7 +47,7 @@ void fall_unless_cancelled(const std::exception_ptr& failure) {
 
 }  // namespace
 
-// Tasks live on many strands; this registry is all they share, hence the mutex.
+// Tasks run on different threads, so the registry needs a mutex.
 struct TaskGroup::State {
     std::mutex mutex;
     bool stopping{false};
@@ -85,7 +85,7 @@ bool TaskGroup::spawn(const asio::any_io_executor& executor, asio::awaitable<voi
         state_->tasks.insert(task);
     }
     auto ended = [state = state_, task](const std::exception_ptr& failure) {
-        fall_unless_cancelled(failure);
+        abort_unless_cancelled(failure);
         state->ended(task);
     };
     asio::co_spawn(executor, std::move(coroutine),
@@ -95,7 +95,7 @@ bool TaskGroup::spawn(const asio::any_io_executor& executor, asio::awaitable<voi
 
 asio::awaitable<void> TaskGroup::stop() {
     const auto state = state_;
-    // Whoever cleans up must not be thrown out of the cleaning by a cancellation of his own.
+    // A cancellation of the caller must not interrupt the wait.
     const bool was_throwing = co_await asio::this_coro::throw_if_cancelled();
     co_await asio::this_coro::throw_if_cancelled(false);
 

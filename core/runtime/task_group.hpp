@@ -1,6 +1,5 @@
-// Owns every coroutine that a part of the house starts: nothing runs detached, and whoever stops the group
-// knows when the last one has ended. Any thread; each task runs on its own executor (one thread or a strand)
-// and is cancelled there.
+// Owns the coroutines of one component, so that none runs detached and shutdown can wait for all of them. Any
+// thread. Each task runs and is cancelled on its own executor, which must be one thread or a strand.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -15,20 +14,20 @@ public:
     TaskGroup();
     TaskGroup(const TaskGroup&) = delete;
     TaskGroup& operator=(const TaskGroup&) = delete;
-    /// stop() must have ended, or every task by itself: a task that outlives its group is our bug.
+    /// Aborts the process if a task is still running. Await stop() first.
     ~TaskGroup();
 
-    /// Starts `task` on `executor`; false, and the task never runs, once stop() was called. A task may end by
-    /// the exception of its cancellation; any other exception that leaves it ends the process.
+    /// Starts `task` on `executor`. After stop() it returns false and does not run the task. A task may end
+    /// with the exception of its cancellation; any other exception aborts the process.
     bool spawn(const boost::asio::any_io_executor& executor, boost::asio::awaitable<void> task);
 
     /// Tasks that have not ended.
     [[nodiscard]] std::size_t size() const;
 
-    /// Cancels every task and waits for the last, even if the caller is cancelled meanwhile. May be called more
-    /// than once. Bounded by the tasks, which must obey their cancellation.
-    ///   before  a caller that was already cancelled has said `co_await this_coro::throw_if_cancelled(false)`,
-    ///           or its `co_await` throws before stop() is even entered
+    /// Cancels all tasks and waits for them, even if the caller is cancelled meanwhile. There is no timeout, so
+    /// tasks must react to cancellation. May be called repeatedly. A caller that is already cancelled must
+    /// first run `co_await this_coro::throw_if_cancelled(false)`, or its `co_await` throws before stop()
+    /// begins.
     boost::asio::awaitable<void> stop();
 
 private:

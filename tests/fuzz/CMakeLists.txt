@@ -1,13 +1,13 @@
 # conductor_fuzz(NAME SOURCES a.cpp … LINK targets …): the program fuzz_NAME around one LLVMFuzzerTestOneInput, and
 # a ctest that replays tests/data/fuzz/NAME. With CONDUCTOR_FUZZ (preset clang) it is a libFuzzer program:
 #   build/clang/bin/fuzz_NAME -max_total_time=300 SCRATCH_FOLDER tests/data/fuzz/NAME
-# A finding is fixed first; then the input joins the corpus under a name that says what it was.
+# After fixing a finding, add its input to the corpus under a descriptive name.
 if(NOT CONDUCTOR_FUZZ)
   add_library(conductor_fuzz_replay OBJECT replay_main.cpp)
   target_link_libraries(conductor_fuzz_replay PUBLIC conductor_flags)
 endif()
 
-# What an input may cost (bounds), and files that crash (crash_files), shared by the targets.
+# Shared by the targets: limits of memory and time (bounds), and simulated crashes of files (crash_files).
 add_library(conductor_fuzz_bounds OBJECT bounds.cpp)
 target_link_libraries(conductor_fuzz_bounds PUBLIC conductor_flags)
 add_library(conductor_fuzz_crash_files STATIC ../support/crash_files.cpp)

@@ -26,7 +26,7 @@ void took(std::size_t bytes) {
     live += bytes;
     if (live > peak) peak = live;
 }
-// What was there before the input may go while it runs.
+// Memory that was allocated before the input may be freed during it.
 void gave(std::size_t bytes) {
     live -= bytes < live ? bytes : live;
 }
@@ -35,8 +35,7 @@ void gave(std::size_t bytes) {
 
 #ifdef CONDUCTOR_FUZZ_ASAN
 
-// AddressSanitizer pairs new and delete itself, and libFuzzer is linked with its pair: so its hooks count.
-// GCC ships them without their header.
+// AddressSanitizer supplies new and delete, and libFuzzer links to those, so count with its hooks.
 extern "C" {
 int __sanitizer_install_malloc_and_free_hooks(void (*malloc_hook)(const volatile void*, std::size_t),
                                               void (*free_hook)(const volatile void*));
@@ -96,7 +95,7 @@ namespace conductor::fuzz {
 
 namespace {
 
-// Of this thread alone: how busy the machine is says nothing about a parser.
+// CPU time of this thread, so that the load of the machine does not matter.
 std::chrono::nanoseconds processor_time() {
     timespec spent{};
     require(::clock_gettime(CLOCK_THREAD_CPUTIME_ID, &spent) == 0, "no clock");

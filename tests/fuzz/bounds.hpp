@@ -1,5 +1,5 @@
-// Watches what one input costs: memory by counting what operator new gives out, time by this thread's processor
-// clock. Only for fuzz targets, which must stand still between two inputs.
+// Limits the cost of one fuzz input: memory as allocated by operator new, and CPU time of this thread. The
+// target must do no work between inputs.
 #pragma once
 
 #include <chrono>
@@ -7,8 +7,8 @@
 
 namespace conductor::fuzz {
 
-/// Aborts at its end when the input took 4 times its size and 1 MiB of memory at once, or longer than 50 ms a
-/// MiB (never less than 50 ms; sanitizers get ten times that).
+/// The destructor aborts if the peak memory reached 4 times the input size plus 1 MiB, or if the input took
+/// more than 50 ms per MiB (at least 50 ms; ten times as much with sanitizers).
 class Bounds {
 public:
     explicit Bounds(std::size_t input_bytes);

@@ -1,5 +1,5 @@
-// Words, variables and a file, from one text: lines `-…` are words, lines `OP_CONDUCTOR…=` variables, the rest
-// is the TOML file. Ends in settings or in an exit that says why; never anything else.
+// Splits the input into arguments (lines `-…`), variables (lines `OP_CONDUCTOR…=`) and a TOML file (the rest).
+// Loading must yield settings or an exit with a message.
 #include <algorithm>
 #include <string>
 #include <string_view>

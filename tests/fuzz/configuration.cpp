@@ -1,4 +1,4 @@
-// A configuration: decoding stays within bounds, and what decodes survives encoding.
+// Decoding a Raft configuration must stay within the resource limits, and the result must survive a round trip.
 #include "core/raft/wire/entry.hpp"
 #include "tests/fuzz/bounds.hpp"
 

@@ -1,4 +1,4 @@
-// All kernels decode alike, refuse alike, and write nothing behind the end.
+// All hex kernels must give the same result or error, and must not write past the end.
 #include <algorithm>
 #include <vector>
 
@@ -8,7 +8,7 @@
 using namespace conductor::payload;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    // What is no digit becomes one in most places, or nearly every input would only be refused.
+    // Turn most other characters into digits, or nearly every input would be rejected.
     std::vector<char> text(data, data + size / 2 * 2);
     for (std::size_t i = 0; i < text.size(); ++i) {
         if (static_cast<unsigned char>(text[i]) % 16 != 0) text[i] = "0123456789abcdefABCDEF"[data[i] % 22U];

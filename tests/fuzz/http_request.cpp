@@ -1,5 +1,5 @@
-// Any bytes as a connection would meet them: where a head ends, what it says, and its chunked body, which is
-// the same however the network cut it.
+// Parses arbitrary bytes as an HTTP request and as a response. The end of the head and the chunked body must
+// not depend on how the input is split.
 #include <algorithm>
 #include <string>
 

@@ -1,6 +1,6 @@
-// The input is a request body, and also an envelope text by itself. The fast way says only what the exact one
-// says and leaves the body alone; strictness only refuses more; what was accepted survives the way through
-// JSON.
+// Decodes the input as a request body and as an envelope. The fast decoder must agree with the exact one and
+// leave the body unchanged. Strict mode may only reject more. An accepted payload must survive a JSON round
+// trip.
 #include <string>
 
 #include "core/base/check.hpp"

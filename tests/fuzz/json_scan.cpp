@@ -1,5 +1,4 @@
-// What the scanner lets pass can be walked, piece by piece, and every piece is a value again; raw tokens are
-// views of the text.
+// Cursors must be able to traverse every accepted value. Each part must be valid JSON and point into the input.
 #include <string>
 #include <vector>
 
@@ -28,7 +27,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         CONDUCTOR_CHECK(value.error().offset <= text.size());
         return 0;
     }
-    // Walked in breadth, so that the harness needs no stack; one level deep is checked again for each value.
+    // Breadth first, so that the harness needs no recursion. The children of each value are checked again.
     std::vector<json::RawValue> open{*value};
     for (std::size_t i = 0; i < open.size() && i < 2000; ++i) {
         const auto one = open[i];

@@ -1,5 +1,4 @@
-// Any body is a frame or is not; what comes back of its ids and names is JSON again, and no parameters crash
-// the decoders.
+// Responses must be valid JSON for every id and method name, and no parameters may crash the decoders.
 #include <string>
 
 #include "core/base/check.hpp"

@@ -1,5 +1,5 @@
-// One entry as it lies in the store: decoding stays within bounds, and what decodes encodes to bytes that
-// decode to the same entry, with the same stamp.
+// Decoding a stored log entry must stay within the resource limits. The entry and its timestamp must survive a
+// round trip.
 #include "core/raft/wire/entry.hpp"
 #include "tests/fuzz/bounds.hpp"
 

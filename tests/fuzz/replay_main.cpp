@@ -13,7 +13,7 @@ namespace {
 int replay(const std::filesystem::path& file) {
     std::ifstream in{file, std::ios::binary};
     const std::vector<char> text{std::istreambuf_iterator<char>{in}, {}};
-    // A copy of its own size, so that a sanitizer sees one byte too many.
+    // An allocation of the exact size lets a sanitizer detect a read one byte past the end.
     const std::vector<std::uint8_t> bytes{text.begin(), text.end()};
     std::printf("%s (%zu)\n", file.filename().c_str(), bytes.size());
     std::fflush(stdout);

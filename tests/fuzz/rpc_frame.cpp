@@ -1,5 +1,5 @@
-// A stream of requests, and the same bytes as answers: decoding stays within bounds, in one piece or in many,
-// and what was decoded encodes to bytes that decode to the same again.
+// Decodes the input as Raft requests and as responses, whole and in pieces. Decoding must stay within the
+// resource limits, and each message must survive a round trip.
 #include "core/raft/wire/protocol.hpp"
 #include "tests/fuzz/bounds.hpp"
 

@@ -1,5 +1,5 @@
-// A directory of ours with some bytes flipped, cut or replaced: it opens or says why not, twice alike, and
-// shows nothing that was not written. The input is a list of changes to a directory that is built once.
+// The input is a list of corruptions (flip, truncate, replace) of a data directory that is built once. The
+// store must open or report an error, behave the same the second time, and return only data that was written.
 #include <algorithm>
 #include <map>
 

@@ -1,5 +1,5 @@
-// Bytes that decode survive the way through JSON, are what an entry and a snapshot make the head, and can be
-// hashed; bytes that do not have a complaint.
+// Valid SSZ must survive a JSON round trip, become the head through an entry and through a snapshot, and be
+// hashable. Invalid SSZ must yield an error message.
 #include <algorithm>
 
 #include "core/base/check.hpp"

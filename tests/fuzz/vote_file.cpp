@@ -1,4 +1,4 @@
-// Any bytes as a vote file: it is believed or refused, changed by neither look, and what is believed survives
+// Reads arbitrary bytes as a vote file. Reading must not change the file, and an accepted state must survive
 // being written again.
 #include "core/raft/storage/vote_file.hpp"
 #include "core/base/check.hpp"

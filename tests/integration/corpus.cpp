@@ -13,7 +13,7 @@
 namespace conductor::test {
 namespace {
 
-// Addresses, pointers, ids and the position of the newest configuration are a run's own.
+// Addresses, pointers, ids and the index of the latest configuration vary between runs.
 std::string plain(std::string text) {
     static const std::vector<std::pair<std::string, std::string>> own{
         {R"(127\.0\.0\.1:[0-9]{4,5})", "127.0.0.1:#"},
@@ -54,7 +54,7 @@ std::string form(const json::RawValue& value) {
     json::MemberCursor cursor{value};
     while (const auto member = cursor.next()) {
         const auto name = json::unescape(member->key);
-        // What is in a block is its chain's affair.
+        // The transactions depend on the chain.
         members.insert(name + ":" + (name == "transactions" ? "list" : form(member->value)));
     }
     std::string out;
@@ -62,7 +62,7 @@ std::string form(const json::RawValue& value) {
     return "{" + out + "}";
 }
 
-// The bytes of one answer of a call, with the form of its result in place of the result.
+// One response, with the result replaced by its shape.
 std::string with_form(std::string_view text, const json::RawValue& call) {
     if (call.kind != json::Kind::object) return std::string{text};
     json::MemberCursor members{call};

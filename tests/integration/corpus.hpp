@@ -1,6 +1,5 @@
-// Answers of the real conductord beside those that were recorded from op-conductor, without what is a run's
-// own: hashes, numbers, ports, ids. What still differs must stand in docs/divergence.md, and what stands there
-// must differ.
+// Compares responses of conductord with recordings of op-conductor, ignoring the values that vary between runs:
+// hashes, numbers, ports and ids. docs/divergence.md must list exactly the remaining differences.
 #pragma once
 
 #include <iosfwd>
@@ -14,8 +13,7 @@
 
 namespace conductor::test {
 
-/// An answer in a form that two runs share. A result keeps its members and the kinds of their values; texts
-/// keep all but addresses and pointers.
+/// A normalized response. A result keeps its keys and value types. Texts lose only addresses and pointers.
 struct Answer {
     int status{0};
     std::vector<std::pair<std::string, std::string>>
@@ -26,26 +24,26 @@ struct Answer {
 };
 std::ostream& operator<<(std::ostream& out, const Answer& answer);
 
-/// `version` is how the program calls itself.
+/// `version` is the version that the program reports.
 [[nodiscard]] Answer comparable(const rpc::test::RawAnswer& answer, const std::string& version);
 [[nodiscard]] Answer comparable(const rpc::test::Line& recorded, const std::string& version);
-/// As the page of differences writes it: status, then an error's code and text, or the form of a result.
+/// The notation of docs/divergence.md: the status, then code and text of an error or the shape of a result.
 [[nodiscard]] std::string summary(const Answer& answer);
 
 struct RecordedCase {
     std::string flavour, state, name;
 };
 
-/// One table of docs/divergence.md whose columns are: case, one for each way to run the daemon, reason. A case
-/// is a name, `flavour/name` or `flavour/state/name`, perhaps its beginning and a star; the first row that
-/// covers one counts. A cell `as recorded` admits nothing.
+/// A table of docs/divergence.md with the columns: case, one per mode of the daemon, reason. A case is `name`,
+/// `flavour/name` or `flavour/state/name`; a final `*` makes it a prefix. The first matching row counts. The
+/// cell `as recorded` allows no difference.
 class AdmittedTable {
 public:
     explicit AdmittedTable(std::string_view heading);
-    /// Empty, or what is wrong: a difference without its row, a row without its difference.
+    /// Returns an error for a difference without a row or a row without a difference; otherwise an empty text.
     [[nodiscard]] std::string judge(const RecordedCase& recorded, std::size_t column, const std::string& ours,
                                     bool differs);
-    /// Rows that no case has met.
+    /// Rows that matched no case.
     [[nodiscard]] std::vector<std::string> unused() const;
 
 private:

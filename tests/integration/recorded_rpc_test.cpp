@@ -1,5 +1,5 @@
-// What real op-conductors were asked, asked of a real conductord: the recorded bytes over a fresh connection,
-// in the recorded state, status, header and body compared. Once as the daemon comes, once with compat=go.
+// Sends each recorded request to a real conductord in the recorded state, on a new connection, and compares
+// status, header and body with op-conductor's. Runs once with the defaults and once with compat=go.
 
 #include <algorithm>
 #include <catch2/catch.hpp>
@@ -16,7 +16,7 @@ using rpc::test::Line;
 
 namespace {
 
-/// What these cases need besides one node that leads and one that follows it.
+/// Cases that need more than a leader and a follower, each with the missing part.
 const std::map<std::string, std::string> beyond_one_node{
     {"okx/conductor_addServerAsVoter of a voter again", "a voter that votes"},
     {"base/conductor_addServerAsVoter of a voter again", "a voter that votes"},
@@ -53,13 +53,13 @@ struct Replay {
     void play(RecordedStage& stage, const std::string& flavour, const Line& line) {
         const RecordedCase recorded{flavour, line.need("state"), line.need("name")};
         INFO(flavour << "/" << recorded.state << "/" << recorded.name);
-        if (RecordedStage::act(line) == 4) return after_stop(stage, recorded);
+        if (RecordedStage::phase(line) == 4) return after_stop(stage, recorded);
         auto& host = stage.host_for(line);
         const auto version = host.ask("health_status");
         rpc::test::RawClient client{host.daemon().port()};
         std::string sent;
         for (const auto& request : one_or_several(line, "request", "requests")) sent += stage.bytes(request);
-        (void)client.send(sent);  // some are answered, and closed upon, before they are all sent
+        (void)client.send(sent);  // the server may respond and close before everything is sent
         if (recorded.name.find("end of stream") != std::string::npos) client.end_sending();
 
         bool same = true;
@@ -93,11 +93,11 @@ int replay(AdmittedTable& admitted, std::size_t column, const std::string& compa
         RecordedStage stage{flavour, compat};
         REQUIRE(stage.set() == "");
         auto lines = rpc::test::recorded_lines("rpc/" + flavour + ".jsonl.gz");
-        std::ranges::stable_sort(lines, {}, RecordedStage::act);
-        int act = 0;
+        std::ranges::stable_sort(lines, {}, RecordedStage::phase);
+        int phase = 0;
         for (const auto& line : lines) {
             if (needs_others(flavour + "/" + line.need("name"), line, left_out)) continue;
-            for (; act < RecordedStage::act(line); ++act) stage.change_to(act + 1);
+            for (; phase < RecordedStage::phase(line); ++phase) stage.change_to(phase + 1);
             replay.play(stage, flavour, line);
         }
     }
@@ -107,7 +107,7 @@ int replay(AdmittedTable& admitted, std::size_t column, const std::string& compa
 
 }  // namespace
 
-TEST_CASE("a real daemon answers the recorded requests as op-conductor did, but for the admitted differences",
+TEST_CASE("the daemon's responses match the recordings, except for the documented differences",
           "[corpus][rpc][S-50][S-74]") {
     AdmittedTable admitted{"daemon: recorded requests that are answered differently"};
     CHECK(replay(admitted, 0, "none") > 820);

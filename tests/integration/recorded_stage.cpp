@@ -68,7 +68,7 @@ RecordedStage::RecordedStage(const std::string& flavour, const std::string& comp
     const auto name = "recorded-" + flavour + "-" + compat;
     leader_ = std::make_unique<SequencingHost>(name + "-leader", variables(leader_id, compat, true));
     follower_ = std::make_unique<SequencingHost>(name + "-follower", variables(follower_id_, compat, false));
-    taker_ = std::make_unique<SequencingHost>(name + "-taker", variables(leader_id, compat, true));
+    committer_ = std::make_unique<SequencingHost>(name + "-taker", variables(leader_id, compat, true));
 }
 
 std::string RecordedStage::set() {
@@ -80,15 +80,15 @@ std::string RecordedStage::set() {
         return "the follower is not added";
     if (!eventually(time_limit, [&] { return contains(follower_->ask("conductor_leaderWithID"), "seq-"); }))
         return "the follower knows no leader";
-    if (!taker_->start_daemon() || !taker_->says("conductor_leader", "true") ||
-        !taker_->says("conductor_paused", "true"))
-        return "the taker of commits does not lead paused";
+    if (!committer_->start_daemon() || !committer_->says("conductor_leader", "true") ||
+        !committer_->says("conductor_paused", "true"))
+        return "the daemon for commits is not a paused leader";
     const auto block = small_block(high);
-    const auto answer = taker_->daemon().client()->post(block.path(), block.content_type(), block.body);
+    const auto answer = committer_->daemon().client()->post(block.path(), block.content_type(), block.body);
     return answer && answer->status == 200 && !contains(answer->body, "error") ? "" : "no high head";
 }
 
-int RecordedStage::act(const Line& recorded) {
+int RecordedStage::phase(const Line& recorded) {
     const auto state = recorded.need("state");
     if (contains(state, "own op-node down")) return 1;
     if (state.starts_with("quorum lost")) return 2;
@@ -96,28 +96,28 @@ int RecordedStage::act(const Line& recorded) {
     return state == "stopped" ? 4 : 0;
 }
 
-void RecordedStage::change_to(int act) {
-    if (act == 1) follower_->node().kill();
-    if (act == 2) {
+void RecordedStage::change_to(int phase) {
+    if (phase == 1) follower_->node().kill();
+    if (phase == 2) {
         follower_->node().start();
         if (!follower_->node().serves()) throw std::runtime_error("the follower's node does not come back");
         follower_->heal();
         sick_ = false;
         leader_->daemon().process().kill_hard();
     }
-    if (act == 3) put(*follower_, false, false);
+    if (phase == 3) put(*follower_, false, false);
 }
 
 SequencingHost& RecordedStage::host_for(const Line& recorded) {
     const auto name = recorded.need("name");
     const auto state = recorded.need("state");
     const bool commits = name.starts_with("conductor_commitUnsafePayload") || name.starts_with("binary:");
-    if (commits && state.starts_with("leader")) return *taker_;
+    if (commits && state.starts_with("leader")) return *committer_;
     auto& host = state.starts_with("leader") ? *leader_ : *follower_;
-    if (act(recorded) > 2) return host;
+    if (phase(recorded) > 2) return host;
     put(host, contains(state, "paused") || state.starts_with("quorum lost"), contains(state, "overridden"));
     if (const auto healthy = recorded_health(recorded)) {
-        if (act(recorded) != 1 && sick_ == *healthy) host.sicken(!*healthy);
+        if (phase(recorded) != 1 && sick_ == *healthy) host.sicken(!*healthy);
         sick_ = !*healthy;
         (void)host.says("conductor_sequencerHealthy", *healthy ? "true" : "false");
     }

@@ -1,6 +1,5 @@
-// The states in which op-conductors were recorded, made of real processes: a leader that sequences, a follower
-// of it that votes for nobody, and a leader that takes the commits, each beside a simnode. Blocking; one
-// thread.
+// Recreates the states of the recordings with real processes, each next to a simnode: a sequencing leader, its
+// non-voting follower, and a separate leader that receives the commits. Blocking; one thread.
 #pragma once
 
 #include <map>
@@ -12,7 +11,7 @@
 
 namespace conductor::test {
 
-/// A port that takes connections and never says anything: a member as far as a test of its address goes.
+/// Accepts connections and sends nothing, which is enough to pass the address check for a new member.
 class SilentPort {
 public:
     SilentPort();
@@ -28,25 +27,25 @@ private:
 
 class RecordedStage {
 public:
-    /// `flavour` decides who is called how, as when it was recorded; `compat` is that variable.
+    /// `flavour` selects the server ids of the recording. `compat` is the value of OP_CONDUCTOR_COMPAT.
     RecordedStage(const std::string& flavour, const std::string& compat);
 
-    /// Empty once all three serve, and lead and follow as they should; otherwise what went wrong.
+    /// Starts the three daemons and waits for their roles. Returns an error, or an empty text.
     [[nodiscard]] std::string set();
     /// The daemon for this case, in the state that was recorded.
     [[nodiscard]] SequencingHost& host_for(const rpc::test::Line& recorded);
-    /// The request's bytes, with addresses of ours for those of the recorded group.
+    /// The request's bytes, with the recorded member addresses replaced by local ones.
     [[nodiscard]] std::string bytes(const rpc::test::Line& request);
-    /// When to play a case: those that end something come last.
-    [[nodiscard]] static int act(const rpc::test::Line& recorded);
-    /// Between two acts.
-    void change_to(int act);
+    /// The phase in which a case runs. Cases that stop a process come last.
+    [[nodiscard]] static int phase(const rpc::test::Line& recorded);
+    /// Prepares the given phase.
+    void change_to(int phase);
 
     [[nodiscard]] SequencingHost& follower() { return *follower_; }
 
 private:
     std::string follower_id_;
-    std::unique_ptr<SequencingHost> leader_, follower_, taker_;
+    std::unique_ptr<SequencingHost> leader_, follower_, committer_;
     std::map<std::string, SilentPort> members_;
     bool sick_{false};
 };

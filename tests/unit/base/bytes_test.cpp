@@ -16,13 +16,13 @@ TEST_CASE("a slice outlives the bytes it was cut from", "[base][bytes]") {
     CHECK(as_text(tail.span()) == "ef");
 }
 
-TEST_CASE("bytes are equal by content, whoever owns them", "[base][bytes]") {
+TEST_CASE("Bytes are compared by content", "[base][bytes]") {
     CHECK(Bytes::copy_of("ab") == Bytes::copy_of("xab").slice(1, 2));
     CHECK_FALSE(Bytes::copy_of("ab") == Bytes::copy_of("ac"));
     CHECK(Bytes{} == Bytes::copy_of(""));
 }
 
-TEST_CASE("hex reads back what it wrote, and nothing else", "[base][hex]") {
+TEST_CASE("hex survives a round trip, and invalid hex is rejected", "[base][hex]") {
     const std::vector<std::uint8_t> bytes{0x00, 0x7f, 0x80, 0xff};
     CHECK(hex_with_prefix(bytes) == "0x007f80ff");
     CHECK(from_hex("0x007F80ff") == bytes);

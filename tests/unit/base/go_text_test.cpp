@@ -49,7 +49,7 @@ TEST_CASE("durations are read as Go reads them", "[base][go]") {
     CHECK(*read == value);
 }
 
-TEST_CASE("a bad duration is refused with Go's words", "[base][go]") {
+TEST_CASE("an invalid duration is rejected with Go's message", "[base][go]") {
     const auto [text, complaint] = GENERATE(table<std::string, std::string>({
         {"", "time: invalid duration \"\""},
         {"5", "time: missing unit in duration \"5\""},
@@ -78,8 +78,8 @@ TEST_CASE("text is quoted as Go quotes it", "[base][go]") {
     CHECK(go_quote("\a\b\f\n\r\t\v") == R"("\a\b\f\n\r\t\v")");
     CHECK(go_quote(std::string_view{"\0\x1f\x7f", 3}) == R"("\x00\x1f\x7f")");
     CHECK(go_quote("\xff\xc3") == R"("\xff\xc3")");
-    CHECK(go_quote("\xed\xa0\x80") == R"("\xed\xa0\x80")");  // a surrogate is no character
-    CHECK(go_quote("\xc0\x80") == R"("\xc0\x80")");          // nor is an overlong zero
+    CHECK(go_quote("\xed\xa0\x80") == R"("\xed\xa0\x80")");  // a surrogate is invalid
+    CHECK(go_quote("\xc0\x80") == R"("\xc0\x80")");          // an overlong zero is invalid
     CHECK(go_quote("\u00e9\u4e16\U0001f600") == "\"\u00e9\u4e16\U0001f600\"");
     CHECK(go_quote("\u200b\u00ad") == R"("\u200b\u00ad")");
 }

@@ -30,8 +30,7 @@ std::string nested(std::size_t depth) {
 
 }  // namespace
 
-TEST_CASE("the first value ends where Go's decoder stops, and what follows is not judged",
-          "[base][json_scan]") {
+TEST_CASE("the first value ends where Go's decoder stops, and the rest is ignored", "[base][json_scan]") {
     CHECK(raw_of(" \t\r\n{\"a\":1} trailing") == "{\"a\":1}");
     CHECK(raw_of("[]]") == "[]");
     CHECK(raw_of("01") == "0");
@@ -42,7 +41,7 @@ TEST_CASE("the first value ends where Go's decoder stops, and what follows is no
     CHECK(raw_of("{\"a\" : [ 1 , {} , \"x\" ] , \"b\":null }") == "{\"a\" : [ 1 , {} , \"x\" ] , \"b\":null }");
 }
 
-TEST_CASE("every kind of value is told by name", "[base][json_scan]") {
+TEST_CASE("every kind of value has Go's name", "[base][json_scan]") {
     const auto [text, kind, name] =
         GENERATE(table<std::string, Kind, std::string>({{"null", Kind::null, "null"},
                                                         {"true", Kind::boolean, "bool"},
@@ -57,7 +56,7 @@ TEST_CASE("every kind of value is told by name", "[base][json_scan]") {
     CHECK(json::kind_name(value->kind) == name);
 }
 
-TEST_CASE("blank text, cut-off text and broken text are three answers", "[base][json_scan]") {
+TEST_CASE("empty, truncated and invalid text give different errors", "[base][json_scan]") {
     CHECK(refusal_of("") == ScanErrc::empty);
     CHECK(refusal_of(" \n\t ") == ScanErrc::empty);
     for (const auto* text : {"{", "{\"a\"", "{\"a\":", "{\"a\":1", "{\"a\":1,", "[", "[1,", "\"abc", "\"\\",
@@ -73,12 +72,12 @@ TEST_CASE("blank text, cut-off text and broken text are three answers", "[base][
     }
 }
 
-TEST_CASE("an error names the byte that cannot stand there", "[base][json_scan]") {
+TEST_CASE("an error has the offset of the offending byte", "[base][json_scan]") {
     CHECK(first_value("[1, x]").error() == json::ScanError{ScanErrc::syntax, 4});
     CHECK(first_value("[1, ").error() == json::ScanError{ScanErrc::cut_off, 4});
 }
 
-TEST_CASE("control characters inside strings are refused at every place of a word", "[base][json_scan]") {
+TEST_CASE("a control character in a string is rejected at every alignment", "[base][json_scan]") {
     for (std::size_t at = 0; at < 20; ++at) {
         for (int c = 0; c < 0x20; ++c) {
             std::string text = "\"" + std::string(20, 'a') + "\"";
@@ -95,7 +94,7 @@ TEST_CASE("control characters inside strings are refused at every place of a wor
     }
 }
 
-TEST_CASE("a zero byte is no escape and no blank", "[base][json_scan]") {
+TEST_CASE("a zero byte is neither an escape nor whitespace", "[base][json_scan]") {
     using namespace std::string_view_literals;
     CHECK(refusal_of("\"\\\0\""sv) == ScanErrc::syntax);
     CHECK(refusal_of("[\0]"sv) == ScanErrc::syntax);
@@ -133,7 +132,7 @@ TEST_CASE("an array's elements come in order with their kinds", "[base][json_sca
     CHECK_FALSE(elements.next().has_value());
 }
 
-TEST_CASE("empty containers have nothing to walk", "[base][json_scan]") {
+TEST_CASE("a cursor over an empty container yields nothing", "[base][json_scan]") {
     CHECK_FALSE(json::MemberCursor{*first_value("{ }")}.next().has_value());
     CHECK_FALSE(json::ElementCursor{*first_value("[\n]")}.next().has_value());
 }
@@ -153,8 +152,7 @@ TEST_CASE("unescaping follows Go, replacement characters included", "[base][json
           "\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD\xEF\xBF\xBD");
 }
 
-TEST_CASE("a key matches its field whatever its case, its escapes and its two odd letters",
-          "[base][json_scan]") {
+TEST_CASE("a key matches its field regardless of case, escapes, U+212A and U+017F", "[base][json_scan]") {
     CHECK(json::key_matches("\"blockNumber\"", "blockNumber"));
     CHECK(json::key_matches("\"BLOCKNUMBER\"", "blockNumber"));
     CHECK(json::key_matches(R"("block\u004eumber")", "blockNumber"));

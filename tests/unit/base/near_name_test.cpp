@@ -5,7 +5,7 @@
 
 namespace conductor {
 
-TEST_CASE("a near name is found for a slip, not for another word", "[base]") {
+TEST_CASE("a name is suggested for a typo but not for a different word", "[base]") {
     const std::vector<std::string> names{"path", "min_free"};
     CHECK(near_name("pth", names) == "path");
     CHECK(near_name("ptah", names) == "path");
@@ -15,7 +15,7 @@ TEST_CASE("a near name is found for a slip, not for another word", "[base]") {
     CHECK(near_name(std::string(129, 'p'), names) == std::nullopt);
 }
 
-TEST_CASE("of two near names the nearer one is meant, of equals the first", "[base]") {
+TEST_CASE("the closest name is suggested, and the first one in a tie", "[base]") {
     const std::vector<std::string> names{"base-sepolia", "base-mainnet", "bass-mainnet"};
     CHECK(near_name("base-mainet", names) == "base-mainnet");
     CHECK(near_name("basx-mainnet", names) == "base-mainnet");

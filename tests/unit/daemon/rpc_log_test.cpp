@@ -1,4 +1,4 @@
-// Who changed something is written down, and with what outcome; who only looked, or committed, is not.
+// The audit log records the client and outcome of each change, but no reads or commits.
 #include "core/daemon/rpc_log.hpp"
 
 #include <catch2/catch.hpp>
@@ -23,7 +23,7 @@ rpc::CallFacts call_of(std::string_view method, bool changes) {
 }  // namespace
 
 TEST_CASE("a call that changes something leaves a line with method, parameters, peer and outcome",
-          "[daemon][rpc-log][P-37]") {
+          "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog told;
     auto facts = call_of("conductor_removeServer", true);
@@ -39,8 +39,7 @@ TEST_CASE("a call that changes something leaves a line with method, parameters, 
     CHECK(log.contains(R"(lvl=warn msg="Served conductor_removeServer" conn=10.0.0.9:4711 reqid=7)"));
 }
 
-TEST_CASE("neither looking, nor committing, nor what is passed on to the node is an operator's call",
-          "[daemon][rpc-log][P-37]") {
+TEST_CASE("reads, commits and proxied calls are not audited", "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog told;
     told.call_answered(call_of("conductor_leader", false));
@@ -50,7 +49,7 @@ TEST_CASE("neither looking, nor committing, nor what is passed on to the node is
     CHECK(log.contains("lvl=debug msg=\"Served conductor_leader\""));
 }
 
-TEST_CASE("a proxied miner_setMaxDASize is said as op-conductor says it", "[daemon][rpc-log][3.6.5]") {
+TEST_CASE("a proxied miner_setMaxDASize is logged as in op-conductor", "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog told;
     auto facts = call_of("miner_setMaxDASize", true);
@@ -66,7 +65,7 @@ TEST_CASE("a proxied miner_setMaxDASize is said as op-conductor says it", "[daem
     CHECK(log.contains("lvl=warn msg=\"proxy miner_setMaxDASize call failed\""));
 }
 
-TEST_CASE("what a caller sends fills no log", "[daemon][rpc-log]") {
+TEST_CASE("text from a client is truncated in the log", "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog told;
     const std::string much(100'000, 'x');

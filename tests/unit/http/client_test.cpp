@@ -56,7 +56,7 @@ TEST_CASE("a request carries its length, host and type, and asks for no compress
     CHECK(request.ends_with("\r\n\r\n{}"));
 }
 
-TEST_CASE("calls to one place share a connection", "[runtime][http]") {
+TEST_CASE("calls to one server share a connection", "[runtime][http]") {
     Peer peer{{answer_all, answer_all}};
     World world;
     for (int i = 0; i < 3; ++i) REQUIRE(world.ask(call_to(peer.port())).has_value());
@@ -64,7 +64,7 @@ TEST_CASE("calls to one place share a connection", "[runtime][http]") {
     CHECK(world.client.kept() == 1);
 }
 
-TEST_CASE("where nobody listens the call is refused in Go's words", "[runtime][http]") {
+TEST_CASE("a refused connection has Go's error text", "[runtime][http]") {
     World world;
     const auto port = test::free_port();
     const auto answer = world.ask(call_to(port));
@@ -74,7 +74,7 @@ TEST_CASE("where nobody listens the call is refused in Go's words", "[runtime][h
           "dial tcp 127.0.0.1:" + std::to_string(port) + ": connect: connection refused");
 }
 
-TEST_CASE("a silent peer costs the limit and no more", "[runtime][http]") {
+TEST_CASE("a call to a silent server times out", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
     World world;
     const auto begun = std::chrono::steady_clock::now();
@@ -86,7 +86,7 @@ TEST_CASE("a silent peer costs the limit and no more", "[runtime][http]") {
     CHECK(world.client.kept() == 0);
 }
 
-TEST_CASE("a peer that drips bytes costs the limit and no more", "[runtime][http]") {
+TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say("HTTP/1.1 200 OK\r\n");
@@ -100,7 +100,7 @@ TEST_CASE("a peer that drips bytes costs the limit and no more", "[runtime][http
     CHECK(std::chrono::steady_clock::now() - begun < 4s);
 }
 
-TEST_CASE("whoever gives a call up leaves a client that can be asked again", "[runtime][http]") {
+TEST_CASE("the client is usable after a cancelled call", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }, answer_all}};
     World world;
     auto given_up = within(50ms, world.client.exchange(call_to(peer.port())));
@@ -110,7 +110,7 @@ TEST_CASE("whoever gives a call up leaves a client that can be asked again", "[r
     CHECK(world.client.kept() == 1);
 }
 
-TEST_CASE("an answer that stops half-way is closed, not taken for whole", "[runtime][http]") {
+TEST_CASE("a truncated response is an error", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
@@ -124,7 +124,7 @@ TEST_CASE("an answer that stops half-way is closed, not taken for whole", "[runt
     CHECK(answer.error().text == "unexpected EOF");
 }
 
-TEST_CASE("a peer that closes without a word is EOF", "[runtime][http]") {
+TEST_CASE("a close without a response is reported as EOF", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.read_request(); }}};
     World world;
     const auto answer = world.ask(call_to(peer.port()));
@@ -145,7 +145,7 @@ TEST_CASE("a reset connection names both ends and the cause", "[runtime][http]")
     CHECK(answer.error().text.find(": read: connection reset by peer") != std::string::npos);
 }
 
-TEST_CASE("an answer beyond the limit is refused and its connection given up", "[runtime][http]") {
+TEST_CASE("a response above the limit is rejected and its connection closed", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say(ok(std::string(101, 'x')));
@@ -161,7 +161,7 @@ TEST_CASE("an answer beyond the limit is refused and its connection given up", "
     CHECK(world.client.kept() == 0);
 }
 
-TEST_CASE("a peer that speaks something else gives a bad response", "[runtime][http]") {
+TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.say("SSH-2.0-OpenSSH\r\n");
         line.wait_for_close();  // or unread bytes would turn the end into a reset
@@ -172,7 +172,7 @@ TEST_CASE("a peer that speaks something else gives a bad response", "[runtime][h
     CHECK(answer.error().code == Errc::bad_response);
 }
 
-TEST_CASE("an error that is answered before the request was read is still read", "[runtime][http]") {
+TEST_CASE("a response that arrives before the request was read is returned", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.say("HTTP/1.1 413 Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig");
         line.wait_for_close();
@@ -202,8 +202,7 @@ TEST_CASE("after the peer restarted the next call opens a fresh connection", "[r
     CHECK(again.accepted() == 1);
 }
 
-TEST_CASE("a kept connection that dies under a request is asked again only where that is allowed",
-          "[runtime][http]") {
+TEST_CASE("a request on a dying connection is retried only with Repeat::once", "[runtime][http]") {
     const auto one_answer_then_close = [](Line& line) {
         line.read_request();
         line.say(ok("{}"));
@@ -220,10 +219,9 @@ TEST_CASE("a kept connection that dies under a request is asked again only where
     if (!answer) CHECK(answer.error().code == Errc::closed);
 }
 
-TEST_CASE("a request that never left whole is asked again, because nobody can have obeyed it",
-          "[runtime][http]") {
+TEST_CASE("a request that was not sent completely is always retried", "[runtime][http]") {
     std::size_t arrived = 0;
-    const std::string large(std::size_t{32} << 20U, 'x');  // beyond what the kernel holds for a silent peer
+    const std::string large(std::size_t{32} << 20U, 'x');  // more than the socket buffers hold
     {
         Peer peer{{[](Line& line) {
                        line.read_request();
@@ -244,7 +242,7 @@ TEST_CASE("a request that never left whole is asked again, because nobody can ha
     CHECK(arrived > large.size());
 }
 
-TEST_CASE("a redirect is an answer, not an order", "[runtime][http]") {
+TEST_CASE("a redirect is not followed", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say("HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
@@ -275,7 +273,7 @@ TEST_CASE("credentials of the URL are sent unless the call brings its own", "[ru
     CHECK(request.find("Authorization") == request.rfind("Authorization"));
 }
 
-TEST_CASE("a field that would forge the rest of the request is not sent", "[runtime][http]") {
+TEST_CASE("a header field with a line break is not sent", "[runtime][http]") {
     Peer peer{{answer_all}};
     World world;
     auto call = call_to(peer.port());
@@ -286,7 +284,7 @@ TEST_CASE("a field that would forge the rest of the request is not sent", "[runt
     CHECK(peer.accepted() == 0);
 }
 
-TEST_CASE("a name that takes for ever to resolve is bounded by the limit", "[runtime][http]") {
+TEST_CASE("the timeout includes name resolution", "[runtime][http]") {
     asio::io_context context;
     Client client{[](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> {
         asio::steady_timer never{co_await asio::this_coro::executor, std::chrono::hours{1}};
@@ -300,15 +298,16 @@ TEST_CASE("a name that takes for ever to resolve is bounded by the limit", "[run
     CHECK(answer.error().code == Errc::timed_out);
 }
 
-TEST_CASE("a name without addresses is told from a peer that refuses", "[runtime][http]") {
+TEST_CASE("a failed lookup has its own error code and text", "[runtime][http]") {
     asio::io_context context;
     const auto [error, text] = GENERATE(table<boost::system::error_code, std::string>({
         {asio::error::host_not_found, "dial tcp: lookup gone.example: no such host"},
         {asio::error::host_not_found_try_again, "dial tcp: lookup gone.example: server misbehaving"},
         {asio::error::try_again, "dial tcp: lookup gone.example: too many lookups under way"},
     }));
-    Client client{
-        [failure = error](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> { co_return failure; }};
+    Client client{[failure = error](std::string, std::uint16_t) -> asio::awaitable<Result<Endpoints>> {
+        co_return failure;
+    }};
     const auto answer = test::run(context, client.exchange(Call{*read_url("http://gone.example")}));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::no_address);
@@ -329,7 +328,7 @@ TEST_CASE("when the first address refuses the second is tried", "[runtime][http]
     CHECK(test::run(context, client.exchange(Call{url})).has_value());
 }
 
-TEST_CASE("an address that swallows packets leaves time for the next", "[runtime][http]") {
+TEST_CASE("an address that drops packets leaves time for the next one", "[runtime][http]") {
     const test::BlackHole hole;
     Peer peer{{answer_all}};
     asio::io_context context;
@@ -362,7 +361,7 @@ TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[ru
           body.starts_with("invalid"));
 }
 
-TEST_CASE("calls over a socket: a result, then an HTTP status, then silence for ever", "[runtime][jsonrpc]") {
+TEST_CASE("a JSON-RPC call returns a result, an HTTP status or a transport error", "[runtime][jsonrpc]") {
     std::string request;
     std::string bare;
     test::Peer peer{{[&](test::Line& line) {

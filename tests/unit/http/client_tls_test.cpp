@@ -35,7 +35,7 @@ struct TlsWorld {
         call.repeat = repeat;
         return test::run(context, client.exchange(std::move(call)));
     }
-    std::string said(const std::string& url) {
+    std::string body_or_error(const std::string& url) {
         const auto answer = ask(url);
         return answer ? answer->body : answer.error().text;
     }
@@ -43,20 +43,18 @@ struct TlsWorld {
 
 }  // namespace
 
-TEST_CASE("a peer for whom our authority vouches is asked over TLS, all calls over one connection",
-          "[runtime][http][tls]") {
+TEST_CASE("calls to a trusted TLS server share one connection", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1,DNS:localhost"};
     TlsServer server{certificate, answer_of("yes")};
     const std::string host = GENERATE("127.0.0.1", "localhost");
     TlsWorld world{certificate.file()};
-    for (int i = 0; i < 3; ++i) CHECK(world.said(server.url(host)) == "yes");
+    for (int i = 0; i < 3; ++i) CHECK(world.body_or_error(server.url(host)) == "yes");
     CHECK(server.accepted == 1);
     CHECK(server.request.starts_with("POST / HTTP/1.1\r\nHost: " + host));
     CHECK(world.client.kept() == 1);
 }
 
-TEST_CASE("whom our authority does not vouch for, or under another name, is told nothing",
-          "[runtime][http][tls]") {
+TEST_CASE("no request is sent if the certificate is untrusted or for another host", "[runtime][http][tls]") {
     const Certificate certificate{"DNS:elsewhere.example"};
     const Certificate other{"IP:127.0.0.1"};
     TlsServer server{certificate, answer_of("yes")};
@@ -80,12 +78,12 @@ TEST_CASE("a certificate is checked against the host without its zone or final d
     CAPTURE(host);
     const Certificate matching{"IP:fe80::1,IP:::1,DNS:node.example"};
     TlsServer server{matching, answer_of("yes")};
-    CHECK(TlsWorld{matching.file()}.said(server.url(host)) == "yes");
+    CHECK(TlsWorld{matching.file()}.body_or_error(server.url(host)) == "yes");
     CHECK(server.request.starts_with("POST / HTTP/1.1\r\nHost: " + sent + ":"));
 
     const Certificate foreign{"IP:fe80::2,DNS:other.example"};
     TlsServer other{foreign, answer_of("yes")};
-    CHECK(TlsWorld{foreign.file()}.said(other.url(host)).ends_with(" mismatch"));
+    CHECK(TlsWorld{foreign.file()}.body_or_error(other.url(host)).ends_with(" mismatch"));
     CHECK(other.requests == 0);
 }
 
@@ -93,22 +91,24 @@ TEST_CASE("a host that OpenSSL would treat as a wildcard is rejected", "[runtime
     const std::string host = GENERATE(".", ".example");
     const Certificate certificate{"DNS:node.example"};
     TlsServer server{certificate, answer_of("yes")};
-    CHECK(TlsWorld{certificate.file()}.said(server.url(host)).starts_with("tls: cannot verify a certificate"));
+    CHECK(TlsWorld{certificate.file()}
+              .body_or_error(server.url(host))
+              .starts_with("tls: cannot verify a certificate"));
     CHECK(server.requests == 0);
 }
 
-TEST_CASE("the system's authorities are read once for all who ask", "[runtime][http][tls]") {
+TEST_CASE("the system's authorities are loaded once and shared", "[runtime][http][tls]") {
     const auto trust = *TlsTrust::make({});
     CHECK(*TlsTrust::make({}) == trust);
     const Certificate certificate{"IP:127.0.0.1"};
     CHECK(*TlsTrust::make(certificate.file()) != trust);
 }
 
-TEST_CASE("a server that never greets costs the limit and no more", "[runtime][http][tls]") {
+TEST_CASE("a handshake that hangs times out without blocking the thread", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, std::string{}, {.silent = true}};
     TlsWorld world{certificate.file()};
-    int turns = 0;  // the thread has time for others meanwhile
+    int turns = 0;  // counts other work on the same thread
     boost::asio::steady_timer timer{world.context, 10ms};
     timer.async_wait([&](const auto&) { ++turns; });
     const auto begun = std::chrono::steady_clock::now();
@@ -119,13 +119,12 @@ TEST_CASE("a server that never greets costs the limit and no more", "[runtime][h
     CHECK(turns == 1);
 }
 
-TEST_CASE("an answer over TLS that comes in many pieces is whole, one that is cut off is none",
-          "[runtime][http][tls]") {
+TEST_CASE("a large TLS response arrives whole, and a truncated one is an error", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsWorld world{certificate.file()};
     const std::string large(1'000'000, 'x');
     TlsServer whole{certificate, answer_of(large)};
-    CHECK(world.said(whole.url()) == large);
+    CHECK(world.body_or_error(whole.url()) == large);
     TlsServer cut{certificate, "HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\nhalf", {.answers = 1}};
     const auto answer = world.ask(cut.url());
     REQUIRE_FALSE(answer.has_value());
@@ -133,16 +132,15 @@ TEST_CASE("an answer over TLS that comes in many pieces is whole, one that is cu
     CHECK(answer.error().text == "unexpected EOF");
 }
 
-TEST_CASE("a kept TLS connection that dies under a request is asked again only where that is allowed",
-          "[runtime][http][tls]") {
+TEST_CASE("a request on a dying TLS connection is retried only with Repeat::once", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, answer_of("yes"), {.answers = 1, .falls_mute = true}};
     TlsWorld world{certificate.file()};
-    CHECK(world.said(server.url()) == "yes");
+    CHECK(world.body_or_error(server.url()) == "yes");
     const auto lost = world.ask(server.url());
     REQUIRE_FALSE(lost.has_value());
     CHECK(lost.error().code == http::Errc::closed);
-    CHECK(world.said(server.url()) == "yes");
+    CHECK(world.body_or_error(server.url()) == "yes");
     CHECK(world.ask(server.url(), 5s, http::Repeat::once).has_value());
     CHECK(server.accepted == 3);
 }

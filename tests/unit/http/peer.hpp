@@ -1,5 +1,5 @@
-// A server whose every word is written by the test: accepts connections one after another and plays, on each,
-// its next script. Real sockets on the loopback.
+// A scripted TCP server on the loopback interface. It accepts connections one after another and runs the next
+// script on each.
 #pragma once
 
 #include <atomic>
@@ -22,11 +22,11 @@ public:
 
     /// The next request, head and body by its Content-Length; empty when the client closed.
     std::string read_request();
-    /// False once the client has gone.
+    /// Sends the bytes. Returns false if the client has closed.
     bool say(std::string_view bytes) const;
-    /// Until the client has begun another request; takes nothing of it.
+    /// Waits for the start of another request without reading it.
     void wait_for_bytes() const;
-    /// Until the client closes.
+    /// Waits until the client closes.
     void wait_for_close();
     /// Closes so that the client sees a reset.
     void reset();
@@ -40,7 +40,7 @@ using Script = std::function<void(Line&)>;
 
 class Peer {
 public:
-    /// Listens on `port` (0: any free one) and plays `scripts` in order, one a connection; then refuses.
+    /// Listens on `port` (0: any free one) and runs one script per connection. Later connections are refused.
     explicit Peer(std::vector<Script> scripts, std::uint16_t port = 0);
     ~Peer();
     Peer(const Peer&) = delete;
@@ -71,7 +71,7 @@ private:
     std::vector<int> sockets_;
 };
 
-/// An answer with its length.
+/// A 200 response with Content-Length.
 std::string ok(std::string_view body);
 
 }  // namespace conductor::test

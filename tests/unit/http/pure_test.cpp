@@ -1,4 +1,4 @@
-// What needs no socket: URLs, answers byte by byte, JSON-RPC answers.
+// The parsers of the HTTP client: URLs, HTTP responses and JSON-RPC responses.
 #include <catch2/catch.hpp>
 
 #include "core/http/answer.hpp"
@@ -51,7 +51,7 @@ TEST_CASE("a body without length ends with its connection", "[runtime][http]") {
     CHECK_FALSE(reader.reusable());
 }
 
-TEST_CASE("a connection is not used again where the peer ends it or says too much", "[runtime][http]") {
+TEST_CASE("a connection is not reused if the server closes it or sends extra bytes", "[runtime][http]") {
     const std::string_view text =
         GENERATE(as<std::string_view>{}, "HTTP/1.1 200 OK\r\nConnection: Close\r\nContent-Length: 0\r\n\r\n",
                  "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n",
@@ -62,7 +62,7 @@ TEST_CASE("a connection is not used again where the peer ends it or says too muc
     CHECK_FALSE(reader.reusable());
 }
 
-TEST_CASE("what is no HTTP answer is named", "[runtime][http]") {
+TEST_CASE("a malformed response is rejected with the reason", "[runtime][http]") {
     const auto [text, why] = GENERATE(table<std::string, std::string>({
         {"SSH-2.0-x\r\n", "malformed HTTP response \"SSH-2.0-x\""},
         {"HTTP/2.0 200 OK\r\n", "malformed HTTP response"},
@@ -125,7 +125,7 @@ TEST_CASE("a URL without port and path means port 80 and the root", "[runtime][h
     CHECK(read_tls_url("Https://node")->place() == "node:443");
 }
 
-TEST_CASE("an IPv6 host stands in brackets only where it is shown", "[runtime][http]") {
+TEST_CASE("an IPv6 host is stored without brackets and with its zone decoded", "[runtime][http]") {
     const auto url = read_url("http://[::1]:8545");
     REQUIRE(url.has_value());
     CHECK(url->host == "::1");
@@ -135,7 +135,7 @@ TEST_CASE("an IPv6 host stands in brackets only where it is shown", "[runtime][h
     CHECK(read_url("http://[fe80::1%25]")->host == "fe80::1%25");
 }
 
-TEST_CASE("user and password of a URL become the authorization and never show", "[runtime][http]") {
+TEST_CASE("user and password of a URL become the Authorization field", "[runtime][http]") {
     const auto [text, header] = GENERATE(table<std::string, std::string>({
         {"http://Aladdin:open%20sesame@node:1", "Basic QWxhZGRpbjpvcGVuIHNlc2FtZQ=="},  // RFC 7617 §2
         {"http://a@node:1", "Basic YTo="},
@@ -150,7 +150,7 @@ TEST_CASE("user and password of a URL become the authorization and never show", 
     CHECK(url->place() == "node:1");
 }
 
-TEST_CASE("a URL that cannot be asked is refused with its reason", "[runtime][http]") {
+TEST_CASE("an invalid URL is rejected with the reason and without its password", "[runtime][http]") {
     const auto [text, why] = GENERATE(table<std::string, std::string>({
         {"https://node", "https is not supported"},
         {"ws://node", "must begin with http://"},
@@ -175,7 +175,7 @@ TEST_CASE("a URL that cannot be asked is refused with its reason", "[runtime][ht
     CHECK(url.error().text.find("secret") == std::string::npos);
 }
 
-TEST_CASE("a result comes back as the text it was", "[runtime][jsonrpc]") {
+TEST_CASE("a result is returned unchanged", "[runtime][jsonrpc]") {
     const auto [body, result] = GENERATE(table<std::string, std::string>({
         {R"({"jsonrpc":"2.0","id":7,"result":{"a": 1.0}})", R"({"a": 1.0})"},
         {R"({"jsonrpc":"2.0","id":7,"result":null})", "null"},
@@ -197,7 +197,7 @@ TEST_CASE("an error object keeps its code, message and data", "[runtime][jsonrpc
     CHECK(read_rpc_answer(R"({"id":7,"error":{"code":503}})", 7).error().message == "json-rpc error 503");
 }
 
-TEST_CASE("what is no answer to this call is never taken for a result", "[runtime][jsonrpc]") {
+TEST_CASE("a body that is not a response to the call is rejected", "[runtime][jsonrpc]") {
     const auto [body, why] = GENERATE(table<std::string, std::string>({
         {"", "not JSON-RPC"},
         {"<html>", "not JSON-RPC"},

@@ -9,10 +9,10 @@
 namespace conductor::test {
 
 template <class T>
-T run(boost::asio::io_context& context, boost::asio::awaitable<T> story) {
+T run(boost::asio::io_context& context, boost::asio::awaitable<T> task) {
     std::optional<T> out;
     std::exception_ptr failure;
-    boost::asio::co_spawn(context, std::move(story), [&](std::exception_ptr e, T value) {
+    boost::asio::co_spawn(context, std::move(task), [&](std::exception_ptr e, T value) {
         failure = e;
         out = std::move(value);
         context.stop();  // abandoned look-ups may still hold work

@@ -25,7 +25,7 @@
 
 namespace conductor::test {
 
-/// A certificate that vouches for itself, and its key.
+/// A self-signed certificate and its key.
 class Certificate {
 public:
     explicit Certificate(const std::string& names)
@@ -71,15 +71,15 @@ private:
     std::filesystem::path file_;
 };
 
-/// What a server does with its connections.
+/// The behaviour of the server.
 struct Manner {
-    int answers{1000};       ///< of one connection, which is closed then
-    bool silent{false};      ///< it does not even greet
-    bool falls_mute{false};  ///< the request after the last answer is taken, and the connection closed
-    int together{1};         ///< so many connections are open before the first answer
+    int answers{1000};       ///< per connection; the server then closes it
+    bool silent{false};      ///< never performs the handshake
+    bool falls_mute{false};  ///< reads one more request before it closes
+    int together{1};         ///< waits for this many connections before the first response
 };
 
-/// Each connection has a thread of its own, which greets and answers every request alike.
+/// Serves each connection on its own thread.
 class TlsServer {
 public:
     using Answer = std::function<std::string(const std::string& request)>;
@@ -115,7 +115,7 @@ public:
     [[nodiscard]] std::string url(const std::string& host = "127.0.0.1") const {
         return "https://" + host + ":" + std::to_string(port_);
     }
-    /// The last one; read it when the exchange is over.
+    /// The last request. Read it only after the exchange.
     std::string request;
     std::atomic<int> accepted{0};
     std::atomic<int> requests{0};
@@ -179,7 +179,7 @@ private:
     std::thread thread_;
 };
 
-/// What a node answers to the JSON-RPC call in `request`.
+/// An HTTP response with `result` for the JSON-RPC call in `request`.
 inline std::string rpc_answer(const std::string& request, const std::string& result) {
     const auto id = request.find("\"id\":") + 5;
     const auto body = R"({"jsonrpc":"2.0","id":)" + request.substr(id, request.find(',', id) - id) +

@@ -1,4 +1,4 @@
-# Recorded exchanges as bytes, for whoever plays them again.
+# Reads and sends recorded exchanges; shared with the integration tests.
 add_library(conductor_test_recordings STATIC raw_client.cpp recordings.cpp)
 target_link_libraries(conductor_test_recordings PUBLIC conductor_test_main conductor_base ZLIB::ZLIB)
 

@@ -45,7 +45,7 @@ std::string ssz_block() {
 
 }  // namespace
 
-TEST_CASE("a commit that the backend refuses says why in Go's words", "[rpc][commit]") {
+TEST_CASE("a rejected commit returns op-conductor's error text", "[rpc][commit]") {
     Node node;
     node.committer.refuse_with(control::CommitError{"node is not the leader"});
     CHECK(ask(node, json_post(json_block())).body ==
@@ -64,10 +64,10 @@ TEST_CASE("a commit that the backend refuses says why in Go's words", "[rpc][com
     CHECK(node.observer.commits_failed == 3);
 }
 
-TEST_CASE("the fast and the exact decoder hand on the same bytes", "[rpc][commit]") {
+TEST_CASE("the fast and the exact decoder produce the same bytes", "[rpc][commit]") {
     Node node;
     CHECK(ask(node, json_post(json_block())).body == "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
-    // In a batch only the exact one is asked.
+    // A batch always uses the exact decoder.
     CHECK(ask(node, json_post("[" + json_block() + "]")).body ==
           "[{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}]\n");
     const auto taken = node.committer.taken();
@@ -76,8 +76,7 @@ TEST_CASE("the fast and the exact decoder hand on the same bytes", "[rpc][commit
     CHECK(taken[0].hash == taken[1].hash);
 }
 
-TEST_CASE("check-hash=sync refuses a payload that is not what its hash says, before the backend sees it",
-          "[rpc][commit]") {
+TEST_CASE("check-hash=sync rejects a payload with a wrong hash before replication", "[rpc][commit]") {
     auto options = as_go();
     options.refuse_bad_hash = true;
     Node node{options};
@@ -99,7 +98,7 @@ TEST_CASE("check-hash=sync refuses a payload that is not what its hash says, bef
     CHECK(node.committer.taken().size() == 2);
 }
 
-TEST_CASE("a commit that nobody answers times out before the write timeout", "[rpc][commit]") {
+TEST_CASE("a hanging commit times out before the write timeout", "[rpc][commit]") {
     auto options = as_go();
     options.http.write_timeout = 250ms;
     Node node{options};
@@ -133,7 +132,7 @@ TEST_CASE("a page may read, and write only from a listed origin", "[rpc][origin]
           "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
 }
 
-TEST_CASE("where the list of origins says so, a page of any origin may write", "[rpc][origin]") {
+TEST_CASE("with the origin * every page may write", "[rpc][origin]") {
     auto options = as_go();
     options.routes.cors_origins = {"*"};
     Node node{options};
@@ -141,7 +140,7 @@ TEST_CASE("where the list of origins says so, a page of any origin may write", "
     CHECK(ask(node, json_post(write_call, page)).body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
 }
 
-TEST_CASE("load balancers learn who is alive, ready and leading", "[rpc][probes]") {
+TEST_CASE("the probes report liveness, readiness and leadership", "[rpc][probes]") {
     Node node;
     node.node.leads_ = GENERATE(true, false);
     node.node.not_ready_ = GENERATE(as<std::string>{}, "", "vote held");
@@ -185,7 +184,7 @@ TEST_CASE("batches beyond their limits are refused", "[rpc][batch]") {
     CHECK(cut.ends_with("\"error\":{\"code\":-32003,\"message\":\"response too large\"}}]\n"));
 }
 
-TEST_CASE("whoever counts calls meets a bounded set of names", "[rpc][metrics]") {
+TEST_CASE("the observer sees only a bounded set of method names", "[rpc][metrics]") {
     Node node;
     (void)ask(node, json_post(R"([{"jsonrpc":"2.0","id":1,"method":"conductor_leader"},)"
                               R"({"jsonrpc":"2.0","method":"conductor_foo"},{"id":1}])"));
@@ -209,7 +208,7 @@ TEST_CASE("unsubscribing finds no subscription", "[rpc]") {
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-32000,\"message\":\"subscription not found\"}}\n");
 }
 
-TEST_CASE("what the proxy asks and answers is the text that came", "[rpc][proxy]") {
+TEST_CASE("the proxy passes parameters, results and errors unchanged", "[rpc][proxy]") {
     Node node;
     node.upstream.answer_ = std::string{R"({"b":1.50,"a":[ 1 ],"<":"\u003c"})"};
     const auto answer = ask(
@@ -229,8 +228,7 @@ TEST_CASE("what the proxy asks and answers is the text that came", "[rpc][proxy]
     CHECK(node.upstream.asked()[1].params == "[]");
 }
 
-TEST_CASE("a node that does not lead is not asked, nor is its answer given once it has stopped leading",
-          "[rpc][proxy]") {
+TEST_CASE("the proxy checks leadership before and after the call", "[rpc][proxy]") {
     const std::string refusal{
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-32000,\"message\":\"refusing to proxy request to "
         "non-leader sequencer\"}}\n"};
@@ -246,13 +244,13 @@ TEST_CASE("a node that does not lead is not asked, nor is its answer given once 
     CHECK(ask(node, call).body == refusal);
     CHECK(node.upstream.asked().size() == 1);
 
-    // The limits of blocks are set on every node, led or not.
+    // miner_setMaxDASize is forwarded on followers too.
     const auto any =
         json_post(R"({"jsonrpc":"2.0","id":1,"method":"miner_setMaxDASize","params":["0x0","0x1"]})");
     CHECK(ask(node, any).body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n");
 }
 
-TEST_CASE("block references and numbers are refused in Go's words", "[rpc][proxy]") {
+TEST_CASE("invalid block references and numbers are rejected with Go's messages", "[rpc][proxy]") {
     Node node;
     const auto [method, params, code, why] = GENERATE(table<std::string, std::string, int, std::string>({
         {"eth_getBlockByNumber", R"(["0x", false])", -32602, R"(invalid argument 0: hex string \"0x\")"},
@@ -280,7 +278,7 @@ TEST_CASE("block references and numbers are refused in Go's words", "[rpc][proxy
     CHECK(node.upstream.asked().empty());
 }
 
-TEST_CASE("an argument is read before arguments are counted, and judged afterwards", "[rpc][params][commit]") {
+TEST_CASE("arguments are decoded, then counted, then validated", "[rpc][params][commit]") {
     Node node;
     const auto [method, params, why] = GENERATE(table<std::string, std::string, std::string>({
         {"eth_unsubscribe", "[1,2]",
@@ -303,7 +301,7 @@ TEST_CASE("an argument is read before arguments are counted, and judged afterwar
     CHECK(answer.body.find(R"("error":{"code":-32602,"message":")" + why + R"("}})") != std::string::npos);
 }
 
-TEST_CASE("methods beyond Go's pass as they are; none of them steers the node", "[rpc][proxy]") {
+TEST_CASE("additional methods are proxied unchecked, except those that control the node", "[rpc][proxy]") {
     FakeUpstream upstream;
     upstream.answer_ = std::string{"\"10\""};
     MethodTable table;
@@ -311,8 +309,8 @@ TEST_CASE("methods beyond Go's pass as they are; none of them steers the node", 
     REQUIRE(add_proxied_methods(table, {"net_version", "opp2p_peers", "net_version"}, ports).has_value());
     boost::asio::io_context context;
     const std::string params{R"({"any":"thing"})"};
-    auto story = table.find("net_version")->later(*json::first_value(params), {});
-    auto answer = boost::asio::co_spawn(context, std::move(story), boost::asio::use_future);
+    auto task = table.find("net_version")->later(*json::first_value(params), {});
+    auto answer = boost::asio::co_spawn(context, std::move(task), boost::asio::use_future);
     context.run();
     CHECK(*answer.get() == "\"10\"");
     CHECK(upstream.asked().at(0).params == params);
@@ -388,7 +386,7 @@ TEST_CASE("GET /status serves the status page if there is one", "[rpc][paths]") 
     CHECK(ask(node, "POST /status HTTP/1.1\r\nHost: t\r\n\r\n").status == 405);
 }
 
-TEST_CASE("a node behind the proxy may speak TLS, and an error names it as such", "[rpc][proxy][tls]") {
+TEST_CASE("the proxy supports https, and its errors show the URL without the path", "[rpc][proxy][tls]") {
     const conductor::test::Certificate certificate{"IP:127.0.0.1"};
     const conductor::test::Certificate other{"IP:127.0.0.1"};
     conductor::test::TlsServer behind{

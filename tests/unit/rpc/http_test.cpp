@@ -16,10 +16,10 @@ namespace {
 const std::string leader_call{R"({"jsonrpc":"2.0","id":1,"method":"conductor_leader"})"};
 const std::string leader_answer{"{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n"};
 
-// Looks again until it is so; for what another thread is about to do.
+// Polls until another thread makes the condition true.
 template <class F>
-bool soon(F is_so, std::chrono::milliseconds limit = 5s) {
-    for (const auto until = std::chrono::steady_clock::now() + limit; !is_so();) {
+bool soon(F condition, std::chrono::milliseconds limit = 5s) {
+    for (const auto until = std::chrono::steady_clock::now() + limit; !condition();) {
         if (std::chrono::steady_clock::now() > until) return false;
         std::this_thread::sleep_for(2ms);
     }
@@ -41,14 +41,14 @@ TEST_CASE("a call is answered, and the connection serves the next one", "[rpc][h
     CHECK(node.server->connections() == 1);
 }
 
-TEST_CASE("whoever asks for leave to send gets it before the answer", "[rpc][http]") {
+TEST_CASE("Expect: 100-continue gets an interim response before the body is sent", "[rpc][http]") {
     Node node;
     RawClient client{node.port()};
     const auto head = json_post(leader_call, "Expect: 100-continue\r\n");
     REQUIRE(client.send(head.substr(0, head.size() - leader_call.size())));
-    const auto leave = client.receive();
-    REQUIRE(leave);
-    CHECK(leave->status == 100);
+    const auto interim = client.receive();
+    REQUIRE(interim);
+    CHECK(interim->status == 100);
     REQUIRE(client.send(leader_call));
     const auto answer = client.receive();
     REQUIRE(answer);
@@ -70,7 +70,7 @@ TEST_CASE("a body that is declared too large is refused before it is sent", "[rp
     CHECK(node.observer.bodies_refused == 1);
 }
 
-TEST_CASE("an unknown expectation is not met", "[rpc][http]") {
+TEST_CASE("an unknown Expect value gets 417", "[rpc][http]") {
     Node node;
     RawClient client{node.port()};
     REQUIRE(client.send(json_post(leader_call, "Expect: a-miracle\r\n")));
@@ -78,7 +78,7 @@ TEST_CASE("an unknown expectation is not met", "[rpc][http]") {
     CHECK(client.closed_within(2s));
 }
 
-TEST_CASE("a client that has closed his half still gets his answer", "[rpc][http]") {
+TEST_CASE("a client that has shut down its sending side still gets the response", "[rpc][http]") {
     Node node;
     RawClient client{node.port()};
     REQUIRE(client.send(json_post(leader_call)));
@@ -87,7 +87,7 @@ TEST_CASE("a client that has closed his half still gets his answer", "[rpc][http
     CHECK(client.closed_within(2s));
 }
 
-TEST_CASE("a body that ends early is no JSON", "[rpc][http]") {
+TEST_CASE("a truncated body is a parse error", "[rpc][http]") {
     Node node;
     RawClient client{node.port()};
     const auto whole = json_post(leader_call);
@@ -98,7 +98,7 @@ TEST_CASE("a body that ends early is no JSON", "[rpc][http]") {
     CHECK(client.closed_within(2s));
 }
 
-TEST_CASE("a client that vanishes in mid-body costs nothing", "[rpc][http]") {
+TEST_CASE("a reset in the middle of a body releases the connection", "[rpc][http]") {
     Node node;
     auto client = std::make_unique<RawClient>(node.port());
     REQUIRE(client->send(
@@ -108,7 +108,7 @@ TEST_CASE("a client that vanishes in mid-body costs nothing", "[rpc][http]") {
     CHECK(soon([&] { return node.server->connections() == 0; }));
 }
 
-TEST_CASE("a head that trickles in ends with the read timeout, unanswered", "[rpc][http][limits]") {
+TEST_CASE("an incomplete head times out without a response", "[rpc][http][limits]") {
     auto options = as_go();
     options.http.read_timeout = 150ms;
     Node node{options};
@@ -118,7 +118,7 @@ TEST_CASE("a head that trickles in ends with the read timeout, unanswered", "[rp
     CHECK(client.closed_within(3s));
 }
 
-TEST_CASE("a body that trickles in ends with the read timeout, and an answer", "[rpc][http][limits]") {
+TEST_CASE("an incomplete body times out with an error response", "[rpc][http][limits]") {
     auto options = as_go();
     options.http.read_timeout = 150ms;
     Node node{options};
@@ -134,7 +134,7 @@ TEST_CASE("a body that trickles in ends with the read timeout, and an answer", "
     CHECK(binary.receive()->body == "read body: i/o timeout\n");
 }
 
-TEST_CASE("a connection that says nothing ends with the idle timeout", "[rpc][http][limits]") {
+TEST_CASE("an idle connection is closed after the idle timeout", "[rpc][http][limits]") {
     auto options = as_go();
     options.http.idle_timeout = 100ms;
     Node node{options};
@@ -185,7 +185,8 @@ TEST_CASE("ten thousand connections stay within the limit", "[rpc][http][limits]
     CHECK(client.receive()->body == leader_answer);
 }
 
-TEST_CASE("bodies beyond the budget of all are refused, others are served", "[rpc][http][limits]") {
+TEST_CASE("a body above the shared budget gets 503, and small requests are still served",
+          "[rpc][http][limits]") {
     auto options = as_go();
     options.http.bodies.total_bytes = std::size_t{6} << 20U;
     Node node{options};
@@ -203,7 +204,7 @@ TEST_CASE("bodies beyond the budget of all are refused, others are served", "[rp
     CHECK(third.receive()->body == leader_answer);
 }
 
-TEST_CASE("what is no HTTP is refused and ended", "[rpc][http]") {
+TEST_CASE("a malformed request is rejected and its connection closed", "[rpc][http]") {
     Node node;
     const auto [bytes, status] = GENERATE(table<std::string, int>({
         {"nonsense\r\n\r\n", 400},
@@ -238,7 +239,7 @@ TEST_CASE("a # in a request is a character of the path", "[rpc][http][paths]") {
     CHECK(answer->status == status);
 }
 
-TEST_CASE("broken chunks are no JSON, and end the connection", "[rpc][http]") {
+TEST_CASE("malformed chunks are a parse error and close the connection", "[rpc][http]") {
     Node node;
     RawClient client{node.port()};
     REQUIRE(
@@ -249,7 +250,7 @@ TEST_CASE("broken chunks are no JSON, and end the connection", "[rpc][http]") {
     CHECK(client.closed_within(3s));
 }
 
-TEST_CASE("a stop closes idle connections and lets the work end", "[rpc][http][stop]") {
+TEST_CASE("stop closes idle connections and completes requests in progress", "[rpc][http][stop]") {
     Node node;
     node.committer.keep_silent(true);
     RawClient idle{node.port()};
@@ -271,7 +272,7 @@ TEST_CASE("a stop closes idle connections and lets the work end", "[rpc][http][s
     CHECK_THROWS(RawClient{node.port()});
 }
 
-TEST_CASE("a stop waits no longer than its grace", "[rpc][http][stop]") {
+TEST_CASE("stop waits no longer than stop_grace", "[rpc][http][stop]") {
     auto options = as_go();
     options.http.stop_grace = 100ms;
     Node node{options};
@@ -282,5 +283,5 @@ TEST_CASE("a stop waits no longer than its grace", "[rpc][http][stop]") {
     node.stop();
     CHECK(node.server->connections() == 0);
     CHECK(client.closed_within(1s));
-    node.committer.answer_waiting();  // finds nobody, and harms nobody
+    node.committer.answer_waiting();  // a result after the stop is dropped
 }

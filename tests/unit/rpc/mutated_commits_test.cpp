@@ -1,7 +1,6 @@
-// Commits that nobody sends, answered as go-ethereum's RPC server and the types of op-conductor v1.19.6
-// answered them: changed member by member, given several times over, cut and spliced; and lists of every shape
-// that a trie of their elements has. Each payload that came out must be the same bytes, with the same block
-// hash.
+// Compares unusual commits with the recorded results of go-ethereum's RPC server and the types of op-conductor
+// v1.19.6. The inputs have changed, repeated, truncated and spliced members, and lists for every shape of trie.
+// Each accepted payload must have the same bytes and block hash.
 #include <catch2/catch.hpp>
 
 #include "core/base/hex.hpp"
@@ -14,7 +13,7 @@
 using namespace conductor;
 using namespace conductor::rpc::test;
 
-TEST_CASE("odd commits get the answer, the payload and the block hash that Go gives them",
+TEST_CASE("mutated commits give the same response, payload and block hash as in Go",
           "[rpc][recordings][commit]") {
     Node node;
     std::size_t payloads = 0;

@@ -1,5 +1,5 @@
-// A node as the RPC server sees it, with everything behind its ports played by the test: real sockets in
-// front, doubles behind. Its threads and connections end with it.
+// A real RPC server on a real socket, with test doubles for Raft, the control loop and the proxied nodes. The
+// destructor stops its threads and connections.
 #pragma once
 
 #include <atomic>
@@ -21,13 +21,13 @@
 
 namespace conductor::rpc::test {
 
-/// Answers at once, or keeps silent while `silent`, and remembers what it was given.
+/// Records commits and completes them immediately, unless keep_silent() holds them back.
 class FakeCommitter final : public control::Committer {
 public:
     void commit(payload::Envelope envelope, control::CommitDone done) override;
     void refuse_with(std::optional<control::CommitError> error);
     void keep_silent(bool silent) { silent_ = silent; }
-    /// Answers whoever was kept waiting.
+    /// Completes the commits that were held back.
     void answer_waiting();
     [[nodiscard]] std::vector<payload::Envelope> taken() const;
 
@@ -50,7 +50,7 @@ public:
     bool sequencer_healthy() const override { return healthy_; }
     bool leader_overridden() const override { return overridden_; }
 
-    // Set before the node answers anybody.
+    // Set these before the first request.
     std::atomic<bool> leads_{true};
     bool paused_{false}, stopped_{false}, healthy_{true}, overridden_{false};
     control::LeaderView leader_;
@@ -58,14 +58,14 @@ public:
     std::string not_ready_;
 };
 
-/// The nodes behind the proxy: one answer to whatever is asked.
+/// Returns the same result for every proxied call.
 class FakeUpstream final : public Upstream {
 public:
     boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) override;
 
-    // Set before the node answers anybody.
+    // Set these before the first request.
     Answer answer_{std::string{"null"}};
-    std::function<void()> meanwhile_;  ///< what happens while the node thinks
+    std::function<void()> meanwhile_;  ///< runs during the call
 
     struct Question {
         Backend backend{};
@@ -79,7 +79,7 @@ private:
     std::vector<Question> asked_;
 };
 
-/// An operator's way in: remembers what was asked, answers everything alike, or keeps silent.
+/// Records operator calls and completes all with the same result, or never.
 class FakeOperator final : public control::ControlOperator, public control::GroupOperator {
 public:
     void pause(std::string by, control::OperatorDone done) override;
@@ -95,7 +95,7 @@ public:
     void answer_with(std::string error);
     void keep_silent() { silent_ = true; }
     [[nodiscard]] std::vector<std::string> taken() const;
-    /// Who gave the last order that asks for it.
+    /// The client address of the last pause or override.
     [[nodiscard]] std::string by() const;
 
 private:

@@ -1,4 +1,4 @@
-// What operators ask for over RPC reaches control and group as they meant it, and comes back in their words.
+// The operator methods pass their arguments to the control loop and the cluster, and return their errors.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/rpc/node.hpp"
@@ -29,14 +29,14 @@ std::string refused(int code, const std::string& message) {
 
 }  // namespace
 
-TEST_CASE("each control method asks for what its name says, once", "[rpc][operator][3.4]") {
+TEST_CASE("each control method calls its operation once", "[rpc][operator]") {
     Node node;
     for (const std::string method : {"pause", "resume", "stop", "waivePeerCheck"})
         CHECK(call(node, method) == null_result);
     CHECK(node.operators.taken() == std::vector<std::string>{"pause", "resume", "stop", "waive"});
 }
 
-TEST_CASE("a refusal is told as it is", "[rpc][operator][3.4]") {
+TEST_CASE("an error of the operation is returned unchanged", "[rpc][operator]") {
     Node node;
     const std::string why{"cannot resume because failed to get sequencer active status: EOF"};
     node.operators.answer_with(why);
@@ -56,8 +56,7 @@ TEST_CASE("an override without a value means true, null means false", "[rpc][ope
     CHECK(node.operators.taken().size() == 5);
 }
 
-TEST_CASE("an override may be given a time to live in whole seconds, and nothing else beside it",
-          "[rpc][operator][P-43]") {
+TEST_CASE("the second argument of an override is a time to live in whole seconds", "[rpc][operator]") {
     Node node;
     CHECK(call(node, "overrideLeader", "[true,90]") == null_result);
     CHECK(call(node, "overrideLeader", "[true,null]") == null_result);
@@ -82,7 +81,7 @@ TEST_CASE("an override may be given a time to live in whole seconds, and nothing
     CHECK(node.operators.taken().size() == 3);
 }
 
-TEST_CASE("an order that outlives a restart is given with who asked for it", "[rpc][operator][3.4.8][P-35]") {
+TEST_CASE("pause and override receive the client's address", "[rpc][operator]") {
     Node node;
     const std::string method = GENERATE(as<std::string>{}, "pause", "overrideLeader");
     CAPTURE(method);
@@ -91,7 +90,7 @@ TEST_CASE("an order that outlives a restart is given with who asked for it", "[r
     CHECK(call(node, "pause", "[1]") == refused(-32602, "too many arguments, want at most 0"));
 }
 
-TEST_CASE("changes of the membership carry id, address and version", "[rpc][operator][3.4.1]") {
+TEST_CASE("changes of the membership carry id, address and version", "[rpc][operator]") {
     Node node;
     (void)call(node, "addServerAsVoter", R"(["b","10.0.0.2:50050",7])");
     (void)call(node, "addServerAsNonvoter", R"(["b","10.0.0.2:50050"])");
@@ -102,7 +101,7 @@ TEST_CASE("changes of the membership carry id, address and version", "[rpc][oper
                                                              "demote b  18446744073709551615", "remove b  0"});
 }
 
-TEST_CASE("a transfer names its target or leaves the choice", "[rpc][operator][3.4]") {
+TEST_CASE("a transfer is passed on with or without a target", "[rpc][operator]") {
     Node node;
     CHECK(call(node, "transferLeader") == null_result);
     CHECK(call(node, "transferLeaderToServer", R"(["b","10.0.0.2:50050"])") == null_result);
@@ -112,7 +111,7 @@ TEST_CASE("a transfer names its target or leaves the choice", "[rpc][operator][3
                                                              "transfer b 10.0.0.2:50050"});
 }
 
-TEST_CASE("a transfer to an empty id names nobody, and leaves no choice", "[rpc][operator][3.4]") {
+TEST_CASE("a transfer to an empty id is not treated as a transfer without a target", "[rpc][operator]") {
     Node node;
     for (const auto* const params : {R"(["",""])", R"([null,null])"})
         CHECK(call(node, "transferLeaderToServer", params) == null_result);
@@ -143,8 +142,8 @@ TEST_CASE("conductor_transferLeader fails on a follower, except with compat=go",
     CHECK(call(node, "transferLeader") == refused(-32000, "cannot find peer"));
 }
 
-TEST_CASE("where rpc.enable-admin is on, the configuration is told and the head is reset to a whole hash",
-          "[rpc][operator][3.4.9][P-39]") {
+TEST_CASE("rpc.enable-admin adds effectiveConfig and resetUnsafeHead, which needs a full hash",
+          "[rpc][operator]") {
     auto options = as_go();
     CHECK(call(*std::make_unique<Node>(options), "resetUnsafeHead", "[]").find("-32601") != std::string::npos);
     options.admin = true;
@@ -163,7 +162,7 @@ TEST_CASE("where rpc.enable-admin is on, the configuration is told and the head 
     CHECK(call(node, "resetUnsafeHead", "[\"" + hash + "\"]") == refused(-32000, why));
 }
 
-TEST_CASE("an operator whom nobody answers hears of it before the write timeout", "[rpc][operator]") {
+TEST_CASE("a hanging operation times out before the write timeout", "[rpc][operator]") {
     auto options = as_go();
     options.http.write_timeout = 250ms;
     Node node{options};

@@ -1,4 +1,4 @@
-// The small parts, each alone.
+// The parsers and helpers of the HTTP and RPC servers, without sockets.
 #include <catch2/catch.hpp>
 
 #include "core/base/json_write.hpp"
@@ -21,7 +21,7 @@ struct Unchunked {
     http::Progress status;
 };
 
-// Fed `step` bytes at a time.
+// Passes `step` bytes at a time to the parser.
 Unchunked unchunk(std::string_view bytes, std::size_t step) {
     http::RequestParser parser;
     (void)parser.take_head("POST / HTTP/1.1\r\nTransfer-Encoding: chunked\r\n\r\n");
@@ -39,7 +39,7 @@ Unchunked unchunk(std::string_view bytes, std::size_t step) {
 
 }  // namespace
 
-TEST_CASE("chunks come off however they were cut by the network", "[rpc][chunked]") {
+TEST_CASE("a chunked body is decoded however the input is split", "[rpc][chunked]") {
     const auto step = GENERATE(1U, 2U, 3U, 7U, 1000U);
     const auto out = unchunk("3\r\nabc\r\nA;x=\"y\"\r\n0123456789\r\n0\r\nTrailer: t\r\n\r\nnext", step);
     CHECK(out.status == http::Progress::done);
@@ -49,7 +49,7 @@ TEST_CASE("chunks come off however they were cut by the network", "[rpc][chunked
     CHECK(unchunk("0\r\nEndless: " + std::string(5000, 'x'), step).status == http::Progress::malformed);
 }
 
-TEST_CASE("broken chunk framing is seen", "[rpc][chunked]") {
+TEST_CASE("malformed chunk framing is rejected", "[rpc][chunked]") {
     const auto bytes = GENERATE(as<std::string>{}, "\r\n", "g\r\n", "1\nx", "1\r\nxy\r\n", "1\r\nx\n",
                                 "11111111111111111\r\n", "1;" + std::string(5000, 'x') + "\r\n");
     INFO(bytes.substr(0, 30));
@@ -109,7 +109,7 @@ TEST_CASE("members of a frame match in any case, and the last one wins", "[rpc][
     CHECK(message.method == "a_b");
 }
 
-TEST_CASE("only an answer of JSON-RPC 2.0 is one, and is not answered itself", "[rpc][jsonrpc]") {
+TEST_CASE("only a message with version 2.0 counts as a response", "[rpc][jsonrpc]") {
     const auto is_answer = [](std::string_view text) {
         return read_message(*json::first_value(text)).is_answer();
     };
@@ -154,7 +154,8 @@ TEST_CASE("a host has the characters of names, addresses and ports", "[rpc][requ
     }
 }
 
-TEST_CASE("a body's memory is charged while it lives, and lives on as bytes", "[rpc][body_pool]") {
+TEST_CASE("a body counts against the budget until it becomes Bytes, and its buffer is reused",
+          "[rpc][body_pool]") {
     http::BodyPool pool{{1000, 2, 1000}};
     Bytes kept;
     {

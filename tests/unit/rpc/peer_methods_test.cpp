@@ -1,4 +1,4 @@
-// What a conductor says of itself over RPC: shapes, and that whoever asks waits for the core thread.
+// The JSON of the status methods, and that they wait for the core thread.
 #include "core/rpc/peer_methods.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Answers when it is told to, from wherever that is.
+/// Responds only when the test triggers it.
 class Sitter final : public control::StatusProvider {
 public:
     void own_status(std::function<void(peer_status::Status)> done) override { status = std::move(done); }
@@ -61,7 +61,7 @@ control::HealthReport::Check looked(const std::string& instance, control::CheckS
 
 }  // namespace
 
-TEST_CASE("conductor_peerStatus answers once the core has spoken", "[rpc][peers][3.4.9]") {
+TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
     PortraitTable table;
     table.ask("conductor_peerStatus");
     CHECK(table.said.empty());
@@ -77,7 +77,7 @@ TEST_CASE("conductor_peerStatus answers once the core has spoken", "[rpc][peers]
           R"("paused":true,"overridden":null,"active":null,"ready":null,"head":null})");
 }
 
-TEST_CASE("conductor_peers shows the table", "[rpc][peers][3.4.9]") {
+TEST_CASE("conductor_peers shows the table", "[rpc][peers]") {
     PortraitTable table;
     table.ask("conductor_peers");
     REQUIRE(table.sitter.view);
@@ -86,7 +86,7 @@ TEST_CASE("conductor_peers shows the table", "[rpc][peers][3.4.9]") {
     CHECK(table.said == "[]");
 }
 
-TEST_CASE("conductor_healthReport says when nobody has looked yet", "[rpc][peers][3.4.9][4.7.5]") {
+TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc][peers]") {
     PortraitTable table;
     table.ask("conductor_healthReport");
     REQUIRE(table.sitter.report);
@@ -100,8 +100,7 @@ TEST_CASE("conductor_healthReport says when nobody has looked yet", "[rpc][peers
                         R"("sinceUnixMs":null,"tookMs":null}]})");
 }
 
-TEST_CASE("a health report names the class and reason of what is wrong, and of nothing else",
-          "[rpc][peers][3.4.9]") {
+TEST_CASE("a health report has class and reason only for failing checks", "[rpc][peers]") {
     control::HealthReport report;
     report.verdict.healthy = false;
     report.since = 1'700'000'000'000ms;
@@ -124,7 +123,7 @@ TEST_CASE("a health report names the class and reason of what is wrong, and of n
     CHECK(report_json(report).starts_with(R"({"verdict":"degraded")"));
 }
 
-TEST_CASE("conductor_plugins lists who is at work, from where, and how it is", "[rpc][peers][3.4.9]") {
+TEST_CASE("conductor_plugins lists each instance with its path and state", "[rpc][peers]") {
     PortraitTable table;
     table.ask("conductor_plugins");
     REQUIRE(table.sitter.rows);

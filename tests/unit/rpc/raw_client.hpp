@@ -1,5 +1,5 @@
-// A blocking HTTP client that sends bytes as they are given and shows answers as they came: for what no
-// decent client would send. One thread; never waits longer than its limit.
+// A blocking HTTP client that sends arbitrary bytes and returns responses unchanged, for tests of malformed
+// requests. Every wait has a timeout. One thread.
 #pragma once
 
 #include <chrono>
@@ -31,12 +31,11 @@ public:
     /// False once the server has closed.
     bool send(std::string_view bytes) const;
     void end_sending() const;
-    /// With a reset instead of a good-bye.
+    /// Closes with a TCP reset.
     void abort();
-    /// Nothing where the connection ends, or the limit passes, before a whole answer. `to_head`: the request
-    /// was a HEAD. Informational answers (1xx) are answers.
+    /// Returns the next response, including 1xx, or nothing on close or timeout. Set `to_head` after HEAD.
     [[nodiscard]] std::optional<RawAnswer> receive(bool to_head = false);
-    /// Whether the server ends the connection before `limit`; what it still sends is thrown away.
+    /// True if the server closes within `limit`. Received bytes are discarded.
     [[nodiscard]] bool closed_within(std::chrono::milliseconds limit);
 
 private:

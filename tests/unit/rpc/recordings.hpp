@@ -1,5 +1,4 @@
-// Exchanges with real op-conductors, as bytes: what was sent, what came back, and the differences that
-// docs/divergence.md admits.
+// Reads recorded exchanges with op-conductor, and the differences that docs/divergence.md lists.
 #pragma once
 
 #include <optional>
@@ -12,7 +11,7 @@
 
 namespace conductor::rpc::test {
 
-/// One line of JSON. Absent and null are both nothing.
+/// One line of JSON. An absent member and null both yield nothing.
 class Line {
 public:
     explicit Line(std::string text);
@@ -33,15 +32,15 @@ private:
 [[nodiscard]] std::string file_text(const std::string& file);  ///< under tests/data; `.gz` is unpacked
 [[nodiscard]] std::vector<Line> recorded_lines(const std::string& file);
 [[nodiscard]] std::string from_base64(std::string_view text);
-/// The request of an exchange of vectors/rpc, as bytes.
+/// The bytes of a request in tests/data/rpc.
 [[nodiscard]] std::string request_bytes(const Line& request);
-/// Pieces and counts, joined.
+/// Builds a body from pieces and their repeat counts.
 [[nodiscard]] std::string joined_parts(const json::RawValue& parts);
 
 /// One row of the table `Recorded answers that differ` of docs/divergence.md.
 struct AdmittedDifference {
     std::string cases;  ///< the name of a case, or its beginning and a star
-    std::string ours;   ///< what we answer: `status`, or `status code message`
+    std::string ours;   ///< conductord's response: `status` or `status code message`
     [[nodiscard]] bool covers(std::string_view name) const;
     mutable bool used{false};
 };

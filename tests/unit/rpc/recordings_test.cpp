@@ -1,5 +1,5 @@
-// What real op-conductors answered, asked of ours: status, header in order, body, byte for byte, as far as
-// one node alone can answer. Each other answer is admitted in docs/divergence.md, or a failure.
+// Replays the recorded requests that need only one member, and compares status, header order and body with
+// op-conductor's responses. A difference fails unless docs/divergence.md lists it.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
@@ -21,7 +21,7 @@ using Fields = std::vector<std::pair<std::string, std::string>>;
 
 struct Got {
     int status{0};
-    Fields fields;  ///< without the value of Date, and the length of what is compressed
+    Fields fields;  ///< without the values of Date and of a compressed body's length
     std::string body;
     friend bool operator==(const Got&, const Got&) = default;
 };
@@ -54,7 +54,7 @@ Got theirs(const Line& response) {
     return got;
 }
 
-// How docs/divergence.md names an answer.
+// A response in the notation of docs/divergence.md.
 std::string summary(const Got& got) {
     auto text = std::to_string(got.status);
     const auto frame = read_frame(got.body);
@@ -70,7 +70,7 @@ bool starts_with_any(std::string_view name, std::initializer_list<std::string_vi
     return std::ranges::any_of(beginnings, [&](auto beginning) { return name.starts_with(beginning); });
 }
 
-// What needs no second node. What control and group are asked for, their doubles answer as it was recorded.
+// True if the case needs no second member. The test doubles return the recorded outcomes.
 bool one_node_can_answer(const Line& line) {
     const auto name = line.need("name");
     if (name == "connecting after conductor_stop" || line.need("state") == "stopped") return false;
@@ -208,7 +208,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("our answers are those that op-conductors were recorded with", "[rpc][recordings]") {
+TEST_CASE("responses match those recorded from op-conductor", "[rpc][recordings]") {
     Differences differences{"rpc: recorded answers that differ"};
     for (const std::string flavour : {"okx", "base"}) {
         for (const auto& line : recorded_lines("rpc/" + flavour + ".jsonl.gz")) {
@@ -225,7 +225,7 @@ TEST_CASE("our answers are those that op-conductors were recorded with", "[rpc][
             RawClient client{node.port()};
             std::string sent;
             for (const auto& request : requests_of(line)) sent += request_bytes(request);
-            (void)client.send(sent);  // some are answered, and closed upon, before they are all sent
+            (void)client.send(sent);  // the server may respond and close before everything is sent
             if (name.find("end of stream") != std::string::npos) client.end_sending();
 
             const bool to_head = sent.starts_with("HEAD ");
@@ -243,8 +243,7 @@ TEST_CASE("our answers are those that op-conductors were recorded with", "[rpc][
     differences.none_stale();
 }
 
-TEST_CASE("what op-nodes asked their conductors in the recorded flows is answered in the same order",
-          "[rpc][recordings][flows]") {
+TEST_CASE("the recorded call sequences of op-node get the recorded responses", "[rpc][recordings][flows]") {
     std::map<std::string, std::vector<Line>> flows;
     for (const auto& line : recorded_lines("engine/flows.jsonl.gz"))
         if (line.need("link").starts_with("conductor-"))
@@ -264,8 +263,7 @@ TEST_CASE("what op-nodes asked their conductors in the recorded flows is answere
                 node.node.leads_ = response.need("body").find("true") != std::string::npos;
                 ++questions;
             } else {
-                // The block itself was not kept: another one, in that flow's encoding, under that question's
-                // id.
+                // The recording omits the block. Send another one with the same encoding and request id.
                 node.committer.refuse_with(as_recorded(line));
                 const bool binary = request.need("path") != "/";
                 body = file_text(binary ? "commit/base-jovian-ssz-000155-9b2811.ssz"

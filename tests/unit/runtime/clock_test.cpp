@@ -6,7 +6,7 @@
 using namespace conductor;
 using namespace std::chrono_literals;
 
-TEST_CASE("instants do not step back and go on with real time", "[runtime][clock]") {
+TEST_CASE("now() is monotonic and advances with real time", "[runtime][clock]") {
     const auto before = now();
     std::this_thread::sleep_for(5ms);
     const auto after = now();

@@ -70,7 +70,7 @@ TEST_CASE("a failure of the operation is not mistaken for a timeout", "[runtime]
     CHECK_THROWS_AS(run(within(60s, fail())), std::runtime_error);
 }
 
-TEST_CASE("whoever waits with a deadline can be cancelled", "[runtime][deadline]") {
+TEST_CASE("a coroutine that waits with a deadline can be cancelled", "[runtime][deadline]") {
     asio::io_context context;
     TaskGroup group;
     bool cancelled = false;

@@ -18,7 +18,7 @@ bool host_has(const std::string& address) {
 
 }  // namespace
 
-TEST_CASE("a port on every address of the host takes both families, and names IPv4 clients as such",
+TEST_CASE("a wildcard listener accepts IPv4 and IPv6, and reports IPv4 clients as IPv4",
           "[runtime][listener]") {
     const auto* const everywhere = GENERATE("0.0.0.0", "::");
     boost::asio::io_context context;
@@ -34,7 +34,7 @@ TEST_CASE("a port on every address of the host takes both families, and names IP
     }
 }
 
-TEST_CASE("a port on one address is on that one alone, and cannot be taken twice", "[runtime][listener]") {
+TEST_CASE("a listener on one address binds only that address, exclusively", "[runtime][listener]") {
     boost::asio::io_context context;
     tcp::acceptor acceptor{context};
     REQUIRE_FALSE(listen_at(acceptor, {make_address("127.0.0.1"), 0}));
@@ -46,9 +46,10 @@ TEST_CASE("a port on one address is on that one alone, and cannot be taken twice
     }
 }
 
-TEST_CASE("the port of a connection can be listened on, while it lives and after", "[runtime][listener]") {
-    // An address of its own: Linux lets connections of one address share a port, also with a stranger's, whose
-    // port no one may listen on.
+TEST_CASE("the local port of an outgoing connection can be bound during and after the connection",
+          "[runtime][listener]") {
+    // Use a separate address. Linux lets outgoing connections of one address share a port, and a connection of
+    // another process without SO_REUSEADDR would block the listener.
     const auto ours = make_address("127.0.49.1");
     boost::asio::io_context context;
     tcp::acceptor far{context};
@@ -65,7 +66,7 @@ TEST_CASE("the port of a connection can be listened on, while it lives and after
     CHECK_FALSE(listen_at(acceptor, {ours, port}));
 }
 
-TEST_CASE("of a name's addresses the first of IPv4 counts", "[runtime][listener]") {
+TEST_CASE("the first IPv4 address of a name is preferred", "[runtime][listener]") {
     const tcp::endpoint six{make_address("::1"), 1};
     const tcp::endpoint four{make_address("127.0.0.1"), 1};
     const tcp::endpoint other{make_address("127.0.0.2"), 1};

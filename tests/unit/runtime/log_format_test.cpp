@@ -39,12 +39,12 @@ std::string json(std::initializer_list<Field> fields) {
 
 std::string terminal(std::initializer_list<Field> fields) {
     const auto line = written({Format::terminal}, Level::info, "m", fields);
-    return line.substr(67, line.size() - 68);  // behind the column of the message and one blank
+    return line.substr(67, line.size() - 68);  // after the message column and one space
 }
 
 }  // namespace
 
-TEST_CASE("logfmt quotes what is empty, spaced, or unprintable, and nothing else", "[logging]") {
+TEST_CASE("logfmt quotes only text that is empty, has spaces or is unprintable", "[logging]") {
     CHECK(logfmt({{"k", ""}}) == R"(k="")");
     CHECK(logfmt({{"k", "plain-1.2:3/4"}}) == "k=plain-1.2:3/4");
     CHECK(logfmt({{"k", "two words"}}) == R"(k="two words")");
@@ -117,7 +117,7 @@ TEST_CASE("text is the terminal format with colour and logfmt without", "[loggin
           "\x1b[31mERROR\x1b[0m[06-01|12:00:00.120] m" + std::string(39, ' ') + " \x1b[31mk\x1b[0m=1\n");
 }
 
-TEST_CASE("a terminal line groups thousands, pads messages, and quotes what does not print", "[logging]") {
+TEST_CASE("a terminal line groups thousands, pads messages and quotes unprintable text", "[logging]") {
     CHECK(written({Format::terminal}, Level::info, "OpConductor started", {{"key", "value"}}) ==
           "INFO [06-01|12:00:00.120] OpConductor started                      key=value\n");
     CHECK(terminal({{"k", 99999}, {"l", 100000}, {"m", -1234567}}) == "k=99999 l=100,000 m=-1,234,567");
@@ -147,7 +147,7 @@ TEST_CASE("a terminal column is as wide as the widest value so far, up to forty"
     CHECK(line("1") == "k=1        l=1\n");
 }
 
-TEST_CASE("the process id stands before the line's own keys", "[logging]") {
+TEST_CASE("the process id is the first field", "[logging]") {
     CHECK(written({Format::logfmt, false, 42}, Level::info, "m", {{"k", 1}}).ends_with("msg=m pid=42 k=1\n"));
     CHECK(written({Format::json, false, 42}, Level::info, "m", {}).ends_with("\"msg\":\"m\",\"pid\":42}\n"));
     CHECK(written({Format::terminal, false, 42}, Level::info, "m", {}).ends_with(" pid=42\n"));

@@ -1,4 +1,4 @@
-// Lines of the real programs, taken apart and written again by ours: not one byte may differ.
+// Parses recorded log lines of op-conductor and formats them again. The output must be identical.
 #include <zlib.h>
 
 #include <catch2/catch.hpp>
@@ -22,11 +22,11 @@ struct Parsed {
     LogTime time;
     Level level{Level::info};
     std::string message;
-    std::deque<std::string> texts;  // what the fields point to
+    std::deque<std::string> texts;  // owns the text of the fields
     std::vector<Field> fields;
 };
 
-// Packed or not.
+// The file may be compressed.
 std::string unpacked(const std::filesystem::path& path) {
     std::string text;
     auto* in = gzopen(path.c_str(), "rb");
@@ -38,7 +38,7 @@ std::string unpacked(const std::filesystem::path& path) {
     return text;
 }
 
-// `okx-member-logfmtms-info.stdout`; the stories of a failover were told in logfmt.
+// The file name contains the format: `okx-member-logfmtms-info.stdout`. Failover recordings are logfmt.
 Format format_of(const std::string& file) {
     for (const auto& [name, format] : {std::pair{"-jsonms", Format::jsonms},
                                        {"-json", Format::json},

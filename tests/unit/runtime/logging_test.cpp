@@ -21,7 +21,7 @@ LogTime epoch() {
     return LogTime{};
 }
 
-/// Standard output is a pipe while this lives; nobody reads it but take().
+/// Redirects standard output to a pipe that only take() reads.
 class PipedOutput {
 public:
     PipedOutput() {
@@ -38,7 +38,7 @@ public:
     PipedOutput(const PipedOutput&) = delete;
     PipedOutput& operator=(const PipedOutput&) = delete;
 
-    /// All that is in it.
+    /// Drains the pipe.
     std::string take() const {
         std::string all;
         char some[4096];
@@ -88,7 +88,7 @@ TEST_CASE("lines of several threads stay whole", "[logging]") {
     }
 }
 
-TEST_CASE("a reader that hangs costs lines, not time, and hears of it once it is back", "[logging]") {
+TEST_CASE("if the reader hangs, lines are dropped without blocking and the loss is logged later", "[logging]") {
     StandardOutput out;
     Logger logger{Options{Level::info, Format::logfmt, false, false}, out, epoch};
     const std::string text(GENERATE(100U, 10'000U), 'x');
@@ -97,7 +97,7 @@ TEST_CASE("a reader that hangs costs lines, not time, and hears of it once it is
     std::chrono::steady_clock::duration took{};
     {
         const PipedOutput pipe;
-        // Whoever still waits after twenty seconds is let go, and fails.
+        // After 20 seconds a blocked logger is released, and the test fails.
         std::atomic<bool> done{false};
         std::thread rescuer{[&] {
             for (int i = 0; i < 2000 && !done; ++i) std::this_thread::sleep_for(std::chrono::milliseconds{10});
@@ -112,7 +112,7 @@ TEST_CASE("a reader that hangs costs lines, not time, and hears of it once it is
         logger.log(Level::info, "back");
         second = pipe.take();
     }
-    CHECK(took < std::chrono::seconds{15});  // ten milliseconds for each line would be twenty
+    CHECK(took < std::chrono::seconds{15});  // a wait of 10 ms per line would take 20 s
     CHECK(first.find("msg=" + text + "\n") != std::string::npos);
     CHECK(second.find("lvl=info msg=back\n") != std::string::npos);
     CHECK(second.find("msg=\"the log was not read, lines are lost\" lines=") != std::string::npos);
@@ -129,7 +129,7 @@ TEST_CASE("a held line is written with its fields", "[logging]") {
         "\n"));
 }
 
-TEST_CASE("a capture takes the process's lines and gives them back when it ends", "[logging]") {
+TEST_CASE("a capture collects all lines and restores the logger at its end", "[logging]") {
     const auto* before = &global();
     {
         const Capture capture{Level::info};

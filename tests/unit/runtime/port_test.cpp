@@ -10,7 +10,7 @@ using namespace conductor;
 using boost::asio::ip::make_address;
 using boost::asio::ip::tcp;
 
-TEST_CASE("a port that a test is given is its own, before and after it listens there", "[runtime][port]") {
+TEST_CASE("a test's port stays reserved before and after the test listens on it", "[runtime][port]") {
     boost::asio::io_context context;
     std::set<std::uint16_t> given;
     for (int i = 0; i < 500; ++i) {

@@ -20,7 +20,7 @@ std::mutex silence;  // of the name server that knows hangs.example
 
 }  // namespace
 
-// In front of the system's.
+// Overrides the system's function.
 extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo* hints, addrinfo** found) {
     if (std::strcmp(host, "hangs.example") == 0) {
         const std::lock_guard wait{silence};
@@ -53,7 +53,7 @@ boost::asio::awaitable<error_code> answer_within(Duration limit, Lookups& lookup
 
 }  // namespace
 
-TEST_CASE("names that hang use up their own workers alone", "[runtime][resolver]") {
+TEST_CASE("hanging lookups exhaust only their own budget", "[runtime][resolver]") {
     static Lookups few{2};
     static Lookups others{2};
     boost::asio::io_context context;

@@ -23,7 +23,7 @@ asio::awaitable<void> sleep_long(std::atomic<int>& ended) {
     ++ended;
 }
 
-// Needs some time to clean up after its cancellation, as a connection that says good-bye.
+// Takes some time to clean up after its cancellation, like a lingering connection.
 asio::awaitable<void> slow_to_end(std::atomic<int>& ended) {
     asio::steady_timer timer{co_await asio::this_coro::executor, 60s};
     (void)co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
@@ -84,7 +84,7 @@ TEST_CASE("two callers may wait for the same stop", "[runtime][task_group]") {
     CHECK(stopped == 2);
 }
 
-TEST_CASE("a task that was cancelled itself still stops its own group to the end", "[runtime][task_group]") {
+TEST_CASE("a cancelled task can still stop its own group completely", "[runtime][task_group]") {
     asio::io_context context;
     TaskGroup outer;
     TaskGroup inner;
@@ -105,7 +105,7 @@ TEST_CASE("a task that was cancelled itself still stops its own group to the end
     CHECK(ended == 1);
 }
 
-TEST_CASE("whoever is cancelled while it waits for a stop waits on", "[runtime][task_group]") {
+TEST_CASE("stop keeps waiting if its caller is cancelled", "[runtime][task_group]") {
     asio::io_context context;
     TaskGroup outer;
     TaskGroup inner;
