@@ -184,7 +184,7 @@ void ControlRuntime::check_reminders() {
                                        node_status_.stored_head(), readiness_.address_mismatch()};
     for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.say(line);
 
-    const bool by_hand = situation.in_cluster && !situation.hears_leader &&
+    const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
                          situation.started_by == control::StartedBy::other &&
                          situation.active != control::Active::no;
     if (std::exchange(started_by_hand_, by_hand) != by_hand) deps_.save_started_by_hand(by_hand);

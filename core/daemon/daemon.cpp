@@ -8,6 +8,8 @@
 #include <cstdio>
 #include <cstdlib>
 
+#include <filesystem>
+#include <utility>
 #include "core/daemon/operator/tool_methods.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
@@ -27,10 +29,12 @@ namespace {
 constexpr unsigned net_threads = 2;
 constexpr unsigned worker_threads = 1;
 constexpr auto levels_period = 1s;
-constexpr auto longest_silence = 1s;  ///< of the RPC while the log is being opened
-/// The same while this node asks the others who is in the group: they may be starting, too, and ask it, and
-/// wait no longer than `peers.poll-timeout`.
-constexpr auto longest_silence_among_peers = 100ms;
+// RPC clients wait until the Raft port is open, but not longer than this.
+constexpr auto recovery_wait = 1s;
+constexpr auto first_start_wait = 5s;  ///< longer, because a new member is added as soon as its RPC responds
+/// How long both ports stay closed while this member asks the others for their membership. They may be starting
+/// too and asking this one, and they wait only for `peers.poll-timeout`.
+constexpr auto membership_query_wait = 100ms;
 constexpr auto store_close_limit = 3s;
 // A failed store must end the process within 5 s (conductor.md 2.6.2), whatever else still hangs.
 constexpr auto failed_store_limit = 4s;
@@ -60,6 +64,27 @@ ChainFacts chain_of(const std::string& network) {
     if (network.empty()) return {};
     const auto facts = plugin::network_facts(network, plugin::network_providers());
     return facts ? *facts : ChainFacts{};
+}
+
+/// This member first, then the conductors of `peers.rpc`.
+std::vector<cluster_view::Contact> page_contacts(const config::Settings& settings, std::uint16_t port,
+                                                 const peer_status::AddressBook& book) {
+    http::Url own{settings.rpc.addr, port, "/", {}};
+    if (own.host.empty() || own.host == "0.0.0.0") own.host = "127.0.0.1";
+    if (own.host == "::") own.host = "::1";
+    std::vector<cluster_view::Contact> contacts;
+    contacts.push_back({settings.raft.server_id, {own}});
+    for (auto& peer : book.listed()) {
+        if (!peer.token.empty()) peer.url.authorization = "Bearer " + peer.token;
+        contacts.push_back({peer.member.id.text(), {peer.url, peer.trust}});
+    }
+    return contacts;
+}
+
+boost::asio::awaitable<void> stop_then_clear(NodeAdmin admin, std::function<void()> clear) {
+    auto stopping = stop_overridden_sequencer(admin);
+    co_await std::move(stopping);
+    clear();
 }
 
 rpc::CommitRules commit_rules(const config::CommitSettings& commit) {
@@ -154,11 +179,26 @@ void Daemon::resume_orders() {
     const auto directory = store_options(settings_).directory;
     const auto keep = settings_.control.paused_persist ? KeepPause::yes : KeepPause::no;
     orders_.emplace(core_, control_->conductor(), files_, directory, keep);
+    orders_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
     orders_->take_up({read_overrides(files_, directory).overridden, std::nullopt});
     if (!plugins_->gate_missing()) return;
     logging::warn("starting paused: a health check that decides is left out",
                   {{"event", "paused_without_gate"}});
     control_->conductor().pause({}, [](const auto&) {});
+}
+
+NodeAdmin Daemon::node_admin() {
+    return {*upstream_, gate_, control_->conductor(), settings_.rpc.enable_admin};
+}
+
+void Daemon::override_expires(const std::function<void()>& clear) {
+    if (!upstream_) return clear();
+    if (stopping_) return;  // the next process finds the expired file
+    if (raft_node_) {
+        expiry_tasks_.spawn(core_.get_executor(), stop_then_clear(node_admin(), clear));
+    } else {
+        expired_override_ = clear;  // a saved pause has not been restored yet
+    }
 }
 
 bool Daemon::start_rpc() {
@@ -169,18 +209,23 @@ bool Daemon::start_rpc() {
     rpc::add_group_methods(methods_, control_->cluster_admin());
     rpc::add_peer_methods(methods_, control_->node_status());
     add_status_method(methods_, *control_);
+    add_bootstrap_method(methods_, [this](const control::OperatorDone& done) {
+        boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
+    });
     if (settings_.rpc.enable_admin) {
         rpc::add_reload_method(methods_, *reloader_);
         rpc::add_config_method(methods_, origin_.effective);
         rpc::add_reset_method(methods_, control_->cluster_admin());
     }
-    if (settings_.rpc.enable_proxy && !add_proxy()) return false;
+    if (!add_proxy()) return false;
     rpc::add_server_methods(methods_, version_);
     metrics_->rpc_served(methods_.names());
     say_what_is_served();
 
+    auto options = route_options(settings_, version_);
+    if (settings_.rpc.status_page) options.status_page = [this] { return page_->html(); };
     routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), conductor, rpc_observer_},
-                    route_options(settings_, version_));
+                    std::move(options));
     logging::info("starting JSON-RPC server");
     server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));
     const auto port = server_->bind();
@@ -190,7 +235,11 @@ bool Daemon::start_rpc() {
     }
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
-    admit_clients_after(longest_silence);
+    page_.emplace(page_contacts(settings_, *port, control_->peers().book()));
+    std::error_code ignored;
+    admit_clients_after(std::filesystem::exists(store_options(settings_).directory, ignored)
+                            ? recovery_wait
+                            : first_start_wait);
     return true;
 }
 
@@ -220,11 +269,15 @@ void Daemon::say_what_is_served() {
 
 bool Daemon::add_proxy() {
     const auto nodes = proxied_nodes(settings_);
+    if (nodes) {
+        upstream_.emplace(net_.next(), *nodes);
+        add_node_admin_method(methods_, node_admin());
+    }
+    if (!settings_.rpc.enable_proxy) return true;
     auto added = Result<void, ErrorText>{};
     if (!nodes) {
         added = nodes.error();
     } else {
-        upstream_.emplace(net_.next(), *nodes);
         added = rpc::add_proxied_methods(
             methods_, settings_.rpc.proxy_methods,
             {[this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); }, *upstream_});
@@ -297,32 +350,49 @@ void Daemon::store_opened(StoreOpener::Opened opened) {
         return fail(exit_failed,
                     "failed to initialize consensus: failed to create raft consensus: " + opened.error().text);
 
-    orders_->take_up(read_overrides(files_, store_options(settings_).directory));
+    const auto saved = read_overrides(files_, store_options(settings_).directory);
+    orders_->take_up(saved);
+    if (saved.started_by_hand) control_->restore_started_by_hand();
     links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
-    const auto store = std::make_shared<std::unique_ptr<storage::LogStore>>(std::move(*opened));
-    const bool asks = vote_question_->ask_first((*store)->recovered(), [this, store] { open_port(store); });
-    if (asks) admit_clients_after(longest_silence_among_peers);
+    store_ = std::move(*opened);
+    const bool asks = vote_question_->ask_first(store_->recovered(), [this] {
+        peers_asked_ = true;
+        open_port();
+        start_replica();
+    });
+    if (!asks) return;
+    admission_timer_.expires_after(membership_query_wait);
+    admission_timer_.async_wait([this](const auto& error) {
+        if (error) return;
+        admit_clients_after(first_start_wait);
+        open_port();
+    });
 }
 
-void Daemon::open_port(const std::shared_ptr<std::unique_ptr<storage::LogStore>>& store) {
-    if (stopping_) return;
+void Daemon::open_port() {
+    if (stopping_ || std::exchange(port_requested_, true)) return;
     boost::asio::co_spawn(
         core_, open_raft_port(settings_.consensus, settings_.compat_go, *links_),
-        [this, store](const std::exception_ptr& failure, Result<RaftAddress, ErrorText> address) {
+        [this](const std::exception_ptr& failure, Result<RaftAddress, ErrorText> address) {
             if (failure) std::rethrow_exception(failure);
             if (stopping_) return;
-            if (address) return start_replica(std::move(*store), std::move(*address));
-            fail(exit_failed,
-                 "failed to initialize consensus: failed to create raft consensus: " + address.error().text);
+            if (!address)
+                return fail(exit_failed, "failed to initialize consensus: failed to create raft consensus: " +
+                                             address.error().text);
+            address_ = std::move(*address);
+            if (!peers_asked_) admit_clients();
+            start_replica();
         });
 }
 
-void Daemon::start_replica(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
+void Daemon::start_replica() {
+    if (stopping_ || !peers_asked_ || !address_ || !store_) return;
+    const auto address = *address_;
     auto events = replica_events();
     control_->readiness().advertise(address.configured, address.header);
     control_->listen_to(events);
     vote_question_->listen_to(events);
-    raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,
+    raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store_), *links_,
                        std::move(events));
     links_->open(*raft_node_);
     gate_.open(*raft_node_);
@@ -380,13 +450,23 @@ void Daemon::replica_ready(const RaftAddress& address) {
     admit_clients();
     supervisor_.ready();
     logging::info("OpConductor started");
-    vote_question_->begin(*raft_node_, address, [this, address] { found_group(address.configured); });
+    vote_question_->begin(*raft_node_, address, [this] { found_group([](const std::string&) {}); });
+    if (expired_override_) override_expires(std::exchange(expired_override_, {}));
 }
 
-void Daemon::found_group(const std::string& address) {
+void Daemon::bootstrap_on_request(const control::OperatorDone& done) {
+    vote_question_->allow_bootstrap([this, done](const std::string& refusal) {
+        if (!refusal.empty()) return done(refusal);
+        // The pause comes first, so that the new member does not stop a running sequencer before its election.
+        control_->conductor().pause({}, [this, done](const std::string&) { found_group(done); });
+    });
+}
+
+void Daemon::found_group(const control::OperatorDone& done) {
+    const auto address = control_->readiness().advertised();
     logging::info("Bootstrapping raft consensus cluster with self", {{"addr", address}});
     consensus::Configuration self{{{ServerId{settings_.raft.server_id}, address, consensus::Suffrage::voter}}};
-    raft_node_->bootstrap(std::move(self), [this](std::optional<consensus::RejectReason> refusal) {
+    raft_node_->bootstrap(std::move(self), [this, done](std::optional<consensus::RejectReason> refusal) {
         if (!refusal) {
             control_->conductor().pause({}, [](const std::string&) {});
             logging::warn("Raft cluster bootstrapped, pausing conductor.");
@@ -395,6 +475,7 @@ void Daemon::found_group(const std::string& address) {
         } else {
             logging::error("bootstrap refused", {{"err", consensus::client_text(*refusal, {})}});
         }
+        done(refusal ? consensus::client_text(*refusal, {}) : std::string{});
     });
 }
 
@@ -440,7 +521,7 @@ void Daemon::stop(int code) {
         return control_over();
     }
     end_within(stop_limit, exit_failed);
-    control_->conductor().shut_down([this] { control_over(); });
+    control_->shut_down([this] { control_over(); });
 }
 
 void Daemon::control_over() {
@@ -458,12 +539,14 @@ void Daemon::rpc_stopped() {
 }
 
 void Daemon::control_stopped() {
+    store_.reset();  // if Raft never started
     if (raft_node_ && !raft_node_->stop(store_close_limit)) runs_on_ = true;
     if (!links_) return group_left();
     boost::asio::co_spawn(core_, leave_group(), [this](const std::exception_ptr&) { group_left(); });
 }
 
 boost::asio::awaitable<void> Daemon::leave_group() {
+    co_await expiry_tasks_.stop();
     co_await vote_question_->stop();
     co_await links_->stop();
 }

@@ -10,12 +10,15 @@
 #include <optional>
 #include <string>
 
+#include <functional>
+#include "core/cluster_view/live_page.hpp"
 #include "core/config/settings.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control_runtime.hpp"
+#include "core/daemon/operator/node_admin.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reloader.hpp"
@@ -67,10 +70,13 @@ private:
     void open_plugins();
     void open_store();
     void store_opened(StoreOpener::Opened opened);
-    void open_port(const std::shared_ptr<std::unique_ptr<storage::LogStore>>& store);
-    void start_replica(std::unique_ptr<storage::LogStore> store, RaftAddress address);
+    void open_port();
+    void start_replica();
     void replica_ready(const RaftAddress& address);
-    void found_group(const std::string& address);
+    void found_group(const control::OperatorDone& done);
+    void bootstrap_on_request(const control::OperatorDone& done);
+    [[nodiscard]] NodeAdmin node_admin();
+    void override_expires(const std::function<void()>& clear);
     [[nodiscard]] raft_node::Events replica_events();
     void show_levels();
     [[nodiscard]] std::string status() const;
@@ -110,6 +116,11 @@ private:
     std::shared_ptr<metrics::Metrics> metrics_;
     std::unique_ptr<PluginManager> plugins_;
     std::optional<StoreOpener> opener_;
+    // Raft starts once the store is open, the Raft port is open and the other conductors have been asked.
+    std::unique_ptr<storage::LogStore> store_;
+    bool port_requested_{false};
+    std::optional<RaftAddress> address_;
+    bool peers_asked_{false};
     std::optional<raft_node::RaftNode> raft_node_;
     RaftNodeGate gate_;
     std::unique_ptr<HashCheck> hash_check_;  ///< null unless `commit.check-hash` is `async`
@@ -122,6 +133,9 @@ private:
     rpc::MetricsObserver rpc_observer_;
     rpc::CommitHandler commits_;
     std::optional<rpc::NodeUpstream> upstream_;
+    std::function<void()> expired_override_;  ///< clears an override that expired before Raft started
+    TaskGroup expiry_tasks_;
+    std::optional<cluster_view::LivePage> page_;
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;
     std::optional<http::HttpServer> server_;

@@ -30,8 +30,7 @@ public:
     void meet(const control::MembershipView& membership);
     [[nodiscard]] peer_status::View view() const;
     [[nodiscard]] std::vector<metrics::PeerRpc> figures() const;
-    /// The other members of the cluster, with their credentials.
-    [[nodiscard]] const std::vector<peer_status::Contact>& contacts() const { return contacts_; }
+    [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }
     /// The URL at which member `id` is polled, without credentials and query; empty if there is none.
     [[nodiscard]] std::string rpc_url(const ServerId& id) const;
     /// Before this object goes.
