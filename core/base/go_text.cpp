@@ -69,6 +69,12 @@ bool is_printable(std::uint32_t rune) noexcept {
         unprintable, [rune](const auto& range) { return rune >= range.first && rune <= range.second; });
 }
 
+bool is_space(std::uint32_t rune) noexcept {
+    if (rune == ' ' || (rune >= '\t' && rune <= '\r') || rune == 0x85 || rune == 0xA0) return true;
+    return rune == 0x1680 || (rune >= 0x2000 && rune <= 0x200A) || rune == 0x2028 || rune == 0x2029 ||
+           rune == 0x202F || rune == 0x205F || rune == 0x3000;
+}
+
 void go_quote(std::string& out, std::string_view text) {
     out += '"';
     while (!text.empty()) {

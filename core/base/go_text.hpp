@@ -19,6 +19,8 @@ struct Rune {
 /// As Go's unicode.IsPrint: false for control and format characters and for all whitespace except the space.
 /// Unassigned code points count as printable here, because their list changes with every Unicode version.
 [[nodiscard]] bool is_printable(std::uint32_t rune) noexcept;
+/// As Go's unicode.IsSpace.
+[[nodiscard]] bool is_space(std::uint32_t rune) noexcept;
 
 /// As Go's strconv.Quote; the form with `out` appends.
 void go_quote(std::string& out, std::string_view text);
