@@ -1,5 +1,5 @@
 // The handler of the metrics port. As in op-conductor, every path and method returns the metrics. The format is
-// always Prometheus text 0.0.4, regardless of the Accept field. Any network thread.
+// always Prometheus text v0.0.4, regardless of the Accept field. Any network thread.
 #pragma once
 
 #include "core/http/handler.hpp"

@@ -12,7 +12,7 @@ namespace conductor {
 /// The first IPv4 address, or else the first address. `endpoints` must not be empty.
 [[nodiscard]] boost::asio::ip::tcp::endpoint preferred(const Endpoints& endpoints);
 
-/// Binds and listens. 0.0.0.0 and :: both mean all IPv4 and IPv6 addresses. Closes the acceptor on failure.
+/// Binds and listens. Either wildcard address covers both IPv4 and IPv6. Closes the acceptor on failure.
 [[nodiscard]] boost::system::error_code listen_at(boost::asio::ip::tcp::acceptor& acceptor,
                                                   boost::asio::ip::tcp::endpoint place);
 

@@ -90,8 +90,7 @@ std::string comparable_body(std::string_view body) {
 Answer comparable(int status, std::vector<std::pair<std::string, std::string>> fields, std::string body,
                   const std::string& version) {
     for (auto& [name, value] : fields) {
-        if (name == "Transfer-Encoding")
-            name = "Content-Length";  // long results are chunked, of whatever length
+        if (name == "Transfer-Encoding") name = "Content-Length";  // long results are chunked, and lengths vary
         if (name == "Date" || name == "Content-Length") value.clear();
     }
     for (auto at = body.find('"' + version + '"'); at != std::string::npos; at = body.find('"' + version + '"'))
