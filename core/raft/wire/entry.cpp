@@ -33,7 +33,11 @@ bool changes_configuration(EntryType type) {
 bool is_time(const msgpack::Head& head, ByteSpan object) {
     const auto standard = head.value == 4 || head.value == 8 || head.value == 12;
     if (head.kind == msgpack::Kind::nil) return true;
-    if (head.kind == msgpack::Kind::ext) return head.ext_type == -1 && standard;
+    if (head.kind == msgpack::Kind::ext) {
+        const std::size_t shortest_head =
+            head.value == 12 ? 3 : 2;  // Go reads only fixext 4, fixext 8 and ext 8 of 12 bytes
+        return head.ext_type == -1 && standard && head.size == shortest_head;
+    }
     if (head.kind != msgpack::Kind::raw) return false;
     if (standard) return true;
     const auto fixstr = head.size == 1;

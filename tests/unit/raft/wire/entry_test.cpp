@@ -119,9 +119,12 @@ TEST_CASE("every form of a time is accepted and kept as it came", "[wire][C-20]"
 }
 
 TEST_CASE("what Go takes for no time is refused", "[wire][C-20]") {
-    for (const std::string form : {"d90f010000000edce5e800075bcd150000", "da000f010000000edce5e800075bcd150000",
-                                   "c40f010000000edce5e800075bcd150000", "af020000000edce5e800075bcd150000",
-                                   "a56543210000", "d60065432100", "01", "c3"}) {
+    for (const std::string form :
+         {"d90f010000000edce5e800075bcd150000", "da000f010000000edce5e800075bcd150000",
+          "c40f010000000edce5e800075bcd150000", "af020000000edce5e800075bcd150000", "a56543210000",
+          "d60065432100", "01", "c3", "c704ff65432100", "c708ff6543210065432100", "c80004ff65432100",
+          "c80008ff6543210065432100", "c8000cff654321006543210065432100", "c900000004ff65432100",
+          "c900000008ff6543210065432100", "c90000000cff654321006543210065432100"}) {
         const auto entry = wire::decode_entry(bytes_of(entry_with(form, "c0", "01")));
         INFO(form);
         REQUIRE(entry.has_error());
