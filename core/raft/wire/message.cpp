@@ -14,102 +14,24 @@ using msgpack::Reader;
 
 namespace {
 
-// ---- reading: one function a message, each naming its fields
+template <class Message>
+struct ValueReader {
+    Reader& reader;
+    Message& message;
 
-bool read_header_field(Reader& reader, std::string_view key, Header& header) {
-    if (key == "Addr") return header.address = reader.bytes(), true;
-    if (key == "ID") return header.id = reader.bytes(), true;
-    if (key == "ProtocolVersion") return header.version = reader.signed_number(), true;
-    return false;
-}
-
-Term read_term(Reader& reader) {
-    return Term{reader.unsigned_number()};
-}
-LogIndex read_index(Reader& reader) {
-    return LogIndex{reader.unsigned_number()};
-}
-
-void read_entries(Reader& reader, AppendEntries& message) {
-    message.entries.clear();
-    const auto count = reader.array(&message.entries_are_nil);
-    reader.charge(count * sizeof(Entry));
-    if (reader.ok()) message.entries.reserve(count);
-    for (std::size_t i = 0; i < count && reader.ok(); ++i) message.entries.push_back(read_entry(reader));
-}
-
-bool read_field(Reader& reader, std::string_view key, AppendEntries& message) {
-    if (key == "Entries") return read_entries(reader, message), true;
-    if (key == "Leader") return message.leader = reader.bytes(), true;
-    if (key == "LeaderCommitIndex") return message.commit = read_index(reader), true;
-    if (key == "PrevLogEntry") return message.prev_index = read_index(reader), true;
-    if (key == "PrevLogTerm") return message.prev_term = read_term(reader), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, AppendEntriesReply& message) {
-    if (key == "LastLog") return message.last_log = read_index(reader), true;
-    if (key == "NoRetryBackoff") return message.no_retry_backoff = reader.boolean(), true;
-    if (key == "Success") return message.success = reader.boolean(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, RequestVote& message) {
-    if (key == "Candidate") return message.candidate = reader.bytes(), true;
-    if (key == "LastLogIndex") return message.last_index = read_index(reader), true;
-    if (key == "LastLogTerm") return message.last_term = read_term(reader), true;
-    if (key == "LeadershipTransfer") return message.transfer = reader.boolean(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, RequestVoteReply& message) {
-    if (key == "Granted") return message.granted = reader.boolean(), true;
-    if (key == "Peers") return message.peers = reader.bytes(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, RequestPreVote& message) {
-    if (key == "LastLogIndex") return message.last_index = read_index(reader), true;
-    if (key == "LastLogTerm") return message.last_term = read_term(reader), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, RequestPreVoteReply& message) {
-    if (key == "Granted") return message.granted = reader.boolean(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, InstallSnapshot& message) {
-    if (key == "Configuration") return message.configuration = reader.bytes(), true;
-    if (key == "ConfigurationIndex") return message.configuration_index = read_index(reader), true;
-    if (key == "LastLogIndex") return message.last_index = read_index(reader), true;
-    if (key == "LastLogTerm") return message.last_term = read_term(reader), true;
-    if (key == "Leader") return message.leader = reader.bytes(), true;
-    if (key == "Peers") return message.peers = reader.bytes(), true;
-    if (key == "Size") return message.size = reader.signed_number(), true;
-    if (key == "SnapshotVersion") return message.snapshot_version = reader.signed_number(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader& reader, std::string_view key, InstallSnapshotReply& message) {
-    if (key == "Success") return message.success = reader.boolean(), true;
-    if (key == "Term") return message.term = read_term(reader), true;
-    return false;
-}
-
-bool read_field(Reader&, std::string_view, TimeoutNow&) {
-    return false;
-}
-bool read_field(Reader&, std::string_view, TimeoutNowReply&) {
-    return false;
-}
+    void operator()(Bytes& value) const { value = reader.bytes(); }
+    void operator()(bool& value) const { value = reader.boolean(); }
+    void operator()(std::int64_t& value) const { value = reader.signed_number(); }
+    void operator()(Term& value) const { value = Term{reader.unsigned_number()}; }
+    void operator()(LogIndex& value) const { value = LogIndex{reader.unsigned_number()}; }
+    void operator()(std::vector<Entry>& entries) const {
+        entries.clear();
+        const auto count = reader.array(&message.entries_are_nil);
+        reader.charge(count * sizeof(Entry));
+        if (reader.ok()) entries.reserve(count);
+        for (std::size_t i = 0; i < count && reader.ok(); ++i) entries.push_back(read_entry(reader));
+    }
+};
 
 // Keys of requests as Go declares them, for values that come without keys.
 constexpr std::array<std::string_view, 3> header_fields{"ProtocolVersion", "ID", "Addr"};
@@ -128,7 +50,13 @@ template <class Message>
 Message read_message(Reader& reader, std::span<const std::string_view> declared = {}) {
     Message message;
     reader.fields(declared, [&](std::string_view key) {
-        return read_header_field(reader, key, message.header) || read_field(reader, key, message);
+        bool known = false;
+        for_each_field(message, [&](std::string_view name, auto& value) {
+            if (name != key) return;
+            known = true;
+            ValueReader<Message>{reader, message}(value);
+        });
+        return known;
     });
     return message;
 }

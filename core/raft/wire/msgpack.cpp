@@ -24,56 +24,19 @@ struct Shape {
     Kind kind{Kind::invalid};
     std::size_t bytes{0};  // of the number or length
     bool is_signed{false};
-    bool text{false};
 };
 
+// Within a family each marker doubles the width of the one before it.
 Shape shape_of(std::uint8_t marker) {
-    switch (marker) {
-        case 0xc4:
-            return {Kind::raw, 1, false, false};
-        case 0xc5:
-            return {Kind::raw, 2, false, false};
-        case 0xc6:
-            return {Kind::raw, 4, false, false};
-        case 0xc7:
-            return {Kind::ext, 1, false, false};
-        case 0xc8:
-            return {Kind::ext, 2, false, false};
-        case 0xc9:
-            return {Kind::ext, 4, false, false};
-        case 0xcc:
-            return {Kind::number, 1, false, false};
-        case 0xcd:
-            return {Kind::number, 2, false, false};
-        case 0xce:
-            return {Kind::number, 4, false, false};
-        case 0xcf:
-            return {Kind::number, 8, false, false};
-        case 0xd0:
-            return {Kind::number, 1, true, false};
-        case 0xd1:
-            return {Kind::number, 2, true, false};
-        case 0xd2:
-            return {Kind::number, 4, true, false};
-        case 0xd3:
-            return {Kind::number, 8, true, false};
-        case 0xd9:
-            return {Kind::raw, 1, false, true};
-        case 0xda:
-            return {Kind::raw, 2, false, true};
-        case 0xdb:
-            return {Kind::raw, 4, false, true};
-        case 0xdc:
-            return {Kind::array, 2, false, false};
-        case 0xdd:
-            return {Kind::array, 4, false, false};
-        case 0xde:
-            return {Kind::map, 2, false, false};
-        case 0xdf:
-            return {Kind::map, 4, false, false};
-        default:
-            return {};
-    }
+    const auto width = [marker](unsigned first) { return std::size_t{1} << (marker - first); };
+    if (marker >= 0xc4 && marker <= 0xc6) return {Kind::raw, width(0xc4)};  // bin
+    if (marker >= 0xc7 && marker <= 0xc9) return {Kind::ext, width(0xc7)};
+    if (marker >= 0xcc && marker <= 0xcf) return {Kind::number, width(0xcc)};
+    if (marker >= 0xd0 && marker <= 0xd3) return {Kind::number, width(0xd0), true};
+    if (marker >= 0xd9 && marker <= 0xdb) return {Kind::raw, width(0xd9)};  // str
+    if (marker == 0xdc || marker == 0xdd) return {Kind::array, 2 * width(0xdc)};
+    if (marker == 0xde || marker == 0xdf) return {Kind::map, 2 * width(0xde)};
+    return {};
 }
 
 Head small(Kind kind, std::uint64_t value) {
@@ -88,11 +51,7 @@ std::optional<Head> small_head(std::uint8_t marker) {
     if (marker <= 0x7f) return small(Kind::number, marker);
     if (marker <= 0x8f) return small(Kind::map, marker & 0x0fU);
     if (marker <= 0x9f) return small(Kind::array, marker & 0x0fU);
-    if (marker <= 0xbf) {
-        auto head = small(Kind::raw, marker & 0x1fU);
-        head.text = true;
-        return head;
-    }
+    if (marker <= 0xbf) return small(Kind::raw, marker & 0x1fU);
     if (marker >= 0xe0) {
         auto head = small(Kind::number, sign_extend(marker, 1));
         head.negative = true;
@@ -170,7 +129,6 @@ std::optional<Head> read_head(ByteSpan bytes) {
     const auto type_bytes = shape.kind == Kind::ext ? std::size_t{1} : std::size_t{0};
     if (bytes.size() < 1 + shape.bytes + type_bytes) return std::nullopt;
     auto head = small(shape.kind, big_endian(bytes, 1, shape.bytes));
-    head.text = shape.text;
     head.size = 1 + shape.bytes + type_bytes;
     if (shape.is_signed) {
         head.value = sign_extend(head.value, shape.bytes);

@@ -49,7 +49,6 @@ enum class Kind : std::uint8_t { nil, boolean, number, real, raw, ext, array, ma
 struct Head {
     Kind kind{Kind::invalid};
     bool negative{false};  ///< number: `value` is two's complement
-    bool text{false};      ///< raw: of the string family, not bin
     std::int8_t ext_type{0};
     std::uint64_t value{0};  ///< boolean, number; bytes of raw, ext and real; elements; pairs
     std::size_t size{0};     ///< of the head itself
@@ -64,8 +63,6 @@ public:
     /// `received` begins with the object and is never shorter than in the call before. Nothing: more is
     /// needed. Otherwise the object's length.
     [[nodiscard]] Result<std::optional<std::size_t>, ErrorText> find(ByteSpan received);
-    /// How much of the object has been looked at or skipped; may lie beyond what was received.
-    [[nodiscard]] std::uint64_t passed() const noexcept { return at_; }
 
 private:
     std::uint64_t at_{0};
@@ -86,7 +83,6 @@ public:
     /// Announces memory about to be taken; fails when there is none left, so ask ok() before taking it.
     void charge(std::size_t bytes);
     [[nodiscard]] bool at_end() const noexcept { return at_ == source_.size(); }
-    [[nodiscard]] std::size_t at() const noexcept { return at_; }
 
     /// nil is zero, false, or empty everywhere, as in Go.
     [[nodiscard]] std::uint64_t unsigned_number();
