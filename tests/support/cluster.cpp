@@ -4,8 +4,8 @@
 #include <sstream>
 #include <utility>
 
-#include "core/raft/consensus/describe.hpp"
 #include "core/raft/consensus/membership.hpp"
+#include "tests/support/raft_text.hpp"
 
 namespace conductor::test_support {
 

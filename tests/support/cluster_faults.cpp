@@ -3,8 +3,8 @@
 #include <sstream>
 
 #include "cluster.hpp"
-#include "core/raft/consensus/describe.hpp"
 #include "core/raft/consensus/membership.hpp"
+#include "tests/support/raft_text.hpp"
 
 namespace conductor::test_support {
 

@@ -2,7 +2,6 @@
 // (raft-wire 7.1), because they match on it. Pure.
 #pragma once
 
-#include <iosfwd>
 #include <string>
 
 #include "core/raft/consensus/raft.hpp"
@@ -20,18 +19,7 @@ namespace conductor::consensus {
 [[nodiscard]] std::string go_text(const Configuration& configuration);
 [[nodiscard]] std::string go_text(const Server& server);
 
-[[nodiscard]] const char* name_of(Role role) noexcept;
-[[nodiscard]] const char* name_of(RejectReason why) noexcept;
+/// The value of `why` in the log line `vote refused`.
 [[nodiscard]] const char* name_of(VoteDecision verdict) noexcept;
-[[nodiscard]] const char* name_of(EntryType type) noexcept;
-
-std::ostream& operator<<(std::ostream& out, Role role);
-std::ostream& operator<<(std::ostream& out, RejectReason why);
-std::ostream& operator<<(std::ostream& out, VoteDecision verdict);
-std::ostream& operator<<(std::ostream& out, EntryType type);
-std::ostream& operator<<(std::ostream& out, const Position& position);  ///< term:index
-std::ostream& operator<<(std::ostream& out, const Configuration& configuration);
-std::ostream& operator<<(std::ostream& out, const Message& message);  ///< one line
-std::ostream& operator<<(std::ostream& out, const Output& output);    ///< a line for each thing to do
 
 }  // namespace conductor::consensus

@@ -8,7 +8,9 @@
 namespace conductor::consensus {
 
 /// How many of `voters` make a quorum; 1 of none, so that nobody is ever chosen by nobody.
-[[nodiscard]] std::size_t majority(std::size_t voters) noexcept;
+[[nodiscard]] constexpr std::size_t majority(std::size_t voters) noexcept {
+    return voters / 2 + 1;
+}
 
 /// The greatest value that a majority of the voters has reached or passed (raft-wire 5.8). Of nobody: T{}.
 template <class T>

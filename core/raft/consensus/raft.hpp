@@ -32,7 +32,6 @@ struct Settings {
     Duration heartbeat_timeout{std::chrono::seconds{1}};
     Duration election_timeout{std::chrono::seconds{1}};
     Duration lease_timeout{std::chrono::milliseconds{500}};
-    Duration commit_timeout{std::chrono::milliseconds{50}};
     Duration snapshot_interval{std::chrono::seconds{120}};
     std::uint64_t snapshot_threshold{8192};   ///< entries since the last snapshot
     std::uint64_t trailing_logs{10240};       ///< entries kept behind a snapshot
@@ -145,7 +144,6 @@ enum class RejectReason : std::uint8_t {
     already_bootstrapped,
     not_a_voter,
     configuration_changed,  ///< prev_index is not the latest; `detail` has both
-    configuration_pending,  ///< another change is uncommitted, or no entry of this term is committed yet
     invalid_configuration,  ///< `detail` says what
     no_peer,
     self_transfer,

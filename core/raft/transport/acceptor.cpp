@@ -232,11 +232,6 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest ask
     if (std::holds_alternative<consensus::TimeoutNowRequest>(asked.message) && peer->left())
         return peer->close("an order to take over, and its sender has left");
 
-    const auto* append = std::get_if<consensus::AppendRequest>(&asked.message);
-    if (append != nullptr && append->heartbeat && events_.on_heartbeat) {
-        if (const auto quick = events_.on_heartbeat(asked.from, append->term))
-            return peer->answer(exchange, wire::encode(wire::reply_of(self_, rpc, *quick)));
-    }
     asked_.emplace(exchange, peer->id());
     events_.on_request(peer->id(), exchange, asked.from, std::move(asked.message));
 }

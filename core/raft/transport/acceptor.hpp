@@ -44,9 +44,6 @@ struct AcceptorEvents {
     /// Whether a header names a member or the leader we follow; where there is no configuration, always. An id
     /// that has not come yet is empty.
     std::function<bool(const std::string& id, const std::string& address)> knows;
-    /// The fast path (raft-wire 1.8): the answer to a heartbeat that changes nothing, or nothing, and it goes
-    /// to on_request. May be empty.
-    std::function<std::optional<consensus::AppendReply>(const consensus::Sender&, Term)> on_heartbeat;
     /// The last connection on which this server has asked something has ended; it may come back at any time.
     std::function<void(const ServerId&)> on_left;
 };

@@ -5,8 +5,8 @@
 #include <tuple>
 
 #include "block.hpp"
-#include "core/raft/consensus/describe.hpp"
 #include "mutations/planted.hpp"
+#include "tests/support/raft_text.hpp"
 
 namespace conductor::sim {
 

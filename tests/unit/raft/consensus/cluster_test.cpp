@@ -4,8 +4,8 @@
 #include <iostream>
 #include <string>
 
-#include "core/raft/consensus/describe.hpp"
 #include "tests/support/cluster.hpp"
+#include "tests/support/raft_text.hpp"
 
 using namespace conductor;
 using namespace conductor::test_support;

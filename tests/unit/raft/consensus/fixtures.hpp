@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/raft/consensus/describe.hpp"
 #include "core/raft/consensus/raft.hpp"
+#include "tests/support/raft_text.hpp"
 
 namespace conductor::consensus::test {
 

@@ -143,7 +143,7 @@ TEST_CASE("clients read Go's words for every refusal", "[consensus][describe][C-
     CHECK(client_text(RejectReason::not_a_voter, "") == "node is not a voter");
     CHECK(client_text(RejectReason::configuration_changed, "4 (latest is 9)") ==
           "configuration changed since 4 (latest is 9)");
-    CHECK(client_text(RejectReason::configuration_pending, "") == "timed out enqueuing operation");
+    CHECK(client_text(RejectReason::timed_out, "") == "timed out enqueuing operation");
     CHECK(client_text(RejectReason::timed_out, "") == "timed out enqueuing operation");
     CHECK(client_text(RejectReason::invalid_configuration, "why") == "why");
     CHECK(client_text(RejectReason::no_peer, "") == "cannot find peer");

@@ -401,24 +401,6 @@ TEST_CASE("heartbeats are answered while a large append arrives beside them", "[
     CHECK(last_log_in(bulk.read(answer_size)) == 6);
 }
 
-TEST_CASE("the fast path answers a heartbeat without the protocol", "[transport]") {
-    Core core;
-    transport::AcceptorEvents events;
-    events.knows = Member::everybody;
-    events.on_request = [](auto, auto, const auto&, auto) { std::abort(); };
-    events.on_heartbeat = [](const consensus::Sender& from, Term term) {
-        return std::optional{
-            consensus::AppendReply{term, LogIndex{from.id == leader.id ? 2U : 0U}, true, false}};
-    };
-    transport::Acceptor acceptor{core.io().get_executor(), {ServerId{"seq-b"}, "10.0.0.2:50050"}, {}, events};
-    const auto port =
-        core.on([&] { return acceptor.listen("127.0.0.1", 0) ? acceptor.port() : std::uint16_t{0}; });
-    Wire wire{port};
-    wire.send(heartbeat_bytes());
-    CHECK(hex(wire.read(answer_size)) == hex(appendix_vector("A-2").span()));
-    core.finish(acceptor.stop());
-}
-
 TEST_CASE("a port that is taken is an error, not an end", "[transport]") {
     Member member;
     Core core;
