@@ -48,7 +48,7 @@ TEST_CASE("every scenario begins with a comment that says what it shows", "[scen
         std::ifstream file{path};
         std::string comment;
         for (std::string line; std::getline(file, line) && line.starts_with("# ");) comment += line;
-        CHECK(comment.find("§") != std::string::npos);
+        CHECK(comment.find("docs/") != std::string::npos);
     }
 }
 

@@ -94,6 +94,8 @@ const Casting castings[]{
          cast.spares = static_cast<unsigned>(said.numbers[1]);
      }},
     {"with the real store", [](Cast& cast, const Said&) { cast.real_store = true; }},
+    {"with a busy Go leader", [](Cast& cast, const Said&) { cast.busy_go_leader = true; }},
+    {"with fast failover", [](Cast& cast, const Said&) { cast.fast_failover = true; }},
     {"with control loops", [](Cast& cast, const Said&) { cast.control = true; }},
     {"with votes at once", [](Cast& cast, const Said&) { cast.votes_at_once = true; }},
     {"with a snapshot after N entries", [](Cast& cast, const Said& said) { cast.compact = said.numbers[0]; }},

@@ -20,6 +20,8 @@ sim::Plan plan_of(const Cast& cast) {
     plan.spares = cast.spares;
     plan.bytes_declared = 4;  // a block does not fit into one frame
     plan.block_time = 1s;
+    plan.announces_as_go = plan.busy_as_go = cast.busy_go_leader;
+    if (cast.fast_failover) plan.fast_failover = ~std::uint64_t{0};
     plan.raft.add_voter_at_once = cast.votes_at_once;
     if (cast.real_store) plan.troubles.set(static_cast<std::size_t>(sim::Trouble::real_store));
     if (cast.control) plan.troubles.set(static_cast<std::size_t>(sim::Trouble::control));

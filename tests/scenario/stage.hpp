@@ -16,6 +16,8 @@ struct Cast {
     unsigned voters{3};  ///< a, b, c …: members from the beginning
     unsigned spares{0};  ///< the letters behind them: empty, and known to nobody
     bool real_store{false};
+    bool busy_go_leader{false};
+    bool fast_failover{false};
     bool votes_at_once{false};             ///< as Go: no catching up before the vote
     bool control{false};                   ///< the real control loop beside each, with a sequencer to lead
     std::optional<std::uint64_t> compact;  ///< a snapshot after so many entries

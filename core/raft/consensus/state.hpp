@@ -99,6 +99,9 @@ struct Unpersisted {
     bool snapshot_has_payload{false};
 };
 
+/// As candidate of a vote or as address of a leader: matches no member.
+inline constexpr const char* no_address = "-";
+
 struct HoldRelease {
     WriteTicket stored;
     Term term;
@@ -155,6 +158,7 @@ struct Raft::State {
     std::vector<Received> votes_waiting;           ///< asked for while `asking`
     /// When this ticket is on disk the hold ends, and no vote is given up to that leader's term.
     std::optional<HoldRelease> hold_release;
+    Term true_commit_in;  ///< the leader of this term does not cap the commit index at the end of each append
     EligibilityChanged eligibility;
     /// Candidates with a newer log that our configuration gives no vote, since when; until a leader speaks.
     std::map<ServerId, Instant> rejected_candidates;
@@ -224,6 +228,8 @@ struct Raft::State {
     void split_vote();
     void leader_is_gone();
     void eligibility_changed(const EligibilityChanged& change);
+
+    // ---- vote_hold.cpp ----
     [[nodiscard]] bool waits(const Received& received, const VoteRequest& ask);
     void vote_hold_changed(VoteHoldChanged change);
     void ignore_leaders();

@@ -1,5 +1,6 @@
 // Membership: the same operations by a leader of either kind on members of the other.
 #include <catch2/catch.hpp>
+#include <thread>
 
 #include "tests/integration/interop/mixed.hpp"
 #include "tests/integration/interop/needs_go.hpp"
@@ -73,7 +74,7 @@ TEST_CASE("a member of ours with an ID of 33 bytes is added, promoted, demoted, 
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
-    Ours subject{"cpp-of-thirty-three-bytes-by-now", work.path() / "cpp", {}};
+    Ours subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
     REQUIRE(subject.id().size() == 33);
     a_member_comes_and_goes(leader, subject);
 }
@@ -83,7 +84,7 @@ TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and a
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     Ours leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
-    GoPeer subject{"go-of-thirty-three-bytes-by-then", work.path() / "go", {}};
+    GoPeer subject{"go-of-thirty-three-bytes-in-total", work.path() / "go", {}};
     a_member_comes_and_goes(leader, subject);
 }
 
@@ -156,4 +157,29 @@ TEST_CASE("a leader of ours removes itself, answers afterwards, and is taken in 
     REQUIRE(group.at(successor).add_voter(group.at(0).place()) == "");
     REQUIRE(group.commit_many(3) == "");
     CHECK(group.compare() == "");
+}
+
+TEST_CASE("a member that is added under a busy hashicorp/raft leader votes when that leader dies",
+          "[integration][interop][membership][C-86]") {
+    NEEDS_GO();
+    Mixed group{{Kind::go, Kind::go, Kind::ours}};
+    for (std::size_t i = 0; i < group.size(); ++i) REQUIRE(group.at(i).start());
+    REQUIRE(group.leader() == 0);
+    REQUIRE(group.at(0).add_voter(group.at(1).place()) == "");
+    REQUIRE(group.commit_many(3) == "");
+    {
+        // hashicorp/raft sends an empty append only after 50 ms without a new entry.
+        const std::jthread load{[&](const std::stop_token& stop) {
+            while (!stop.stop_requested()) {
+                (void)group.at(0).commit(group.next_block());
+                std::this_thread::sleep_for(5ms);
+            }
+        }};
+        REQUIRE(group.at(0).add_voter(group.at(2).place()) == "");
+        CHECK(group.ours(2).daemon().process().line_with("event=vote_free", time_limit));
+        group.at(0).kill();
+    }
+    CHECK(group.leader() != 0);
+    CHECK(group.commit_many(3) == "");
+    CHECK(group.agree());
 }

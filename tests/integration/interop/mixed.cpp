@@ -226,7 +226,7 @@ std::string Mixed::form() {
         if (auto refusal = at(0).add_voter(at(i).place()); !refusal.empty()) return at(i).id() + ": " + refusal;
     // Ours came up empty, and hold their votes for some 100 ms, until they have all that the leader has.
     for (std::size_t i = 1; i < size(); ++i)
-        if (!at(i).is_go() && !ours(i).daemon().process().line_with("this node votes again", time_limit))
+        if (!at(i).is_go() && !ours(i).daemon().process().line_with("event=vote_free", time_limit))
             return at(i).id() + " holds its vote";
     return {};
 }

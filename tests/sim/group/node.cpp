@@ -69,6 +69,12 @@ void Node::boot() {
     settings.self = sender_;
     settings.seed = world_.random.next();
     raft_ = std::make_unique<consensus::Raft>(std::move(settings), std::move(found.state), local());
+    if ((world_.plan.fast_failover >> who_ & 1U) != 0) {
+        std::set<ServerId> peers;
+        for (Who other = 0; other < world_.plan.voters + world_.plan.spares; ++other)
+            if (other != who_) peers.emplace(std::string(1, static_cast<char>('a' + other)));
+        raft_->set_fast_failover_peers(std::move(peers));
+    }
     world_.trace.line(world_.schedule.now(), sender_.id.text() + " starts");
     step(consensus::Tick{});
 }
@@ -132,6 +138,9 @@ void Node::step(const consensus::Input& input) {
     check_ballot(input, before, out);
     check_reign(input, role);
     check_reads(out);
+    if (before.held && raft_->vote_hold() == consensus::VoteHold::none &&
+        disk_->last().index < committed_at_wipe_)
+        throw Violation{"held vote: the hold ends before the committed entries are stored"};
     if (raft_->latest_configuration_index() > raft_->last().index)
         throw Violation{"membership: a configuration counts that is not in the log"};
     auto& trace = world_.trace;
@@ -253,6 +262,7 @@ void Node::post(consensus::OutgoingMessage&& envelope) {
     note_request(envelope);
     if (auto* append = std::get_if<consensus::AppendRequest>(&envelope.message)) {
         if (world_.plan.announces_as_go && !append->heartbeat) append->commit = raft_->commit_index();
+        if (world_.plan.busy_as_go && append->count == 0) append->commit = {};
         for (auto index = append->first; append->entries.size() < append->count; index = index.next()) {
             const auto found = memory_.find(index);
             if (found == memory_.end() && damaged(index))

@@ -246,6 +246,7 @@ private:
     consensus::Configuration members_;  ///< as they were before this step
     LogIndex members_index_;
     consensus::Position kept_;    ///< what this member has ever had on disk, and nobody has cut
+    LogIndex committed_at_wipe_;  ///< the cluster's commit index when this member lost its disk
     Term granted_in_;             ///< a vote
     Instant changed_at_{};        ///< the members, by this member as their leader
     std::set<LogIndex> rotten_;   ///< unreadable, and not put back yet

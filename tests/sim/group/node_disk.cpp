@@ -93,6 +93,7 @@ void Node::probe_disk(std::uint64_t life) {
 
 void Node::wipe() {
     disk_->wipe();
+    committed_at_wipe_ = world_.checker.committed();
     kept_ = {};
     rotten_.clear();
 }

@@ -97,6 +97,8 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     // Behind all else, so that a seed without them stands for what it stood for before there were any.
     for (std::size_t i = later; i < trouble_count; ++i)
         if (below(troubles[i].one_seed_in) == 0) plan.troubles.set(i);
+    const bool busy = below(2) == 0 && plan.announces_as_go && plan.raft.max_append_entries >= 8;
+    if (below(2) == 0) plan.fast_failover = below(3) == 0 ? draw.next() : ~std::uint64_t{0};
     if (control == Control::always) plan.troubles.set(static_cast<std::size_t>(Trouble::control));
     plan.troubles &= ~cut.without;
     plan.skipped = cut.skipped;
@@ -115,6 +117,7 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
                                  Trouble::wall_jumps, Trouble::lies, Trouble::overrides})
             plan.drop(needs);
     }
+    plan.busy_as_go = busy && !plan.has(Trouble::control);  // needs a steady flow of blocks
     return plan;
 }
 

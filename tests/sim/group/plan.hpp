@@ -81,6 +81,8 @@ struct Plan {
     Duration pace{};     ///< between two troubles of one kind, about
     Duration block_time{};
     bool announces_as_go{false};      ///< appends carry the whole commit index, also beyond what they prove
+    bool busy_as_go{false};           ///< only appends with entries announce a commit index
+    std::uint64_t fast_failover{0};   ///< one bit for each member that knows all others as conductord
     std::uint64_t bytes_declared{1};  ///< what network and disk charge for one byte
     consensus::Settings raft;         ///< without who and seed
     std::bitset<trouble_count> troubles;

@@ -299,6 +299,7 @@ bool World::settled() const {
     if (commit < checker_.committed()) return false;
     return std::ranges::all_of(nodes_, [&](const auto& one) {
         if (consensus::find_server(members, one->sender().id) == nullptr) return true;
+        if (one->running() && one->raft().vote_hold() != consensus::VoteHold::none) return false;
         return one->applied().value() + 3 >= commit.value();
     });
 }

@@ -9,6 +9,12 @@ plant(votes_twice raft/consensus/vote.cpp
   [[    if (voted) {]] [[    if (voted && !PLANTED) {]])
 plant(held_vote_is_given raft/consensus/vote.cpp
   [[if (voter.held) return VoteDecision::held;]] [[if (voter.held && !PLANTED) return VoteDecision::held;]])
+plant(hold_waits_for_an_empty_append raft/consensus/vote_hold.cpp
+  [[|| last_batch);]] [[|| (last_batch && !PLANTED));]])
+plant(hold_ends_at_a_capped_commit raft/consensus/vote_hold.cpp
+  [[true_commit = request.commit < end]] [[true_commit = PLANTED || request.commit < end]])
+plant(replaces_a_leader_within_its_lease raft/consensus/election.cpp
+  [[loyalty = settings.lease_timeout * 101 / 100;]] [[loyalty = settings.lease_timeout * (PLANTED ? 10 : 101) / 100;]])
 plant(forgets_vote_at_start raft/consensus/raft.cpp
   [[    corrupt.insert(stored.corrupt.begin(), stored.corrupt.end());]]
   [[    if (PLANTED) hard.vote_term = Term{}, hard.vote_candidate.clear();

@@ -569,3 +569,28 @@ TEST_CASE("an absurd term is not believed", "[consensus][total]") {
     CHECK(out.close_connection.size() == 1);
     CHECK(node.raft.term() == Term{1});
 }
+
+TEST_CASE("an append with entries ends the hold only if it ends the leader's log",
+          "[consensus][election][C-86]") {
+    Node node{'a'};
+    node.step(VoteHoldChanged{VoteHold::held});
+    node.after(muteness);
+    const auto held_after = [&](std::uint64_t count, std::uint64_t commit) {
+        const auto last = node.raft.last().index.value();
+        std::vector<Entry> entries;
+        for (auto index = last + 1; index <= last + count; ++index) entries.push_back(entry(4, index));
+        node.receive('b', feed(4, last, std::move(entries), commit));
+        CHECK(node.raft.vote_hold() == VoteHold::held);  // not on disk yet
+        node.persist();
+        return node.raft.vote_hold() == VoteHold::held;
+    };
+    CHECK(held_after(64, 10));  // a full batch: acknowledged entries may follow
+    CHECK(held_after(2, 66));   // the commit index may be capped
+    SECTION("the commit index is below the end") {
+        CHECK_FALSE(held_after(1, 66));
+    }
+    SECTION("the leader does not cap its commit index") {
+        CHECK(held_after(2, 70));
+        CHECK_FALSE(held_after(2, 70));
+    }
+}

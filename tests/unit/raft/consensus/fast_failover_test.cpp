@@ -1,0 +1,37 @@
+// Elections after a short silence, where all voters are conductord. See docs/design/raft.md#silent-leader.
+#include "fixtures.hpp"
+
+using namespace conductor;
+using namespace conductor::consensus;
+using namespace conductor::consensus::test;
+
+TEST_CASE("a short silence counts only if all voters are fast failover peers", "[consensus][election]") {
+    const auto [names, fast] =
+        GENERATE(table<std::string, bool>({{"abc", true}, {"abcD", true}, {"abcd", false}}));
+    Node node{'a', stored(names)};
+    node.raft.set_fast_failover_peers({id_of('b'), id_of('c')});
+    node.after(700ms);
+    node.receive('b', beat(2));
+    const auto wait = node.raft.next_deadline() - node.now;
+    CHECK(wait >= (fast ? 600ms : 1000ms));
+    CHECK(wait < (fast ? 650ms : 2000ms));
+
+    const VoteRequest request{Ballot::pre_vote, Term{3}, at(2, 9), false};
+    node.after(500ms);
+    CHECK_FALSE(only<VoteReply>(node.receive('c', request)).granted);
+    node.after(10ms);
+    CHECK(only<VoteReply>(node.receive('c', request)).granted == fast);
+}
+
+TEST_CASE("a failed early pre-vote does not delay the usual election", "[consensus][election]") {
+    auto settings = settings_of('a');
+    settings.seed = GENERATE(range(1U, 20U));
+    Node node{settings, stored("abc")};
+    node.raft.set_fast_failover_peers({id_of('b'), id_of('c')});
+    node.receive('b', beat(2));
+    const auto heard = node.now;
+    node.answer('c', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, false});
+    CHECK(sent<VoteRequest>(node.wake()).size() == 2);
+    CHECK(node.now - heard >= 1s);
+    CHECK(node.now - heard < 2s);
+}
