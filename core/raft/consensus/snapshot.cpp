@@ -21,7 +21,10 @@ void Raft::State::maybe_snapshot() {
         now >= snapshot_at && log.last().index.value() - base.value() >= settings.snapshot_threshold;
     const bool by_size = bytes_since_snapshot > settings.retain_bytes / 4;
     const bool mends = !corrupt.empty() && *corrupt.begin() <= applied;
-    if (!by_time && !by_size && !mends) return;
+    // A received snapshot of zero bytes is not sent on, so it is replaced as soon as there is a head.
+    const bool unsendable = stored_snapshot && stored_snapshot->last.index == base &&
+                            !stored_snapshot_has_payload && !settings.empty_snapshots;
+    if (!by_time && !by_size && !mends && !unsendable) return;
     if (applied <= base) return;
     if (!has_head && !settings.empty_snapshots) return;  // a Go peer could not restore it
     if (membership.committed_index() > applied) return;  // raft-wire 4.3

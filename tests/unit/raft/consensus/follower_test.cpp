@@ -535,3 +535,22 @@ TEST_CASE("after a restart the state is the snapshot's until a leader says more"
     CHECK(node.raft.last() == at(1, 4));
     CHECK(node.receive('b', append(2, at(1, 4), {}, 4)).commit == LogIndex{4});
 }
+
+TEST_CASE("a snapshot of zero bytes is accepted, and replaced once when a head exists",
+          "[consensus][snapshot]") {
+    Node node{'a'};
+    CHECK(only<SnapshotReply>(
+              node.receive('b', SnapshotRequest{Term{2}, at(2, 7), members("abc"), LogIndex{1}, {}}))
+              .success);
+    node.persist();
+    node.receive('b', AppendRequest{Term{2},
+                                    false,
+                                    at(2, 7),
+                                    LogIndex{8},
+                                    3,
+                                    {entry(2, 8, EntryType::barrier), entry(2, 9), entry(2, 10)},
+                                    LogIndex{10}});
+    CHECK_FALSE(node.step(Applied{LogIndex{8}, false}).write);
+    CHECK(node.step(Applied{LogIndex{9}, true}).write.value().snapshot.value().last == at(2, 9));
+    CHECK_FALSE(node.step(Applied{LogIndex{10}, true}).write);
+}
