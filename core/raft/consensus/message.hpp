@@ -57,6 +57,8 @@ struct SnapshotReply {
 
 struct TimeoutNowRequest {};
 struct TimeoutNowReply {};
+/// Begins the error with which a member declines TimeoutNow. Leaders match this text.
+inline constexpr const char* not_eligible = "not eligible for leadership: ";
 
 /// An answer whose error string is not empty (raft-wire 1.2); the body behind it is ignored.
 struct ErrorReply {

@@ -169,6 +169,8 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
 void Raft::State::handle(const Input& input) {
     // After a pause of the whole process this comes before any question is answered (raft-wire 5.9.1).
     if (leader_state && lease_end() <= now) step_down("no contact with a quorum");
+    const auto term_before = hard.term;
+    const bool abandoned = leads_after_abandoned_transfer();
 
     std::visit(
         Overloaded{[&](const Tick&) { tick(); }, [&](const Received& m) { received(m); },
@@ -188,6 +190,7 @@ void Raft::State::handle(const Input& input) {
                    [&](const EligibilityChanged& change) { eligibility_changed(change); },
                    [&](const VoteHoldChanged& change) { vote_hold_changed(change); }},
         input);
+    if (abandoned && hard.term == term_before.next()) reclaim_leadership();
     pump();
 }
 

@@ -302,6 +302,8 @@ struct Raft::State {
     void push_transfer();
     void transfer_failed(RejectReason why, std::string detail);
     void give_transfer_up();
+    [[nodiscard]] bool leads_after_abandoned_transfer() const;
+    void reclaim_leadership();
     void next_target(const std::string& why);
     bool transfer_answered(const Received& reply);
     bool transfer_unanswered(const Unanswered& lost);

@@ -8,7 +8,6 @@ namespace conductor::consensus {
 namespace {
 
 constexpr Duration decline_memory = std::chrono::seconds{10};
-constexpr const char* not_eligible = "not eligible for leadership: ";
 
 // Go passes the text through a format function (raft-wire 5.10.2).
 std::string without_percent(std::string text) {
@@ -74,6 +73,9 @@ void Raft::State::send_timeout_now() {
     transfer.exchange = request(transfer.target, TimeoutNowRequest{});
     transfer.phase = Transfer::Phase::asked;
     transfer.until = std::min(now + settings.election_timeout, transfer.last_moment);
+    // A keep-alive behind TimeoutNow would hide the age of that request from a frozen target, and hold back the
+    // no-op of give_transfer_up().
+    if (auto* target = peer(transfer.target)) target->quiet_at = transfer.until;
 }
 
 void Raft::State::transfer_failed(RejectReason why, std::string detail) {
@@ -86,6 +88,18 @@ void Raft::State::transfer_failed(RejectReason why, std::string detail) {
 void Raft::State::give_transfer_up() {
     transfer_failed(RejectReason::transfer_timeout, {});
     leader_state->announce_after = append_own(EntryType::noop, {}, nullptr).index;
+}
+
+bool Raft::State::leads_after_abandoned_transfer() const {
+    return leader_state && leader_state->announce_after != leader_state->noop && holds_lease(now);
+}
+
+// The target of an abandoned transfer has obeyed late. It cannot win, but its term has deposed this node. This
+// node held the lease until now, so it may ask the voters to ignore that lease, as in a transfer to itself.
+// Otherwise the cluster would wait for an election timeout.
+void Raft::State::reclaim_leadership() {
+    if (leader.address.empty() && hard.vote_term != hard.term && may_campaign())
+        start_campaign(Ballot::vote, true);
 }
 
 bool Raft::State::transfer_answered(const Received& reply) {

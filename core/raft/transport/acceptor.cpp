@@ -32,6 +32,20 @@ constexpr std::size_t refusals_said = 64;
 // A sender's address stands at the very beginning of what Go sends; later it is not searched for.
 constexpr std::size_t address_comes_within = 4096;
 
+// A leader appends no entry during a transfer, and abandons the transfer after an election timeout.
+bool transfer_has_expired(Inbound& connection, std::chrono::milliseconds max_age) {
+    if (connection.since_last_byte() >= max_age) return true;
+    Bytes rest{nullptr, connection.received.span()};
+    wire::RequestDecoder decoder;
+    while (true) {
+        const auto next = decoder.advance(rest);
+        if (!next || !*next) return false;
+        const auto* append = std::get_if<wire::AppendEntries>(&(*next)->message);
+        if (append != nullptr && !append->entries.empty()) return true;
+        rest = rest.slice((*next)->consumed, rest.size() - (*next)->consumed);
+    }
+}
+
 }  // namespace
 
 Acceptor::Acceptor(asio::any_io_executor executor, consensus::Sender self, AcceptorOptions options,
@@ -228,10 +242,13 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest ask
     peer->owe({exchange, rpc, bytes, std::nullopt});
     if (asked.refusal) return peer->answer(exchange, wire::encode(*asked.refusal));
 
-    // Its sender has given the hand-over up: a process that was frozen finds such an order in its socket.
-    if (std::holds_alternative<consensus::TimeoutNowRequest>(asked.message) && peer->left())
-        return peer->close("an order to take over, and its sender has left");
-
+    // A process that was frozen can find an old TimeoutNow in its socket. Obeying it would depose the leader.
+    if (rpc == wire::Rpc::timeout_now) {
+        if (peer->left()) return peer->close("the sender of TimeoutNow has disconnected");
+        const consensus::ErrorReply expired{std::string{consensus::not_eligible} + "the request has expired"};
+        if (transfer_has_expired(*peer, options_.timeout_now_max_age))
+            return peer->answer(exchange, wire::encode(wire::reply_of(self_, rpc, expired)));
+    }
     asked_.emplace(exchange, peer->id());
     events_.on_request(peer->id(), exchange, asked.from, std::move(asked.message));
 }

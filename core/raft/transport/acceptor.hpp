@@ -33,6 +33,9 @@ struct AcceptorOptions {
     std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
     std::size_t max_owed_requests{64};                      ///< of a connection; it is read no further beyond
     std::size_t max_owed_bytes{64 << 20};
+    /// A TimeoutNow that has waited this long in the socket is declined. Leaders abandon a transfer after 1 s
+    /// by default; a conductord leader that is still waiting repeats the request.
+    std::chrono::milliseconds timeout_now_max_age{900};
 };
 
 struct AcceptorEvents {

@@ -1,5 +1,6 @@
 #include "core/raft/transport/inbound.hpp"
 
+#include <netinet/tcp.h>
 #include <poll.h>
 
 #include <algorithm>
@@ -61,6 +62,13 @@ asio::awaitable<bool> Inbound::read_more() {
 bool Inbound::left() {
     pollfd state{socket_.native_handle(), POLLRDHUP, 0};
     return closed_ || (::poll(&state, 1, 0) == 1 && (state.revents & (POLLRDHUP | POLLHUP | POLLERR)) != 0);
+}
+
+std::chrono::milliseconds Inbound::since_last_byte() {
+    tcp_info info{};
+    socklen_t size = sizeof info;
+    if (::getsockopt(socket_.native_handle(), IPPROTO_TCP, TCP_INFO, &info, &size) != 0) return {};
+    return std::chrono::milliseconds{info.tcpi_last_data_recv};
 }
 
 asio::awaitable<void> Inbound::sleep(asio::steady_timer& timer) {

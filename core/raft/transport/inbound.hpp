@@ -41,6 +41,8 @@ public:
     boost::asio::awaitable<bool> read_more();
     /// Whether the other side has hung up, whatever of it is still to be read.
     [[nodiscard]] bool left();
+    /// Time since the kernel last received data on this connection; 0 if it does not report that.
+    [[nodiscard]] std::chrono::milliseconds since_last_byte();
     /// Waits until fewer than these are owed; false once the connection is closed.
     boost::asio::awaitable<bool> owes_less(std::size_t requests, std::size_t bytes);
     /// Sends answers as they fall due; ends with the connection.

@@ -460,3 +460,23 @@ TEST_CASE("a server that is still owed an answer has left as soon as it has sent
     wire.no_more();
     CHECK(member.left().wait_for(1));
 }
+
+TEST_CASE("an expired TimeoutNow is declined without reaching consensus", "[transport][C-80]") {
+    Member member;
+    Wire client{member.port()};
+    const auto order = joined(wire::encode(wire::request_of(leader, consensus::TimeoutNowRequest{})));
+    SECTION("an entry follows it") {
+        client.send(joined({order, heartbeat_bytes(), append_at(5)}));
+    }
+    SECTION("it waited while the process was frozen") {
+        member.core().on([&] {
+            client.send(order);
+            std::this_thread::sleep_for(1s);
+        });
+    }
+    const std::string error{"not eligible for leadership: the request has expired"};
+    const auto response = client.read(3 + error.size());
+    CHECK(as_text(response).ends_with(error));
+    for (const auto& request : member.requests().all())
+        CHECK_FALSE(std::holds_alternative<consensus::TimeoutNowRequest>(request.message));
+}
