@@ -4,7 +4,9 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <memory>
 
 #include "core/raft/transport/dial.hpp"
 #include "core/raft/transport/dial_words.hpp"
@@ -23,21 +25,22 @@ using control::MemberChange;
 namespace {
 
 constexpr auto connection_limit = 5s;
-constexpr auto look_again = 20ms;  // for leadership to go, and for who has it then
-
+constexpr auto port_opening_limit = 2s;  // a starting conductor answers RPC before its Raft port is open
+constexpr auto redial_interval = 50ms;
+constexpr auto first_status_limit = 1s;
+constexpr auto watch_interval = 5ms;
 const char* const not_leader = "node is not the leader";
+const char* const shut_down = "raft is already shutdown";
 
 struct Outcome {
     std::optional<consensus::RejectReason> why;
     std::string error;
-    bool leads{false};  ///< all the time until then
 };
 
-/// `raft_node` is who answers.
-raft_node::RequestDone giving(const rpc::Pending<Outcome>& pending, const raft_node::RaftNode& raft_node) {
-    return [pending, &raft_node](const Result<void, raft_node::RequestError>& result) {
+raft_node::RequestDone giving(const rpc::Pending<Outcome>& pending) {
+    return [pending](const Result<void, raft_node::RequestError>& result) {
         Outcome outcome;
-        if (!result) outcome = {result.error().why, result.error().text, raft_node.holds_lease()};
+        if (!result) outcome = {result.error().why, result.error().text};
         pending.give(std::move(outcome));
     };
 }
@@ -82,12 +85,21 @@ asio::awaitable<Places> compare(std::string one, std::string other) {
     co_return meet ? Places::same : Places::different;
 }
 
-}  // namespace
-
-asio::awaitable<std::string> connection_test(std::string address, Duration limit) {
-    const auto socket = co_await transport::dial(address, limit);
-    co_return socket ? std::string{} : transport::failed_dial(address, socket.error());
+/// Returns Go's error text if `address` accepts no connection. Retries a refused connection until
+/// `retry_until`.
+asio::awaitable<std::string> connection_test(std::string address, Instant retry_until) {
+    asio::steady_timer timer{co_await asio::this_coro::executor};
+    while (true) {
+        const auto socket = co_await transport::dial(address, connection_limit);
+        if (socket) co_return std::string{};
+        if (socket.error() != asio::error::connection_refused || now() >= retry_until)
+            co_return transport::failed_dial(address, socket.error());
+        timer.expires_after(redial_interval);
+        co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+    }
 }
+
+}  // namespace
 
 void ClusterAdmin::change(control::ChangeRequest request, control::OperatorDone done) {
     asio::post(core_, [this, request = std::move(request), done = std::move(done)]() mutable {
@@ -110,7 +122,9 @@ asio::awaitable<void> ClusterAdmin::carry_out(control::ChangeRequest request, co
     };
     const bool adds = request.change == MemberChange::add_voter || request.change == MemberChange::add_nonvoter;
     if (adds) {
-        auto error = co_await connection_test(request.address, connection_limit);
+        const bool leads = raft_node_ != nullptr && raft_node_->is_raft_leader();
+        const auto retry_until = now() + (leads ? port_opening_limit : 0s);
+        auto error = co_await connection_test(request.address, retry_until);
         if (!error.empty()) {
             complain("connection test to member addr failed", error);
             co_return done(std::move(error));
@@ -127,11 +141,35 @@ asio::awaitable<void> ClusterAdmin::carry_out(control::ChangeRequest request, co
 
     const rpc::Pending<Outcome> pending{core_.get_executor()};
     raft_node_->change(to_consensus(request.change), request.id, request.address, request.version,
-                       giving(pending, *raft_node_));
+                       giving(pending));
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return;
     if (!outcome->error.empty()) complain(complaint_about(request.change), outcome->error);
+    if (outcome->error.empty() && request.change == MemberChange::add_voter) co_await warn_if_paused(request);
     done(outcome->error);
+}
+
+// New members usually start paused. If the operator forgets to resume them, a failover stops the chain.
+asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest& request) {
+    if (!reset_.peers || request.id == self_) co_return;
+    auto paused = peer_status::Tristate::unknown;
+    std::function<bool()> polled = [&] {
+        const auto view = reset_.peers();
+        const auto* row = view.find(request.id);
+        if (row == nullptr) return false;
+        paused = row->status.paused;
+        return row->known || row->asked || row->member.reach == peer_status::Reach::none;
+    };
+    const bool running = co_await watch(std::move(polled), now() + first_status_limit);
+    if (!running || paused == peer_status::Tristate::no) co_return;
+    const bool certain = paused == peer_status::Tristate::yes;
+    const std::string advice =
+        certain
+            ? " is paused and will not sequence after a failover: call conductor_resume on it"
+            : " may be paused, the leader cannot ask its RPC: call conductor_resume on it, and check peers.rpc";
+    logging::log(certain ? logging::Level::warn : logging::Level::info, "the new voter" + advice,
+                 {{"id", request.id}, {"event", "member_paused"}});
+    if (request.warn) request.warn(request.id.text() + advice);
 }
 
 // One process that is two voters counts twice, and two names of one place look like two members. Where they are
@@ -215,48 +253,57 @@ asio::awaitable<void> ClusterAdmin::hand_over(std::optional<ServerId> named, std
     auto error = co_await wrong_address(target, address);
     // To consensus an empty id leaves the choice open, which a script's empty variable must not do.
     if (named && target.empty()) error = "cannot find replication state for \"\"";
-    const auto until = now() + transfer_limit_;
+    if (error.empty()) error = co_await transfer_to(target);
     if (error.empty()) {
-        const rpc::Pending<Outcome> pending{core_.get_executor()};
-        raft_node_->transfer(target, giving(pending, *raft_node_));
-        auto outcome = co_await pending.wait();
-        if (!outcome) co_return;
-        error = std::move(outcome->error);
-
-        // P-16: consensus has given up and goes on as leader, but the target may have heard and win yet.
-        // Whoever has led without a break has told it nothing: it did not catch up.
-        if (outcome->why == consensus::RejectReason::transfer_timeout && !outcome->leads) {
-            std::function<bool()> gone = [this] { return !raft_node_->is_raft_leader(); };
-            if (!co_await watch(std::move(gone), until)) co_return;
-            if (!raft_node_->is_raft_leader()) error.clear();
-        }
+        const auto successor = raft_node_->leader();
+        logging::info("leadership was handed over",
+                      {{"leader_id", successor.id}, {"addr", successor.address}, {"event", "handed_over"}});
+    } else if (named) {
+        logging::error("failed to transfer leadership to server",
+                       {{"id", target}, {"addr", address}, {"err", error}});
+    } else {
+        logging::error("failed to transfer leadership", {{"err", error}});
     }
-    if (!error.empty()) {
-        if (!named) {
-            logging::error("failed to transfer leadership", {{"err", error}});
-        } else {
-            logging::error("failed to transfer leadership to server",
-                           {{"id", target}, {"addr", address}, {"err", error}});
-        }
-    }
-    const bool handed_over = error.empty();
     done(std::move(error));
-    if (!handed_over) co_return;
+}
 
-    std::function<bool()> followed = [this] {
-        const auto leader = raft_node_->leader().id;
-        return !leader.empty() && leader != self_;
+// Consensus reports success when this node steps down, but any member may win the election. After a timeout the
+// target may still win, until this node holds its lease again. So the result depends on the next leader.
+asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
+    using consensus::RejectReason;
+    const auto until = now() + transfer_limit_;
+    const auto last = raft_node_->raft().last().index;
+    const rpc::Pending<Outcome> pending{core_.get_executor()};
+    const auto ended = std::make_shared<bool>(false);
+    raft_node_->transfer(target, [ended, give = giving(pending)](const auto& result) {
+        *ended = true;
+        give(result);
+    });
+    if (!*ended) on_transfer_(target);
+    const auto outcome = co_await pending.wait();
+    if (!outcome) co_return shut_down;
+    const bool began = outcome->error.empty() || outcome->why == RejectReason::transfer_timeout ||
+                       outcome->why == RejectReason::timeout_now_failed ||
+                       outcome->why == RejectReason::leadership_lost;
+    if (!began) co_return outcome->error;
+
+    std::function<bool()> decided = [this, last] {
+        if (raft_node_->is_raft_leader()) return raft_node_->holds_lease();
+        return !raft_node_->leader().id.empty() && raft_node_->raft().commit_index() > last;
     };
-    if (!co_await watch(std::move(followed), now() + transfer_limit_)) co_return;
-    const auto successor = raft_node_->leader();
-    logging::info("leadership was handed over",
-                  {{"leader_id", successor.id}, {"addr", successor.address}, {"event", "handed_over"}});
+    const bool running = co_await watch(std::move(decided), until);
+    if (!running) co_return shut_down;
+    const auto leader = raft_node_->leader().id;
+    const auto error = outcome->error.empty() ? "leadership transfer failed" : outcome->error;
+    if (leader.empty()) co_return error + ": no leader is known";
+    if (leader == target || (target.empty() && leader != self_)) co_return std::string{};
+    co_return error + ": the leader is " + leader.text();
 }
 
 asio::awaitable<bool> ClusterAdmin::watch(std::function<bool()> settled, Instant until) {
     asio::steady_timer timer{core_};
     while (!settled() && now() < until) {
-        timer.expires_after(look_again);
+        timer.expires_after(watch_interval);
         const auto [failed] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
         if (failed) co_return false;
     }

@@ -16,9 +16,6 @@
 
 namespace conductor::daemon {
 
-/// What Go says where `address` takes no connection; empty: it does. Never longer than `limit`.
-[[nodiscard]] boost::asio::awaitable<std::string> connection_test(std::string address, Duration limit);
-
 class ClusterAdmin final : public control::GroupOperator {
 public:
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
@@ -36,6 +33,8 @@ public:
     void open(raft_node::RaftNode& raft_node) { raft_node_ = &raft_node; }
     /// Ends what is under way; before this object goes. On core.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
+    /// `began` runs on the core thread when an operator's transfer begins. An empty target lets Raft choose.
+    void on_transfer(std::function<void(const ServerId& target)> began) { on_transfer_ = std::move(began); }
 
     void change(control::ChangeRequest request, control::OperatorDone done) override;
     void transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) override;
@@ -48,6 +47,9 @@ private:
     boost::asio::awaitable<void> carry_out(control::ChangeRequest request, control::OperatorDone done);
     boost::asio::awaitable<void> hand_over(std::optional<ServerId> named, std::string address,
                                            control::OperatorDone done);
+    /// Returns the error text; empty on success.
+    [[nodiscard]] boost::asio::awaitable<std::string> transfer_to(ServerId target);
+    boost::asio::awaitable<void> warn_if_paused(const control::ChangeRequest& request);
     [[nodiscard]] boost::asio::awaitable<std::string> wrong_address(ServerId target, std::string address) const;
     [[nodiscard]] boost::asio::awaitable<std::string> taken_address(ServerId id, std::string address) const;
     /// Until it is so, or that late; false: the desk closes.
@@ -57,6 +59,7 @@ private:
     ServerId self_;
     Duration transfer_limit_;
     Reset reset_;
+    std::function<void(const ServerId&)> on_transfer_ = [](const ServerId&) {};
     bool resetting_{false};
     raft_node::RaftNode* raft_node_{nullptr};
     TaskGroup tasks_;

@@ -165,6 +165,19 @@ TEST_CASE("members come and go, under the version that the caller names", "[daem
     CHECK(cluster_admin.change(MemberChange::demote_voter, "nobody").empty());
 }
 
+TEST_CASE("the leader waits for the Raft port of a member that is starting", "[daemon][admin]") {
+    Desk admin;
+    admin.lead();
+    boost::asio::ip::tcp::acceptor port{admin.node.core, boost::asio::ip::tcp::v4()};
+    port.bind({boost::asio::ip::address_v4::loopback(), 0});
+    boost::asio::steady_timer later{admin.node.core, 200ms};
+    later.async_wait([&](const boost::system::error_code& error) {
+        if (!error) port.listen();
+    });
+    CHECK(admin.change(MemberChange::add_nonvoter, "b",
+                       "127.0.0.1:" + std::to_string(port.local_endpoint().port())) == "");
+}
+
 TEST_CASE("the place of a member is not given to another id under another name", "[daemon][desk]") {
     Desk cluster_admin;
     cluster_admin.lead();
@@ -226,46 +239,43 @@ TEST_CASE("a second transfer is refused as such, also when the other was told to
     CHECK(group.until([&] { return stopped; }));
 }
 
-TEST_CASE("a transfer that consensus has given up is watched on, for who was told may win yet",
-          "[daemon][desk][P-16]") {
-    const bool wins = GENERATE(true, false);
+TEST_CASE("a transfer succeeds only if the named member leads, also after a timeout", "[daemon][admin]") {
+    const auto [late, winner, expected] = GENERATE(table<bool, std::string, std::string>({
+        {false, "b", ""},
+        {false, "c", "leadership transfer failed: the leader is c"},
+        {true, "b", ""},
+        {true, "c", "leadership transfer timeout: the leader is c"},
+        {true, "a", "leadership transfer timeout: the leader is a"},
+    }));
     const logging::Capture log;
     MemoryDisk disk;
     raft_node::Options options;
-    options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
+    options.raft.heartbeat_timeout = 200ms;
+    options.raft.election_timeout = late ? 200ms : 20s;
     raft_node::test::PlayedGroup group{disk, options};
-    const Duration limit = wins ? 10s : 1s;
-    ClusterAdmin cluster_admin{group.core, ServerId{"a"}, limit};
+    ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 20s};
     group.lead();
     cluster_admin.open(*group.raft_node);
-    const auto since = std::chrono::steady_clock::now();
+    const auto last = group.raft_node->raft().last();
     std::optional<std::string> said;
     cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { said = std::move(error); });
     REQUIRE(group.until([&] { return group.handed_over(); }));
-    REQUIRE(group.until([&] { return group.raft_node->holds_lease(); }));  // blocks are taken again
     CHECK_FALSE(said.has_value());
 
-    if (wins) {
-        const consensus::Sender successor{ServerId{"b"}, "b:50050"};
-        const Term next{group.raft_node->raft().term().value() + 1};
-        const consensus::Position newest{next, LogIndex{100}};
-        group.raft_node->receive({consensus::Exchange{1'000'001},
-                                  successor,
-                                  consensus::VoteRequest{consensus::Ballot::vote, next, newest, true},
-                                  {}});
-        REQUIRE(group.until([&] { return said.has_value(); }));
-        CHECK(said == "");
-        consensus::AppendRequest heartbeat;
-        heartbeat.term = next;
-        heartbeat.heartbeat = true;
-        group.raft_node->receive({consensus::Exchange{1'000'002}, successor, heartbeat, {}});
-        CHECK(group.until([&] { return log.contains("leader_id=b addr=b:50050 event=handed_over"); }));
-    } else {
-        REQUIRE(group.until([&] { return said.has_value(); }));
-        CHECK(said == "leadership transfer timeout");
-        CHECK(std::chrono::steady_clock::now() - since >= limit);
-        CHECK(group.raft_node->holds_lease());
+    if (winner != "a") {
+        group.lagging = {ServerId{"b"}, ServerId{"c"}};
+        if (late) REQUIRE(group.until([&] { return group.raft_node->raft().last() > last; }));
+        consensus::Entry noop;
+        noop.position = {last.term.next(), last.index.next()};
+        noop.type = consensus::EntryType::noop;
+        const consensus::AppendRequest append{noop.position.term, false, last, noop.position.index, 1, {noop},
+                                              noop.position.index};
+        group.raft_node->receive(
+            {consensus::Exchange{1'000'001}, {ServerId{winner}, winner + ":50050"}, append, {}});
     }
+    REQUIRE(group.until([&] { return said.has_value(); }));
+    CHECK(*said == expected);
+    CHECK(log.contains("leader_id=b addr=b:50050 event=handed_over") == expected.empty());
     bool stopped = false;
     boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
     CHECK(group.until([&] { return stopped; }));
@@ -285,7 +295,7 @@ TEST_CASE("a transfer to a member that is down is not watched on: it was told no
     std::optional<std::string> said;
     cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { said = std::move(error); });
     CHECK(group.until([&] { return said.has_value(); }));
-    CHECK(said == "leadership transfer timeout");
+    CHECK(said == "leadership transfer timeout: the leader is a");
     CHECK_FALSE(group.handed_over());
     bool stopped = false;
     boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
