@@ -94,6 +94,9 @@ struct Persisted {  ///< the write with this ticket, and all before it, are on d
 struct Applied {  ///< the shell has applied everything up to `index`; moves what a snapshot may cover
     LogIndex index;
     bool has_head{false};
+    /// If the volume is nearly full: take a snapshot now and drop the entries below this index, regardless of
+    /// the retention settings.
+    LogIndex compact_below{};
 };
 enum class StoreCondition : std::uint8_t { well, stalled };
 struct StoreChanged {  ///< a write hangs, or the probe after a stall succeeded (raft-wire 5.15)

@@ -12,14 +12,14 @@ void Raft::State::applied_up_to(const Applied& done) {
     CONDUCTOR_CHECK(done.index <= commit);
     applied = std::max(applied, done.index);
     has_head = done.has_head;
-    maybe_snapshot();
+    maybe_snapshot(std::min(done.compact_below, applied));
 }
 
-void Raft::State::maybe_snapshot() {
+void Raft::State::maybe_snapshot(LogIndex compact_below) {
     const auto base = log.snapshot() ? log.snapshot()->last.index : LogIndex{};
     const bool by_time =
         now >= snapshot_at && log.last().index.value() - base.value() >= settings.snapshot_threshold;
-    const bool by_size = bytes_since_snapshot > settings.retain_bytes / 4;
+    const bool by_size = bytes_since_snapshot > settings.retain_bytes / 4 || compact_below > log.first();
     const bool mends = !corrupt.empty() && *corrupt.begin() <= applied;
     // A received snapshot of zero bytes is not sent on, so it is replaced as soon as there is a head.
     const bool unsendable = stored_snapshot && stored_snapshot->last.index == base &&
@@ -38,8 +38,10 @@ void Raft::State::maybe_snapshot() {
     mark.last = {*log.term_at(applied), applied};
     mark.configuration = latest ? membership.latest() : membership.committed();
     mark.configuration_index = latest ? membership.latest_index() : membership.committed_index();
-    const auto keep = first_to_keep(
-        log, applied, {settings.trailing_logs, settings.retain_bytes, settings.trailing_payloads});
+    const auto keep =
+        std::max(compact_below,
+                 first_to_keep(log, applied,
+                               {settings.trailing_logs, settings.retain_bytes, settings.trailing_payloads}));
     mark.first_kept = std::max({keep, log.first(), behind_damage(applied)});
 
     readable_again({}, applied);

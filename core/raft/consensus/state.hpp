@@ -313,7 +313,7 @@ struct Raft::State {
 
     // ---- snapshot.cpp ----
     void applied_up_to(const Applied& applied);
-    void maybe_snapshot();
+    void maybe_snapshot(LogIndex compact_below = {});
     [[nodiscard]] LogIndex behind_damage(LogIndex index) const;
     void snapshot_requested(const Received& received, const SnapshotRequest& request);
 };

@@ -554,3 +554,11 @@ TEST_CASE("a snapshot of zero bytes is accepted, and replaced once when a head e
     CHECK(node.step(Applied{LogIndex{9}, true}).write.value().snapshot.value().last == at(2, 9));
     CHECK_FALSE(node.step(Applied{LogIndex{10}, true}).write);
 }
+
+TEST_CASE("a full volume forces a snapshot that ignores the retention settings", "[consensus][snapshot]") {
+    Node node{'a', stored("abc", {2, 2, 2, 2})};
+    node.receive('b', AppendRequest{Term{2}, false, at(2, 5), LogIndex{6}, 0, {}, LogIndex{5}});
+    CHECK(node.step(Applied{LogIndex{4}, true, LogIndex{9}}).write.value().snapshot.value().first_kept ==
+          LogIndex{4});
+    CHECK_FALSE(node.step(Applied{LogIndex{5}, true, LogIndex{4}}).write);
+}
