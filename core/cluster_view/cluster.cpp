@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cctype>
 #include <ctime>
 #include <set>
 #include <tuple>
@@ -160,6 +161,17 @@ std::string utc_text(std::int64_t unix_ms) {
     std::array<char, 32> text{};
     const auto length = std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S.", &parts);
     return std::string{text.data(), length} + std::to_string(1000 + unix_ms % 1000).substr(1);
+}
+
+std::string shell_word(const std::string& word) {
+    const auto plain = [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+               std::string_view{"-_.:@/,"}.find(c) != std::string_view::npos;
+    };
+    if (!word.empty() && std::ranges::all_of(word, plain)) return word;
+    std::string out{"'"};
+    for (const char c : word) out += c == '\'' ? std::string{R"('\'')"} : std::string{c};
+    return out + "'";
 }
 
 std::string printable(std::string_view text) {

@@ -50,6 +50,8 @@ constexpr std::uint64_t tolerated_lag = 5;
 /// `2026-01-31 23:59:59.123`, in UTC.
 [[nodiscard]] std::string utc_text(std::int64_t unix_ms);
 
+/// Quotes an id or address if necessary, because operators paste the suggested commands into a shell.
+[[nodiscard]] std::string shell_word(const std::string& word);
 /// Replaces control characters, so that a member's text cannot command a terminal.
 [[nodiscard]] std::string printable(std::string_view text);
 

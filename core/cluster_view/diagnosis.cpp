@@ -1,7 +1,6 @@
 #include "core/cluster_view/diagnosis.hpp"
 
 #include <algorithm>
-#include <cctype>
 
 namespace conductor::cluster_view {
 
@@ -13,18 +12,6 @@ std::string ids_of(const Members& members) {
     std::string out;
     for (const auto* member : members) out += (out.empty() ? "" : ", ") + member->id;
     return out;
-}
-
-// Operators paste the fixes into a shell, and ids and addresses come from the network.
-std::string shell_word(const std::string& word) {
-    const auto plain = [](char c) {
-        return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-               std::string_view{"-_.:@"}.find(c) != std::string_view::npos;
-    };
-    if (std::ranges::all_of(word, plain)) return word;
-    std::string out{"'"};
-    for (const char c : word) out += c == '\'' ? std::string{R"('\'')"} : std::string{c};
-    return out + "'";
 }
 
 std::string command(const std::string& words, const Member& member) {
