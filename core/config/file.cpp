@@ -54,7 +54,7 @@ public:
             else if (const auto* inner = entry.node.as<TomlTable>(); inner != nullptr && begins_a_key(key))
                 read(*inner, key + ".");
             else
-                unknown(key, entry.key_place);
+                unknown(key, entry);
         }
     }
 
@@ -70,7 +70,9 @@ private:
                                    [&](const Option& o) { return file_key_of(o).starts_with(key + "."); });
     }
 
-    void unknown(const std::string& key, const Place& place) {
+    void unknown(const std::string& key, const TomlEntry& entry) {
+        const auto& place = entry.key_place;
+        if (entry.node.as<TomlTable>() != nullptr) into_.incomplete = true;  // its keys are lost
         std::vector<std::string> names{"health", "driver", "transfer", "endpoints"};
         for (const auto& option : options())
             if (auto name = file_key_of(option); !name.empty()) names.push_back(std::move(name));

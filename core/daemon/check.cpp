@@ -2,8 +2,12 @@
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
+#include <boost/asio/ip/tcp.hpp>
 
+#include "core/base/text.hpp"
+#include "core/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
+#include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/raft/transport/dial.hpp"
@@ -14,21 +18,48 @@ namespace conductor::daemon {
 
 namespace {
 
-/// Why others could not dial what is advertised, as far as its text tells; a name is looked up by the start.
+/// Checks only the syntax; the start resolves host names.
 std::string fault_of_advertised(const std::string& address) {
     if (address.empty()) return {};
     const auto place = transport::split_address(address);
     if (!place) return transport::fault_of(address);
     boost::system::error_code is_name;
     const auto literal = boost::asio::ip::make_address(place->host, is_name);
-    return !is_name && literal.is_unspecified() ? address + " is every address of a host, and none to dial"
+    return !is_name && literal.is_unspecified() ? address + " is a wildcard, which other members cannot dial"
                                                 : std::string{};
+}
+
+// RFC 1918, RFC 6598 and RFC 4193.
+bool is_private(const boost::asio::ip::address& address) {
+    if (address.is_v6()) return (address.to_v6().to_bytes()[0] & 0xFEU) == 0xFCU;
+    const auto bytes = address.to_v4().to_bytes();
+    return bytes[0] == 10 || (bytes[0] == 172 && bytes[1] / 16 == 1) || (bytes[0] == 192 && bytes[1] == 168) ||
+           (bytes[0] == 100 && bytes[1] / 64 == 1);
 }
 
 }  // namespace
 
-std::string problems_of_start(const config::Settings& settings) {
+std::vector<std::string> listen_problems(const config::Resolved& values) {
     std::vector<std::string> problems;
+    boost::asio::io_context context;
+    for (const auto name : config::listen_options(values)) {
+        const std::string host{text::trim(values.text(name), "[]")};
+        boost::system::error_code error;
+        const boost::asio::ip::tcp::endpoint any_port{boost::asio::ip::make_address(host, error), 0};
+        if (error || (values.flag("check-config") && is_private(any_port.address()))) continue;
+        boost::asio::ip::tcp::socket probe{context};
+        probe.open(any_port.protocol(), error);
+        probe.bind(any_port, error);
+        if (error != boost::system::errc::address_not_available) continue;
+        problems.push_back(values.origin(name) +
+                           ": bind: cannot assign requested address: no interface of this host has " + host +
+                           (name == "consensus.addr" ? advertise_hint : "; listen on 0.0.0.0"));
+    }
+    return problems;
+}
+
+std::vector<std::string> problems_of_start(const config::Settings& settings) {
+    auto problems = listen_problems(settings.values);
     boost::asio::io_context core;
     const auto manager = PluginManager::load(core, settings, std::make_shared<metrics::Metrics>("check"),
                                              PluginManager::Purpose::check);
@@ -43,10 +74,7 @@ std::string problems_of_start(const config::Settings& settings) {
         if (const auto nodes = proxied_nodes(settings); !nodes)
             problems.push_back("failed to initialize rpc server: " + nodes.error().text);
     }
-    if (problems.empty()) return {};
-    std::string out;
-    for (const auto& problem : problems) out += problem + "\n";
-    return out + std::to_string(problems.size()) + (problems.size() == 1 ? " problem\n" : " problems\n");
+    return problems;
 }
 
 }  // namespace conductor::daemon

@@ -1,14 +1,19 @@
-// `--check-config`, behind the configuration: what else would end a start before anything is opened. Maps the
-// plugins that the configuration names, as a start does; touches no node, no port and no data directory.
+// The checks of the configuration that depend on this host: plugins, certificates and listen addresses. They
+// contact no node, listen on no port and do not touch the data directory.
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "core/config/settings.hpp"
 
 namespace conductor::daemon {
 
-/// What to print, a line for each problem and their number; empty: there are none.
-[[nodiscard]] std::string problems_of_start(const config::Settings& settings);
+/// For `--check-config`: the problems that would end a start. Loads the configured plugins, as a start does.
+[[nodiscard]] std::vector<std::string> problems_of_start(const config::Settings& settings);
+
+/// One problem for each listen address that this host does not have. Host names are not checked, and a check
+/// also accepts private addresses, because it may run on another host than the daemon.
+[[nodiscard]] std::vector<std::string> listen_problems(const config::Resolved& values);
 
 }  // namespace conductor::daemon

@@ -1,5 +1,4 @@
-// Starts recorded from real op-conductors, refused ones above all, given to the real daemon: the same words,
-// variables and files, the same end.
+// Replays recorded starts of op-conductor, mostly failing ones, with the real daemon, and compares the results.
 
 #include <signal.h>
 #include <unistd.h>
@@ -21,8 +20,8 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// What the recorded starts found around them: a node, a rollup configuration, a file where a directory should
-/// be, a port that is taken.
+/// The environment of the recordings: a node, a rollup configuration, a file in place of a directory, and an
+/// occupied port.
 class Place {
 public:
     Place()
@@ -35,7 +34,7 @@ public:
         std::ofstream{work_.path() / "file"} << "no directory";
     }
 
-    /// A recorded value, as it is called here. What a start stores is its own: `number` keeps it apart.
+    /// Maps a recorded path or port to the one of this test. `number` gives each start its own directory.
     [[nodiscard]] std::string here(const std::string& name, const std::string& value, int number) const {
         const auto port = pattern::matches(value, R"(127\.0\.0\.1:2[12]0([0-9][0-9]))");
         if (!port.empty())
@@ -47,7 +46,7 @@ public:
             return (work_.path() / fs::path{value}.filename()).string();
         return value;
     }
-    /// Without what is a run's own.
+    /// Replaces the paths and ports that differ from run to run.
     [[nodiscard]] std::string plain(std::string text) const {
         for (const auto& [own, recorded] : {std::pair{work_.path().string(), std::string{"/data"}},
                                             {node_.cl_url(), "CL"},
@@ -67,7 +66,7 @@ private:
     SilentPort taken_;
 };
 
-/// How a start ended, as the page of differences writes it, and the line with which a wrong usage begins.
+/// The result in the notation of docs/divergence.md, and the first line of a usage error.
 struct End {
     std::string text;
     std::string usage;
@@ -98,7 +97,7 @@ End our_end(const Place& place, const Line& line, const std::string& compat, int
         const auto name = json::unescape(variable->key);
         environment[name] = place.here(name, json::unescape(variable->value.raw), number);
     }
-    // The default port is anybody's on this machine; on an address of our own it is ours.
+    // Another process may use the default port, so listen on a loopback address that is unique to this test.
     const auto port = environment.find("OP_CONDUCTOR_CONSENSUS_PORT");
     const auto address = environment.find("OP_CONDUCTOR_CONSENSUS_ADDR");
     if ((port == environment.end() || port->second.empty()) && address != environment.end() &&
@@ -119,7 +118,7 @@ End our_end(const Place& place, const Line& line, const std::string& compat, int
     return {runs ? "runs, " + end : end + ": " + place.plain(crit_text(output)), usage_line(output)};
 }
 
-/// Ours may say more in the same line: several problems, the name of the flag, near names.
+/// Our message may add further problems, the name of the flag, or similar names.
 bool says_as_much(const End& ours, const End& theirs) {
     const auto colon = theirs.text.find(": ");
     const bool same = colon == std::string::npos

@@ -25,16 +25,16 @@ struct Ended {
     std::string output;
 };
 
-/// Starts it with one more variable and waits for it to refuse.
-Ended refused(const std::filesystem::path& work, const std::map<std::string, std::string>& environment,
-              const std::vector<std::string>& arguments = {}) {
+/// Starts the daemon with further variables and arguments, and waits for its exit.
+Ended run_to_exit(const std::filesystem::path& work, const std::map<std::string, std::string>& environment,
+                  const std::vector<std::string>& arguments = {}) {
     ConductorDaemon daemon{{conductord_program(), work, "seq-1", environment, arguments}};
     daemon.start();
     const auto code = daemon.process().wait(10s);
     return {code, daemon.process().output()};
 }
 
-/// Every file and folder below, with what is in it.
+/// The paths and contents of all files below `directory`.
 std::map<std::string, std::string> contents(const std::filesystem::path& directory) {
     std::map<std::string, std::string> all;
     for (const auto& item : std::filesystem::recursive_directory_iterator{directory}) {
@@ -44,7 +44,7 @@ std::map<std::string, std::string> contents(const std::filesystem::path& directo
     return all;
 }
 
-bool says(const Ended& ended, const std::string& text) {
+bool printed(const Ended& ended, const std::string& text) {
     return ended.output.find(text) != std::string::npos;
 }
 
@@ -94,7 +94,7 @@ TEST_CASE("started with the runbook's variables it bootstraps, pauses, leads and
     CHECK(rpc_call(*daemon.client(), "conductor_paused").find("false") != std::string::npos);
 }
 
-TEST_CASE("without bootstrap it serves as a follower that leads nobody", "[integration]") {
+TEST_CASE("without bootstrap the daemon serves RPC and does not lead", "[integration]") {
     const TempDir work{"conductord-follower"};
     ConductorDaemon daemon{
         {conductord_program(), work.path(), "seq-1", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}, {}}};
@@ -125,71 +125,72 @@ TEST_CASE("recorded blocks are acknowledged as the real conductor acknowledged t
 
 TEST_CASE("a bad setting is refused before anything is touched", "[integration][config]") {
     const TempDir work{"conductord-bad"};
-    const auto ended = refused(work.path(), {{"OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL", "soon"}});
+    const auto ended = run_to_exit(work.path(), {{"OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL", "soon"}});
     CHECK(ended.code == 1);
-    CHECK(says(ended, "OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL"));
-    CHECK(says(ended, "Application failed"));
+    CHECK(printed(ended, "OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL"));
+    CHECK(printed(ended, "Application failed"));
     CHECK_FALSE(std::filesystem::exists(work.path() / "data"));
 
-    const auto unknown = refused(work.path(), {}, {"--raft.bootstrp"});
+    const auto unknown = run_to_exit(work.path(), {}, {"--raft.bootstrp"});
     CHECK(unknown.code == 1);
-    CHECK(says(unknown, "flag provided but not defined: -raft.bootstrp"));
+    CHECK(printed(unknown, "flag provided but not defined: -raft.bootstrp"));
 }
 
-TEST_CASE("a network that nobody knows is refused with the nearest name, a known one brings its limits",
-          "[integration][config][1.5.3]") {
+TEST_CASE("an unknown network is a warning with a similar name, a known one supplies health limits",
+          "[integration][config]") {
     const TempDir work{"conductord-network"};
-    const auto unknown = refused(work.path(), {{"OP_CONDUCTOR_NETWORK", "op-mainet"}});
-    CHECK(unknown.code == 1);
-    CHECK(says(unknown, "invalid network: \\\"op-mainet\\\"; did you mean \\\"op-mainnet\\\"?"));
+    const auto unknown = run_to_exit(work.path(), {{"OP_CONDUCTOR_NETWORK", "op-mainet"}}, {"--check-config"});
+    CHECK(unknown.code == 0);
+    CHECK(printed(unknown, "event=network_unknown"));
+    CHECK(printed(unknown, "did you mean \\\"op-mainnet\\\"?"));
 
     // An empty variable is one that is not set, so these limits can only come from the profile.
     const std::map<std::string, std::string> limits{{"OP_CONDUCTOR_NETWORK", "op-mainnet"},
                                                     {"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", ""},
                                                     {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", ""},
                                                     {"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT", ""}};
-    const auto known = refused(work.path(), limits, {"--check-config"});
+    const auto known = run_to_exit(work.path(), limits, {"--check-config"});
     CHECK(known.code == 0);
-    CHECK(says(known, "the configuration is valid"));
+    CHECK(printed(known, "the configuration is valid"));
 }
 
-TEST_CASE("a check of the configuration finds what a start would refuse, and touches nothing",
-          "[integration][config][plugin]") {
+TEST_CASE("--check-config finds the errors of a start and writes nothing", "[integration][config][plugin]") {
     const TempDir work{"conductord-check"};
     const auto file = work.path() / "conductord.toml";
     std::ofstream{file} << "[[health]]\nname = \"disk\"\nplugin = \"io.conductord.disk\"\n"
                            "options = { pth = \"/\", min_free = \"1GiB\" }\n"
                            "[[health]]\nname = \"own\"\nplugin = \"org.example.absent\"\n";
-    const auto wrong = refused(work.path(), {{"OP_CONDUCTOR_PROXY_METHODS", "admin_startSequencer"}},
-                               {"--config", file.string(), "--check-config"});
+    const auto wrong = run_to_exit(work.path(), {{"OP_CONDUCTOR_PROXY_METHODS", "admin_startSequencer"}},
+                                   {"--config", file.string(), "--check-config"});
     CHECK(wrong.code == 1);
-    CHECK(says(wrong, "conductord.toml:4:13: health \"disk\": unknown option \"pth\"; it accepts: paths"));
-    CHECK(says(wrong, "org.example.absent"));
-    CHECK(says(wrong, "proxy.methods: \"admin_startSequencer\" cannot be proxied"));
-    CHECK_FALSE(says(wrong, "the configuration is valid"));
+    CHECK(printed(wrong, "conductord.toml:4:13: health \"disk\": unknown option \"pth\"; it accepts: paths"));
+    CHECK(printed(wrong, "org.example.absent"));
+    CHECK(printed(wrong, "proxy.methods: \"admin_startSequencer\" cannot be proxied"));
+    CHECK_FALSE(printed(wrong, "the configuration is valid"));
     CHECK_FALSE(std::filesystem::exists(work.path() / "data"));
 
-    const auto scheme = refused(work.path(), {{"OP_CONDUCTOR_NODE_RPC", "ftp://node:1"}}, {"--check-config"});
+    const auto scheme =
+        run_to_exit(work.path(), {{"OP_CONDUCTOR_NODE_RPC", "ftp://node:1"}}, {"--check-config"});
     CHECK(scheme.code == 1);
-    CHECK(says(scheme, "endpoints.node.url: URL \"ftp://node:1\""));
+    CHECK(printed(scheme, "OP_CONDUCTOR_NODE_RPC: \"ftp://node:1\""));
 
-    const auto tls = refused(
+    const auto tls = run_to_exit(
         work.path(),
         {{"OP_CONDUCTOR_NODE_RPC", "https://node:1"}, {"OP_CONDUCTOR_EXECUTION_RPC", "https://node:2/key"}},
         {"--check-config"});
     CHECK(tls.code == 0);
-    CHECK(says(tls, "the configuration is valid"));
+    CHECK(printed(tls, "the configuration is valid"));
     for (const auto* address : {"10.0.0.1", "0.0.0.0:50050", "[::]:50050"}) {
         INFO(address);
         const auto placeless =
-            refused(work.path(), {{"OP_CONDUCTOR_CONSENSUS_ADVERTISED", address}}, {"--check-config"});
+            run_to_exit(work.path(), {{"OP_CONDUCTOR_CONSENSUS_ADVERTISED", address}}, {"--check-config"});
         CHECK(placeless.code == 1);
-        CHECK(says(placeless, "consensus.advertised: "));
+        CHECK(printed(placeless, "consensus.advertised: "));
     }
 
-    const auto good = refused(work.path(), {}, {"--check-config"});
+    const auto good = run_to_exit(work.path(), {}, {"--check-config"});
     CHECK(good.code == 0);
-    CHECK(says(good, "the configuration is valid"));
+    CHECK(printed(good, "the configuration is valid"));
     CHECK_FALSE(std::filesystem::exists(work.path() / "data"));
 }
 
@@ -198,16 +199,16 @@ TEST_CASE("wrong options of plugins are refused, all of them, each with its plac
     const auto file = work.path() / "conductord.toml";
     std::ofstream{file} << "[[health]]\nname = \"disk\"\nplugin = \"io.conductord.disk\"\n"
                            "options = { path = \"/\", min_free = \"a lot\" }\n";
-    const auto ended = refused(work.path(), {}, {"--config", file.string()});
+    const auto ended = run_to_exit(work.path(), {}, {"--config", file.string()});
     CHECK(ended.code == 1);
-    CHECK(says(ended, "conductord.toml:4:13: health \\\"disk\\\": unknown option"));
-    CHECK(says(ended, "conductord.toml:4:"));
-    CHECK(says(ended, "is not a size"));
-    CHECK(says(ended, "is required"));
+    CHECK(printed(ended, "conductord.toml:4:13: health \\\"disk\\\": unknown option"));
+    CHECK(printed(ended, "conductord.toml:4:"));
+    CHECK(printed(ended, "is not a size"));
+    CHECK(printed(ended, "is required"));
 }
 
 TEST_CASE("a Go conductor's directory is refused before raft listens, and left as it was",
-          "[integration][P-53][S-62][S-74]") {
+          "[integration][S-62][S-74]") {
     const std::string file = GENERATE("raft-log.db", "raft-stable.db");
     const std::string compat = GENERATE("none", "go");
     CAPTURE(file, compat);
@@ -219,17 +220,18 @@ TEST_CASE("a Go conductor's directory is refused before raft listens, and left a
     std::filesystem::create_directories(snapshot);
     std::ofstream{snapshot / "state.bin"} << "payload";
     const auto before = contents(store);
-    const auto ended = refused(work.path(), {{"OP_CONDUCTOR_COMPAT", compat}});
+    const auto ended = run_to_exit(work.path(), {{"OP_CONDUCTOR_COMPAT", compat}});
 
     CHECK(ended.code == 1);
-    CHECK(says(ended, (store / file).string()));
-    CHECK(says(ended, "take it over in place, which this version cannot do yet"));
-    CHECK(says(ended, "remove it from the cluster, wipe this directory, add it as non-voter, and promote it"));
-    CHECK_FALSE(says(ended, "Raft server network transport is up"));
+    CHECK(printed(ended, (store / file).string()));
+    CHECK(printed(ended, "take it over in place, which this version cannot do yet"));
+    CHECK(
+        printed(ended, "remove it from the cluster, wipe this directory, add it as non-voter, and promote it"));
+    CHECK_FALSE(printed(ended, "Raft server network transport is up"));
     CHECK(contents(store) == before);
 }
 
-TEST_CASE("a vote whose log is gone is refused, with what to do about it", "[integration][disk]") {
+TEST_CASE("a vote file without a log is refused with the remedy", "[integration][disk]") {
     const TempDir work{"conductord-log-gone"};
     {
         ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
@@ -239,14 +241,14 @@ TEST_CASE("a vote whose log is gone is refused, with what to do about it", "[int
     }
     const auto segments = work.path() / "data" / "seq-1" / "segments";
     REQUIRE(std::filesystem::remove_all(segments) > 1);
-    const auto ended = refused(work.path(), {});
+    const auto ended = run_to_exit(work.path(), {});
     CHECK(ended.code == 1);
-    CHECK(says(ended, segments.string() + ": missing beside a vote"));
-    CHECK(says(ended, "replace the member"));
+    CHECK(printed(ended, segments.string() + ": missing beside a vote"));
+    CHECK(printed(ended, "replace the member"));
     CHECK_FALSE(std::filesystem::exists(segments));
 }
 
-TEST_CASE("a directory held by another process names its holder", "[integration][P-48][S-70]") {
+TEST_CASE("a directory held by another process names its holder", "[integration][S-70]") {
     const TempDir work{"conductord-held"};
     ConductorDaemon holder{{conductord_program(), work.path(), "seq-1", {}, {}}};
     holder.start();
@@ -257,14 +259,14 @@ TEST_CASE("a directory held by another process names its holder", "[integration]
     const std::map<std::string, std::string> same{
         {"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()},
         {"OP_CONDUCTOR_STORAGE_LOCK_WAIT", waits ? "300ms" : "0"}};
-    const auto ended = refused(elsewhere.path(), same);
+    const auto ended = run_to_exit(elsewhere.path(), same);
     CHECK(ended.code == 1);
-    CHECK(says(ended, "held by another process") == waits);  // that line announces a wait
-    CHECK(says(ended, std::to_string(holder.process().pid())));
+    CHECK(printed(ended, "held by another process") == waits);  // that line announces a wait
+    CHECK(printed(ended, std::to_string(holder.process().pid())));
     CHECK(holder.process().running());
 }
 
-TEST_CASE("a second process takes the directory over once the first has gone", "[integration][P-48][S-70]") {
+TEST_CASE("a second process takes the directory over once the first has gone", "[integration][S-70]") {
     const TempDir work{"conductord-handover"};
     ConductorDaemon first{{conductord_program(), work.path(), "seq-1", {}, {}}};
     first.start();
@@ -286,9 +288,9 @@ TEST_CASE("a second process takes the directory over once the first has gone", "
 TEST_CASE("a directory that cannot be made or written is refused with its name", "[integration]") {
     const TempDir work{"conductord-readonly"};
     std::ofstream{work.path() / "data"} << "a file where a directory should be";
-    const auto ended = refused(work.path(), {});
+    const auto ended = run_to_exit(work.path(), {});
     CHECK(ended.code == 1);
-    CHECK(says(ended, (work.path() / "data").string()));
+    CHECK(printed(ended, (work.path() / "data").string()));
 }
 
 TEST_CASE("a port in use is refused with its address", "[integration]") {
@@ -298,9 +300,9 @@ TEST_CASE("a port in use is refused with its address", "[integration]") {
     REQUIRE(first.serves());
 
     const TempDir other{"conductord-port-2"};
-    const auto ended = refused(other.path(), {{"OP_CONDUCTOR_RPC_PORT", std::to_string(first.port())}});
+    const auto ended = run_to_exit(other.path(), {{"OP_CONDUCTOR_RPC_PORT", std::to_string(first.port())}});
     CHECK(ended.code == 1);
-    CHECK(says(ended, std::to_string(first.port())));
+    CHECK(printed(ended, std::to_string(first.port())));
 }
 
 TEST_CASE("SIGTERM right after the start ends it with code 0", "[integration]") {
@@ -315,7 +317,7 @@ TEST_CASE("SIGTERM right after the start ends it with code 0", "[integration]") 
     }
 }
 
-TEST_CASE("a signal that asks for nothing does not end it", "[integration]") {
+TEST_CASE("unused signals are ignored", "[integration]") {
     const TempDir work{"conductord-signals"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
@@ -330,15 +332,15 @@ TEST_CASE("a signal that asks for nothing does not end it", "[integration]") {
 
 TEST_CASE("--version and --help print and end with code 0", "[integration]") {
     const TempDir work{"conductord-help"};
-    const auto version = refused(work.path(), {}, {"--version"});
+    const auto version = run_to_exit(work.path(), {}, {"--version"});
     CHECK(version.code == 0);
-    CHECK(says(version, "version v"));
-    const auto help = refused(work.path(), {}, {"--help"});
+    CHECK(printed(version, "version v"));
+    const auto help = run_to_exit(work.path(), {}, {"--help"});
     CHECK(help.code == 0);
-    CHECK(says(help, "--raft.server.id"));
+    CHECK(printed(help, "--raft.server.id"));
 }
 
-TEST_CASE("it takes the descriptors that it may have", "[integration]") {
+TEST_CASE("the daemon raises its limit of file descriptors", "[integration]") {
     rlimit usual{};
     REQUIRE(::getrlimit(RLIMIT_NOFILE, &usual) == 0);
     const rlimit few{std::min<rlim_t>(usual.rlim_max, 512), usual.rlim_max};
@@ -354,7 +356,7 @@ TEST_CASE("it takes the descriptors that it may have", "[integration]") {
     CHECK(taken.rlim_cur == std::min<rlim_t>(usual.rlim_max, 65536));
 }
 
-TEST_CASE("a host that is out of descriptors says so, and answers again when it has some", "[integration]") {
+TEST_CASE("running out of file descriptors is logged, and the daemon recovers", "[integration]") {
     const TempDir work{"conductord-no-descriptor"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
@@ -375,8 +377,8 @@ TEST_CASE("a host that is out of descriptors says so, and answers again when it 
     CHECK(daemon.stop() == 0);
 }
 
-// An op-conductor dials whom it is asked to add.
-TEST_CASE("a node whose RPC answers can be added to a group", "[integration][C-86]") {
+// An op-conductor leader dials a member before it adds it.
+TEST_CASE("a node whose RPC answers can be added to a cluster", "[integration]") {
     const TempDir work{"conductord-can-be-added"};
     const auto raft = free_port();
     const std::map<std::string, std::string> joining{{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"},
@@ -394,7 +396,7 @@ TEST_CASE("a node whose RPC answers can be added to a group", "[integration][C-8
 // An op-conductor adds whoever can be dialled. If it was asked after that, it would list a new member as one
 // that had forgotten everything; silent for that, the member would cost a leader that was alone its lead for
 // good.
-TEST_CASE("an empty node asks who knows it before it can be added", "[integration][C-86][P-53]") {
+TEST_CASE("an empty node asks who knows it before it can be added", "[integration]") {
     const TempDir work{"conductord-asks-first"};
     const auto raft = free_port();
     std::atomic<int> asked{0};

@@ -1,4 +1,4 @@
-// conductord under a service manager: what it says over a real datagram socket, and when it falls silent.
+// The sd_notify messages of a real conductord, received on a real datagram socket.
 #include <signal.h>
 #include <sys/ptrace.h>
 #include <sys/wait.h>
@@ -17,7 +17,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr const char* fed = "WATCHDOG=1";
+constexpr const char* ping = "WATCHDOG=1";
 
 ConductorDaemon supervised(const std::filesystem::path& work, const std::string& socket,
                            std::map<std::string, std::string> more = {}) {
@@ -52,7 +52,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("the service manager hears that we are up, what we do, and that we leave", "[integration][systemd]") {
+TEST_CASE("the service manager is notified of readiness, status and shutdown", "[integration][systemd]") {
     const TempDir work{"conductord-notify"};
     const bool abstract = GENERATE(false, true);
     const auto path =
@@ -68,16 +68,17 @@ TEST_CASE("the service manager hears that we are up, what we do, and that we lea
     CHECK(any_has(start, "EXTEND_TIMEOUT_USEC="));
     REQUIRE(daemon.leads());
     CHECK_FALSE(socket.until("STATUS=leads, paused", 5s).empty());
-    // Nobody asked for a watchdog, and a start that is over is not prolonged.
+    // No watchdog is configured, so there are no pings.
     socket.drain();
-    CHECK(socket.count(fed, 1200ms) == 0);
+    CHECK(socket.count(ping, 1200ms) == 0);
 
     daemon.process().signal(SIGTERM);
     CHECK_FALSE(socket.until("STOPPING=1", 5s).empty());
     CHECK(daemon.process().wait(10s) == 0);
 }
 
-TEST_CASE("the service manager hears of a reload, and of its end", "[integration][systemd][reload]") {
+TEST_CASE("the service manager is notified of the start and the end of a reload",
+          "[integration][systemd][reload]") {
     const TempDir work{"conductord-notify-reload"};
     const auto path = (work.path() / "notify").string();
     NotifySocket socket{path};
@@ -94,7 +95,7 @@ TEST_CASE("the service manager hears of a reload, and of its end", "[integration
     CHECK(daemon.process().wait(10s) == 0);
 }
 
-TEST_CASE("a daemon that is refused its start never says that it is up", "[integration][systemd]") {
+TEST_CASE("a failed start never reports readiness", "[integration][systemd]") {
     const TempDir work{"conductord-notify-refused"};
     const auto path = (work.path() / "notify").string();
     NotifySocket socket{path};
@@ -104,7 +105,7 @@ TEST_CASE("a daemon that is refused its start never says that it is up", "[integ
     CHECK(socket.until("READY=1", 100ms).empty());
 }
 
-TEST_CASE("the watchdog is fed twice within its period, and no longer once the core thread hangs",
+TEST_CASE("the watchdog is pinged twice within its period, and no longer once the core thread hangs",
           "[integration][systemd]") {
     const TempDir work{"conductord-watchdog"};
     const auto path = (work.path() / "notify").string();
@@ -115,7 +116,7 @@ TEST_CASE("the watchdog is fed twice within its period, and no longer once the c
     REQUIRE(daemon.serves());
 
     socket.drain();
-    CHECK(socket.count(fed, 2s) >= 5);  // ten on a machine with time to spare
+    CHECK(socket.count(ping, 2s) >= 5);  // ten on a machine with time to spare
     {
         const HeldThread core{daemon.process().pid()};
         if (!core.held() && errno == EPERM) {
@@ -127,25 +128,25 @@ TEST_CASE("the watchdog is fed twice within its period, and no longer once the c
         const auto alive = daemon.client(2s)->get("/livez");  // its other threads still work
         REQUIRE(alive.has_value());
         CHECK(alive->status == 200);
-        CHECK(socket.count(fed, 1500ms) == 0);
+        CHECK(socket.count(ping, 1500ms) == 0);
     }
-    CHECK_FALSE(socket.until(fed, 5s).empty());
+    CHECK_FALSE(socket.until(ping, 5s).empty());
 }
 
-TEST_CASE("a watchdog of another process is not fed", "[integration][systemd]") {
+TEST_CASE("a watchdog of another process is not pinged", "[integration][systemd]") {
     const TempDir work{"conductord-watchdog-other"};
     const auto path = (work.path() / "notify").string();
     NotifySocket socket{path};
     auto daemon = supervised(work.path(), path, {{"WATCHDOG_USEC", "100000"}, {"WATCHDOG_PID", "1"}});
     daemon.start();
     REQUIRE_FALSE(socket.until("READY=1", 10s).empty());
-    CHECK(socket.count(fed, 700ms) == 0);
+    CHECK(socket.count(ping, 700ms) == 0);
 }
 
-TEST_CASE("a service manager that has gone or never was does not hinder the start", "[integration][systemd]") {
+TEST_CASE("an unusable NOTIFY_SOCKET does not stop the start", "[integration][systemd]") {
     const TempDir work{"conductord-notify-gone"};
-    const bool unspoken = GENERATE(false, true);
-    const auto path = unspoken ? "vsock:2:1" : (work.path() / "nobody").string();
+    const bool unsupported = GENERATE(false, true);
+    const auto path = unsupported ? "vsock:2:1" : (work.path() / "absent").string();
     CAPTURE(path);
     auto daemon = supervised(work.path(), path, {{"WATCHDOG_USEC", "100000"}});
     daemon.start();

@@ -2,6 +2,8 @@
 
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
 #include <optional>
 
 #include "core/raft/transport/dial.hpp"
@@ -20,6 +22,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr auto resolve_limit = 10s;
+constexpr auto port_wait = 65s;  // a closed connection keeps its port for 60 s (TIME_WAIT)
 
 const char* const no_transport = "failed to create raft tcp transport: ";
 const char* const not_advertisable = "local bind address is not advertisable";
@@ -56,14 +59,47 @@ asio::awaitable<Found> look_up_soon(std::string host, std::uint16_t port) {
     co_return late;
 }
 
-// Two members that both resolve their own names to loopback, as Debian's /etc/hosts does, must not be one and
-// the same candidate: a vote is for an address. Their names differ.
+// A vote is recorded for an address. Debian's /etc/hosts resolves each host's own name to loopback, which would
+// give all members the same address. Use the name in that case.
 std::string identity(const std::string& configured, const asio::ip::address& resolved, std::uint16_t port) {
     const auto place = transport::split_address(configured);
     boost::system::error_code is_name;
     if (place) static_cast<void>(asio::ip::make_address(place->host, is_name));
     if (is_name && resolved.is_loopback()) return configured;
     return join(resolved, port);
+}
+
+asio::awaitable<bool> has_listener(asio::ip::address address, std::uint16_t port) {
+    if (address.is_unspecified()) address = asio::ip::address_v4::loopback();
+    auto place = join(address, port);
+    const auto socket = co_await transport::dial(std::move(place), 1s);
+    boost::system::error_code ignored;
+    // A socket that gets the target port as its own connects to itself.
+    co_return socket.has_value() && socket->local_endpoint(ignored).port() != port;
+}
+
+// Linux takes the ports of outgoing connections from a range that includes 50050. Such a connection may end
+// soon, so retry. If another server listens on the port, fail at once.
+asio::awaitable<Result<void>> listen_when_free(raft_node::RaftLinks& links, asio::ip::address address,
+                                               std::uint16_t port) {
+    auto listening = links.listen(address.to_string(), port);
+    const auto in_use = [&] { return !listening && listening.error() == asio::error::address_in_use; };
+    if (!in_use()) co_return listening;
+    const bool other_server = co_await has_listener(address, port);
+    if (other_server) co_return listening;
+    logging::warn("an outgoing connection occupies the Raft port, retrying for a minute",
+                  {{"port", port},
+                   {"hint", "reserve it in net.ipv4.ip_local_reserved_ports"},
+                   {"event", "raft_port_busy"}});
+    const auto executor = co_await asio::this_coro::executor;
+    asio::steady_timer pause{executor};
+    const auto deadline = std::chrono::steady_clock::now() + port_wait;
+    while (in_use() && std::chrono::steady_clock::now() < deadline) {
+        pause.expires_after(250ms);
+        co_await pause.async_wait(asio::use_awaitable);
+        listening = links.listen(address.to_string(), port);
+    }
+    co_return listening;
 }
 
 }  // namespace
@@ -116,10 +152,14 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
                                         ", and the host's name does not resolve: set consensus.advertised"}};
     }
 
-    // From here to introduce() nothing is awaited: no connection is served before it knows our name.
-    if (const auto listening = links.listen(host.address->to_string(), consensus.port); !listening)
-        co_return Outcome{
-            ErrorText{no_transport + ("listen tcp " + wanted + ": bind: " + errno_words(listening.error()))}};
+    // Do not suspend between a successful listen and introduce(): every response needs this member's address.
+    const auto listening = co_await listen_when_free(links, *host.address, consensus.port);
+    if (!listening) {
+        const auto* hint =
+            listening.error() == boost::system::errc::address_not_available ? advertise_hint : "";
+        co_return Outcome{ErrorText{
+            no_transport + ("listen tcp " + wanted + ": bind: " + errno_words(listening.error())) + hint}};
+    }
     if (named.address) {
         address.configured = name + ":" + std::to_string(links.port());
         address.header = identity(address.configured, *named.address, links.port());

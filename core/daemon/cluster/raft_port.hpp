@@ -1,5 +1,5 @@
-// Opens the port on which the other members reach this one, in op-conductor's words (conductor.md 2.3.2), and
-// settles what this node is called. Core thread.
+// Opens the Raft port and determines the address under which the other members know this one. Log lines and
+// errors are those of op-conductor. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -11,16 +11,20 @@
 
 namespace conductor::daemon {
 
+/// Appended to the error if consensus.addr is not an address of this host, as behind NAT.
+inline constexpr const char* advertise_hint =
+    "; listen on 0.0.0.0 and put this address with its port into OP_CONDUCTOR_CONSENSUS_ADVERTISED "
+    "(consensus.advertised)";
+
 struct RaftAddress {
-    std::string configured;  ///< host:port as the others dial it; goes into the configuration, names stay names
-    std::string header;      ///< in the header of every message, constant: who we are (raft-wire 1.11)
+    std::string configured;  ///< host:port for the cluster membership; a host name stays unresolved
+    std::string header;      ///< identifies this member in the header of every Raft message
 };
 
-/// Resolves, listens and introduces `links`. The advertised address is `consensus.advertised`, else the bound
-/// one, else, where that is every address of the host and `compat_go` is not set, the host's name (P-18).
-///   after   connections are accepted
-///   errors  in Go's words, as they follow `failed to create raft consensus: `
-///   time    what resolving takes, at most ten seconds a name
+/// Makes `links` listen and gives it this member's address. That is `consensus.advertised`, else the bound
+/// address, else the host's name if the bound address is a wildcard and `compat_go` is off.
+/// Waits up to 10 s for each name lookup, and up to a minute if an outgoing connection occupies the port.
+/// An error is the text after `failed to create raft consensus: `.
 [[nodiscard]] boost::asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(
     config::ConsensusSettings consensus, bool compat_go, raft_node::RaftLinks& links);
 

@@ -2,6 +2,7 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/config/addresses.hpp"
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;
@@ -93,7 +94,7 @@ jovian = 1_700_000_000
     CHECK(value(good, "override.jovian") == Value{std::uint64_t{1'700'000'000}});
 }
 
-TEST_CASE("an unknown key is an error that knows its place and a near name", "[config][file]") {
+TEST_CASE("an unknown key is an error with its place and a similar name", "[config][file]") {
     CHECK(problem_in("[raft]\n  heartbeat-timeuot = \"1s\"\n") ==
           "c.toml:2:3: unknown key \"raft.heartbeat-timeuot\"; did you mean \"raft.heartbeat-timeout\"?");
     CHECK(problem_in("zzzzzzzzzzzz = 1\n") == "c.toml:1:1: unknown key \"zzzzzzzzzzzz\"");
@@ -105,28 +106,28 @@ TEST_CASE("an unknown key is an error that knows its place and a near name", "[c
     CHECK(problem_in("config = \"x\"\n").starts_with("c.toml:1:1: unknown key \"config\""));
 }
 
-TEST_CASE("a value of the wrong type is an error that says what is wanted", "[config][file]") {
+TEST_CASE("a value of the wrong type is an error that names the expected type", "[config][file]") {
     CHECK(problem_in("[raft]\nbootstrap = 1\n") ==
-          "c.toml:2:13: raft.bootstrap: wants true or false, has an integer");
+          "c.toml:2:13: raft.bootstrap: expected true or false, got an integer");
     CHECK(problem_in("[raft]\nlease-timeout = 1\n") ==
-          "c.toml:2:17: raft.lease-timeout: wants a duration in quotes, like \"500ms\", has an integer");
+          "c.toml:2:17: raft.lease-timeout: expected a duration in quotes, like \"500ms\", got an integer");
     CHECK(problem_in("[raft]\nlease-timeout = \"1\"\n") ==
           "c.toml:2:17: raft.lease-timeout: \"1\" is not a duration in quotes, like \"500ms\": time: missing "
           "unit in "
           "duration \"1\"");
-    CHECK(problem_in("[rpc]\nport = \"8545\"\n") == "c.toml:2:8: rpc.port: wants an integer, has a string");
+    CHECK(problem_in("[rpc]\nport = \"8545\"\n") == "c.toml:2:8: rpc.port: expected an integer, got a string");
     CHECK(problem_in("[raft]\ntrailing-logs = -1\n")
               .starts_with("c.toml:2:17: raft.trailing-logs: \"-1\" is not"));
     CHECK(problem_in("[raft]\njoin = \"old\"\n") ==
           "c.toml:2:8: raft.join: unknown value \"old\", one of: auto new");
     CHECK(problem_in("[rpc]\ncors-origins = [\"a\", 1]\n") ==
-          "c.toml:2:22: rpc.cors-origins: wants an array of strings, has an integer");
+          "c.toml:2:22: rpc.cors-origins: expected an array of strings, got an integer");
     CHECK(problem_in("[node]\nrpc = 2026-01-01\n") ==
-          "c.toml:2:7: node.rpc: wants a string, has a date or time");
+          "c.toml:2:7: node.rpc: expected a string, got a date or time");
     CHECK(problem_in("raft = 1\n").starts_with("c.toml:1:1: unknown key \"raft\""));
 }
 
-TEST_CASE("text that is no TOML is refused with its place", "[config][file]") {
+TEST_CASE("invalid TOML is refused with its place", "[config][file]") {
     CHECK(problem_in("[raft]\nx = \n").starts_with("c.toml:2:"));
     CHECK(problem_in("a = 1\na = 2\n").starts_with("c.toml:2:"));
     CHECK(problem_in("a = \"\xff\"\n").starts_with("c.toml:1:"));
@@ -189,25 +190,25 @@ on_unknown = "healthy"
     const std::vector<std::string> wanted{
         R"(c.toml:1:1: health "Data disk": a name has 1 to 63 of a-z, 0-9 and -)",
         R"(c.toml:3:10: health "Data disk": plugin: must not be empty)",
-        R"(c.toml:4:8: health "Data disk": role: "boss" is none of "gate", "advice")",
+        R"(c.toml:4:8: health "Data disk": role: "boss" is not one of "gate", "advice")",
         R"(c.toml:5:12: health "Data disk": interval: "0s" is not a duration above 0)",
         R"(c.toml:8:25: health "Data disk": failures_to_unhealthy: must be 1 or more)",
-        R"(c.toml:7:10: health "Data disk": sha256: wants 64 digits 0-9, a-f)",
+        R"(c.toml:7:10: health "Data disk": sha256: expected 64 digits 0-9, a-f)",
         R"(c.toml:6:1: health "Data disk": unknown option "pth"; it accepts: name, plugin, timeout, role, interval, )"
         R"(on_unknown, hold_for, fault_cooldown, failures_to_unhealthy, successes_to_healthy, sha256, options)",
         R"(c.toml:9:1: health: missing "name")",
         R"(c.toml:11:14: health "": on_unknown: "healthy" is for advice only)",
     };
     CHECK(file.problems == wanted);
-    CHECK(problem_in("health = 1\n") == "c.toml:1:10: health: wants tables, [[health]], has an integer");
-    CHECK(problem_in("[[driver]]\n") == "c.toml:1:1: driver: wants a table, [driver], has an array");
+    CHECK(problem_in("health = 1\n") == "c.toml:1:10: health: expected tables, [[health]], got an integer");
+    CHECK(problem_in("[[driver]]\n") == "c.toml:1:1: driver: expected a table, [driver], got an array");
     CHECK(problem_in("[[health]]\nname=\"a\"\nplugin=\"p\"\n[[health]]\nname=\"a\"\nplugin=\"p\"\n") ==
           "c.toml:4:1: health \"a\": the name is taken, see c.toml:1:1");
-    CHECK(problem_in("[endpoints.x]\nurl=\"u\"\nurll=\"u\"\n") ==
+    CHECK(problem_in("[endpoints.x]\nurl=\"http://u\"\nurll=\"u\"\n") ==
           "c.toml:3:1: endpoint \"x\": unknown option \"urll\"; did you mean \"url\"? it accepts: url, "
           "timeout, ca, "
           "token_file");
-    CHECK(problem_in("[endpoints]\nx = 1\n") == "c.toml:2:5: endpoints.x: wants a table, has an integer");
+    CHECK(problem_in("[endpoints]\nx = 1\n") == "c.toml:2:5: endpoints.x: expected a table, got an integer");
 }
 
 TEST_CASE("peers are listed with their certificates and tokens", "[config][file]") {
@@ -226,10 +227,11 @@ url = "http://10.0.0.3:8545"
     REQUIRE(file.peers.size() == 2);
     CHECK(file.peers[0] == PeerRpc{"seq-2", "https://10.0.0.2:8545", "/ca", "/t"});
     CHECK(problem_in("[[peers.rpc]]\nid=\"a\"\nurl=\"10.0.0.1\"\n") ==
-          "c.toml:3:5: peers.rpc: invalid peers rpc: \"a=10.0.0.1\"");
+          "c.toml:3:5: peers.rpc: url: \"10.0.0.1\" must begin with http:// or https://; did you mean "
+          "http://10.0.0.1?");
     CHECK(problem_in("[[peers.rpc]]\nurl=\"http://a\"\n") == "c.toml:1:1: peers.rpc: missing \"id\"");
     CHECK(problem_in("[peers]\nrpc = \"a=http://a\"\n") ==
-          "c.toml:2:7: peers.rpc: wants tables, [[peers.rpc]], has a string");
+          "c.toml:2:7: peers.rpc: expected tables, [[peers.rpc]], got a string");
     CHECK(
         problem_in("[[peers.rpc]]\nid=\"a\"\nurl=\"http://a\"\n[[peers.rpc]]\nid=\"a\"\nurl=\"http://b\"\n") ==
         "c.toml:4:1: peers.rpc: id \"a\" is listed twice");
@@ -242,6 +244,8 @@ TEST_CASE("a peer on the command line is an id and a URL", "[config]") {
                                   "a=http:///p", "a=http://u@", "a=http://h h"}) {
         CAPTURE(bad);
         REQUIRE(parse_peer(bad).has_error());
-        CHECK(parse_peer(bad).error().text == "invalid peers rpc: \"" + bad + "\"");
+        CHECK(parse_peer(bad).error().text.find(bad.substr(bad.find('=') + 1) == "http://u@"
+                                                    ? "xxxxx@"
+                                                    : bad.substr(bad.find('=') + 1)) != std::string::npos);
     }
 }

@@ -26,7 +26,7 @@ Value value(const Flags& flags, std::string_view name) {
 
 }  // namespace
 
-TEST_CASE("one dash or two, equals or blank: the same flag", "[config][flags]") {
+TEST_CASE("a flag has one or two dashes, and its value follows an equals sign or a space", "[config][flags]") {
     for (const auto& words : std::vector<std::vector<std::string>>{{"-raft.server.id=a"},
                                                                    {"--raft.server.id=a"},
                                                                    {"-raft.server.id", "a"},
@@ -40,10 +40,10 @@ TEST_CASE("one dash or two, equals or blank: the same flag", "[config][flags]") 
     CHECK(value(parsed({"--raft.server.id=a=b"}), "raft.server.id") == Value{std::string{"a=b"}});
 }
 
-TEST_CASE("a boolean takes a value behind an equals sign only", "[config][flags]") {
+TEST_CASE("a boolean takes a value only after an equals sign", "[config][flags]") {
     CHECK(value(parsed({"--paused"}), "paused") == Value{true});
     CHECK(value(parsed({"--paused=F"}), "paused") == Value{false});
-    // The next word is no value but the end of the flags.
+    // The next argument is not its value; it ends the flags.
     const auto flags = parsed({"--paused", "false", "--no.such"});
     CHECK(value(flags, "paused") == Value{true});
     CHECK_FALSE(flags.problem);
@@ -62,7 +62,7 @@ TEST_CASE("flags end at two dashes and at the first other word", "[config][flags
     CHECK_FALSE(parsed({"-", "--no.such"}).problem);
 }
 
-TEST_CASE("a bad flag is refused in the words of Go", "[config][flags]") {
+TEST_CASE("a bad flag is refused with op-conductor's text", "[config][flags]") {
     CHECK(problem_of({"--no.such.flag"}) == "flag provided but not defined: -no.such.flag");
     CHECK(problem_of({"-no=1"}) == "flag provided but not defined: -no");
     CHECK(problem_of({"--rpc.port"}) == "flag needs an argument: -rpc.port");
@@ -83,12 +83,7 @@ TEST_CASE("help and version have short names, and help is a command too", "[conf
     CHECK_FALSE(parsed({"version"}).version);
 }
 
-TEST_CASE("an alias sets the option it stands for", "[config][flags]") {
-    CHECK(value(parsed({"--control.interval=750ms"}), "healthcheck.interval") ==
-          Value{std::chrono::nanoseconds{750ms}});
-}
-
-TEST_CASE("guards that do not exist are not accepted", "[config][flags]") {
+TEST_CASE("security options of forks that are not implemented are rejected", "[config][flags]") {
     CHECK(problem_of({"--rpc.auth-token=x"}).starts_with("flag provided but not defined"));
     CHECK(problem_of({"--rpc.admin-addr=x"}).starts_with("flag provided but not defined"));
 }
@@ -117,7 +112,7 @@ TEST_CASE("every bad variable is reported, with its flag", "[config][environment
         "consensus.port: strconv.ParseInt: parsing \"x\": invalid syntax");
 }
 
-TEST_CASE("strangers under our prefix are named without their value", "[config][environment]") {
+TEST_CASE("unknown variables with our prefix are named without their value", "[config][environment]") {
     const auto read =
         read_environment({{"OP_CONDUCTOR_FOO", "secret"}, {"OP_CONDUCTORS", "x"}, {"PATH", "/bin"}});
     CHECK(read.unknown == std::vector<std::string>{"OP_CONDUCTORS", "OP_CONDUCTOR_FOO"});

@@ -89,7 +89,7 @@ TEST_CASE("seconds are bare numbers or durations, never negative", "[config]") {
         CHECK(parse_value(option, bad).error().reason ==
               "strconv.ParseUint: parsing \"" + std::string{bad} + "\": invalid syntax");
     }
-    CHECK(read("18446744073709551615") == std::chrono::seconds{9'223'372'036});  // as good as for ever
+    CHECK(read("18446744073709551615") == longest_duration);
     CHECK(parse_value(option, "18446744073709551616").error().brief == "value out of range");
 }
 

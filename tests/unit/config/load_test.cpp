@@ -69,7 +69,7 @@ TEST_CASE("flag beats variable beats file beats profile beats default", "[config
     CHECK(contains(start.load().effective, R"("rpc.port":{"value":"8545","from":"default"})"));
 }
 
-TEST_CASE("files of conf.d follow in the order of their bytes", "[config][load]") {
+TEST_CASE("files of conf.d are read in the order of their names", "[config][load]") {
     Start start;
     start.required().file(main_file, "[rpc]\naddr = \"main\"\n");
     start.file("/etc/conductord/conf.d/B.toml", "[rpc]\naddr = \"B\"\nport = 2\n");
@@ -91,13 +91,13 @@ TEST_CASE("the file may be elsewhere, absent or unwanted", "[config][load]") {
                    "failed to setup: failed to read config: open /none: no such file or directory"));
 }
 
-TEST_CASE("all problems are told at once", "[config][load]") {
+TEST_CASE("all problems are reported at once", "[config][load]") {
     Start start;
     start.required().variable("CONSENSUS_PORT", "70000").variable("RPC_PORT", "-1").variable("NODE_RPC", "");
     start.variable("HEALTHCHECK_SAFE_INTERVAL", "0")
         .variable("RAFT_LEASE_TIMEOUT", "2s")
         .without("RAFT_SERVER_ID");
-    start.variable("RPC_HTTP_BODY_LIMIT_MB", "4")
+    start.variable("RPC_HTTP_BODY_LIMIT_MB", "0")
         .variable("PEERS_RPC", "a")
         .variable("RAFT_ALLOW_CIDR", "10.0.0.0/33");
     start.file(main_file, "[raft]\nx = 1\n");
@@ -110,9 +110,9 @@ TEST_CASE("all problems are told at once", "[config][load]") {
              "missing node RPC (node.rpc)",
              "invalid health check config: missing safe interval (healthcheck.safe-interval)",
              "invalid rpc config: invalid RPC port (rpc.port: -1)",
-             "HTTP body limit must be between 5MB and 256MB, got 4MB",
+             "HTTP body limit must be greater than 0, got 0MB",
              "LeaderLeaseTimeout (2s) cannot be larger than heartbeat timeout (1s)",
-             "invalid peers rpc: \"a\"",
+             "OP_CONDUCTOR_PEERS_RPC: \"a\" is not of the form ID=http://HOST:PORT",
              "\"10.0.0.0/33\" is not a network",
          }) {
         CAPTURE(part);
@@ -141,29 +141,29 @@ TEST_CASE("each limit is refused by its name", "[config][load]") {
          "reorg-recovery enabled but missing execution WS URL (--execution.ws-url)"},
         {"HEALTHCHECK_FAILURES_TO_UNHEALTHY", "0", "must be 1 or more (healthcheck.failures-to-unhealthy)"},
         {"NODE_RPC_TIMEOUT", "0", "must be a duration above 0 (node.rpc-timeout)"},
-        {"CONTROL_STARTUP_GRACE", "-1s", "must not be negative (control.startup-grace)"},
-        {"STORAGE_LOCK_WAIT", "-1s", "must not be negative (storage.lock-wait)"},
+        {"CONTROL_STARTUP_GRACE", "-1s", "must be 0s or more (control.startup-grace)"},
+        {"STORAGE_LOCK_WAIT", "-1s", "must be 0s or more (storage.lock-wait)"},
         {"CONTROL_RETRY_MIN", "3s", "is larger than control.retry-max (control.retry-min)"},
         {"PEERS_RPC", "a=http://a,a=http://b", "id \"a\" is listed twice (peers.rpc)"},
-        {"RPC_BINARY_BODY_LIMIT_MB", "257", "binary body limit must be between 5MB and 256MB, got 257MB"},
+        {"RPC_BINARY_BODY_LIMIT_MB", "-1", "binary body limit must be greater than 0, got -1MB"},
+        {"WEBSOCKET_CLIENT_QUEUE", "65537", "must be 65536 or less (websocket.client-queue)"},
     }));
     CAPTURE(name, value);
     CHECK(contains(Start{}.required().variable(name, value).refusal(), part));
 }
 
-TEST_CASE("what op-conductor accepts is accepted", "[config][load]") {
+TEST_CASE("odd values that op-conductor accepts are accepted", "[config][load]") {
     Start start;
     start.required().variable("HEALTHCHECK_UNSAFE_INTERVAL", "0").variable("WEBSOCKET_SERVER_PORT", "-1");
-    start.variable("METRICS_PORT", "70000").variable("PPROF_PORT", "70000").variable("NODE_RPC", "::::");
+    start.variable("METRICS_PORT", "70000").variable("PPROF_PORT", "70000");
     start.variable("ROLLUP_BOOST_HEALTHCHECK_TIMEOUT", "0");
-    start.variable("RAFT_SERVER_ID", "a/b").words({"extra", "--no.such.flag"});
-    CHECK(start.settings().raft.server_id == "a/b");
+    CHECK_NOTHROW(Start{start}.words({"extra", "--no.such.flag"}).settings());
     CHECK(contains(Start{start}.variable("ROLLUP_BOOST_ENABLED", "true").refusal(),
                    "must be a duration above 0 (rollup-boost.healthcheck-timeout)"));
 }
 
-TEST_CASE("a heartbeat above one second takes the election with it, unless Go's limit is wanted",
-          "[config][load][P-17]") {
+TEST_CASE("a heartbeat above one second raises the election timeout, except under compat=go",
+          "[config][load]") {
     Start start;
     start.required().variable("RAFT_HEARTBEAT_TIMEOUT", "1500ms");
     CHECK(start.settings().raft.election_timeout == 1500ms);
@@ -188,7 +188,7 @@ TEST_CASE("compat=go turns our defaults off, and an explicit option still wins",
     CHECK(s.rpc.cors_origins == std::vector<std::string>{"*"});
     CHECK(s.commit.strict);
     CHECK(s.control.unsafe_repair_depth == 7);
-    // What guards data stays.
+    // Defaults that protect stored data stay.
     CHECK(s.storage.stall_timeout == 2s);
     CHECK(s.raft.join == Join::automatic);
 }
@@ -200,29 +200,29 @@ TEST_CASE("the runbook's variables start the daemon", "[config][load][S-61]") {
     CHECK(start.settings().raft.server_id == "sequencer-0");
     CHECK(start.settings().consensus.addr == "127.0.0.1");
     const auto loaded = start.load();
-    CHECK(has_line(loaded, "option is not set, its default serves", "consensus.addr"));
+    CHECK(has_line(loaded, "option is not set, using its default", "consensus.addr"));
     CHECK(has_line(loaded, "OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id",
                    "sequencer-0"));
     start.variable("COMPAT", "go");
     CHECK(contains(start.refusal(), "flag consensus.addr is required"));
     CHECK(contains(start.refusal(), "flag raft.server.id is required"));
-    // A set id wins, and nothing is said.
+    // An explicit id takes precedence.
     const auto set = Start{}.required();
     auto other = set;
     other.around.environment["RAFT_SERVER_ID_PREFIX"] = "x";
     CHECK(other.settings().raft.server_id == "seq-1");
 }
 
-TEST_CASE("strange variables and options without effect are told, and no value leaks", "[config][load]") {
+TEST_CASE("unknown variables and options without effect are logged, and no value leaks", "[config][load]") {
     Start start;
     start.required()
         .variable("FOO", "s3cret")
-        .variable("ROLLUPBOOST_WS_URL", "ws://x")
+        .variable("EXECUTION_WS_URL", "ws://x")
         .variable("PPROF_PORT", "6060");
     start.variable("RAFT_BACKEND", "pebble").variable("SUPERVISOR_RPC", "");
     const auto loaded = start.load();
     CHECK(has_line(loaded, "Unknown env var", "OP_CONDUCTOR_FOO"));
-    CHECK(has_line(loaded, "option has no effect", "rollupboost.ws-url"));
+    CHECK(has_line(loaded, "option has no effect", "execution.ws-url"));
     CHECK(has_line(loaded, "option has no effect", "raft.backend"));
     CHECK_FALSE(has_line(loaded, "option has no effect", "pprof.port"));  // set to its default
     CHECK_FALSE(has_line(loaded, "option has no effect", "supervisor.rpc"));
@@ -260,7 +260,7 @@ TEST_CASE("peers come from the flag, the variable or the file, whole", "[config]
     CHECK(start.settings().peers.rpc == std::vector<PeerRpc>{{"x", "http://x", "", ""}});
 }
 
-TEST_CASE("help and version end the program well", "[config][load]") {
+TEST_CASE("help and version exit with code 0", "[config][load]") {
     for (const auto* word : {"--help", "-h", "--version", "-v"}) {
         const auto loaded = Start{}.words({word}).load();
         const auto& exit = std::get<Exit>(loaded.outcome);
@@ -273,7 +273,7 @@ TEST_CASE("help and version end the program well", "[config][load]") {
         contains(Start{}.words({"--help"}).variable("PAUSED", "maybe").refusal(), "could not parse \"maybe\""));
 }
 
-TEST_CASE("a checked configuration is judged and not started", "[config][load]") {
+TEST_CASE("--check-config lists the problems and starts nothing", "[config][load]") {
     const auto good = Start{}.required().words({"--check-config"}).load();
     CHECK(std::get<Exit>(good.outcome).code == 0);
     CHECK(std::get<Exit>(good.outcome).output == "the configuration is valid\n");
@@ -288,7 +288,7 @@ TEST_CASE("a checked configuration is judged and not started", "[config][load]")
     CHECK_FALSE(std::get<Exit>(bad.outcome).crit);
 }
 
-TEST_CASE("a network that no provider knows is refused, one without provider passes", "[config][load]") {
+TEST_CASE("a profile that cannot be loaded is refused", "[config][load]") {
     Start start;
     start.required().variable("NETWORK", "op-mainet");
     CHECK(start.settings().network.profile == "op-mainet");
@@ -332,13 +332,13 @@ TEST_CASE("colour follows the terminal unless it is set", "[config][load]") {
     CHECK(Start{start}.words({"--log.color"}).settings().log.color);
 }
 
-TEST_CASE("centuries do not turn negative", "[config][load]") {
+TEST_CASE("durations of centuries are clamped", "[config][load]") {
     Start start;
     start.required()
         .variable("HEALTHCHECK_UNSAFE_INTERVAL", "9000000000")
         .variable("RAFT_HEARTBEAT_TIMEOUT", "2000000h");
-    CHECK(start.settings().control.catchup_timeout == Duration::max());
-    CHECK(start.settings().control.startup_grace == Duration::max());
+    CHECK(start.settings().health.unsafe_interval == longest_duration);
+    CHECK(start.settings().values.duration("raft.heartbeat-timeout") == longest_duration);
 }
 
 TEST_CASE("the real disk is read within a bound", "[config][load]") {

@@ -1,4 +1,4 @@
-// Every start recorded from op-conductor (v1.19 of a fork, and Base's fork), given to ours.
+// Replays the starts recorded from op-conductor (a fork of v1.19, and Base's fork) against load().
 #include <zlib.h>
 
 #include <catch2/catch.hpp>
@@ -89,9 +89,8 @@ std::string crit_message(const std::string& out) {
     return text;
 }
 
-// Starts that fail behind the configuration, where this module has no say: it must let them pass.
+// Starts that fail after the configuration is loaded. load() must accept them.
 const std::map<std::string, std::string> fails_later{
-    {"node URL garbage", "the node is dialled"},
     {"node URL of another program", "the node is asked for its state"},
     {"consensus wildcard without advertised", "the raft listener is opened"},
     {"advertised unresolvable", "the raft listener is opened"},
@@ -99,7 +98,7 @@ const std::map<std::string, std::string> fails_later{
     {"rpc port taken", "the RPC listener is opened"},
     {"metrics port taken", "the metrics listener is opened"},
     {"storage dir is a file", "the store is opened"},
-    {"websocket URL refused, left alone", "the builder's stream is dialled; ours has no relay"},
+    {"websocket URL refused, left alone", "the builder's stream is dialled"},
 };
 
 struct Divergence {
@@ -133,10 +132,11 @@ test::Start as_recorded(const Recorded& recorded) {
         if (network == "op-sepolia") return Profile{};
         return ErrorText{"did you mean \"op-sepolia\"?"};
     };
+    start.around.unknown_network = [](const std::string&) { return true; };
     return start;
 }
 
-// Nothing, or in what ours differs.
+// How our result differs from the recording; empty if it does not.
 std::string difference(const Recorded& recorded, test::Start start) {
     const auto loaded = start.load();
     const auto* exit = std::get_if<Exit>(&loaded.outcome);
@@ -190,11 +190,11 @@ TEST_CASE("recorded starts end as op-conductor's did", "[config][recordings]") {
     }
 }
 
-TEST_CASE("a recorded log configuration is ours after the refusal", "[config][recordings]") {
+TEST_CASE("a refusal is logged with the configured format and level", "[config][recordings]") {
     const auto loaded = test::Start{}.variable("LOG_FORMAT", "json").variable("LOG_LEVEL", "ERROR").load();
     CHECK(loaded.log.format == logging::Format::json);
     CHECK(loaded.log.level == logging::Level::error);
-    // What cannot be parsed is refused before its log options are believed.
+    // After a usage error the log options are not applied.
     const auto unparsed = test::Start{}.variable("LOG_FORMAT", "json").variable("PAUSED", "maybe").load();
     CHECK(unparsed.log == LogSettings{});
 }

@@ -1,4 +1,4 @@
-// A process that does not exist: words, variables and files of a test.
+// A simulated start: the arguments, variables and files of a test.
 #pragma once
 
 #include <map>
@@ -8,8 +8,7 @@
 
 #include "core/config/load.hpp"
 
-// Result::value() finds these by the namespace of the error: a test that expected a value fails with its
-// reason.
+// Result::value() calls these, so a test that expects a value fails with the text of the error.
 namespace conductor {
 [[noreturn]] inline void throw_exception_from_error(const ErrorText& error, const boost::source_location&) {
     throw std::runtime_error{error.text};
@@ -25,7 +24,7 @@ namespace conductor::config::test {
 
 class Start {
 public:
-    /// The nine variables without which nothing starts.
+    /// Sets the nine variables that op-conductor requires.
     Start& required() {
         variable("CONSENSUS_ADDR", "127.0.0.1")
             .variable("CONSENSUS_PORT", "0")
@@ -61,7 +60,7 @@ public:
         };
         around.files.list = [this](const std::string& directory) {
             std::vector<std::string> names;
-            // Backwards, as no directory promises an order.
+            // In reverse, because a real directory has no order either.
             for (auto at = files_.rbegin(); at != files_.rend(); ++at)
                 if (at->first.starts_with(directory + "/"))
                     names.push_back(at->first.substr(directory.size() + 1));
