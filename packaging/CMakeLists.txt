@@ -1,18 +1,19 @@
-# What is installed, in components that are packages: daemon, plugins, ctl, compat; sdk/ has rules of its own. All below the
-# prefix: packaging/build, whose prefix is /usr, moves usr/etc to /etc. The daemon finds its plugins relative to itself.
+# Install rules. Each component is a package: daemon, plugins, ctl, compat; sdk/ has its own rules. Everything
+# is installed below the prefix, and packaging/build moves usr/etc to /etc. The daemon finds its plugins
+# relative to its executable.
 include(GNUInstallDirs)
 
 install(TARGETS conductord RUNTIME DESTINATION bin COMPONENT daemon)
 install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONENT daemon)
 install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemon)
+install(FILES systemd/10-conductord.conf DESTINATION lib/sysctl.d COMPONENT daemon)
 install(FILES man/conductord.8 DESTINATION share/man/man8 COMPONENT daemon)
 install(FILES etc/conductord.env DESTINATION etc/conductord COMPONENT daemon)
 install(FILES ../config/conductord.example.toml DESTINATION etc/conductord RENAME conductord.toml COMPONENT daemon)
 install(FILES ../config/conductord.example.toml dashboards/conductord.json dashboards/conductord.rules.yml
   DESTINATION share/doc/conductord/examples COMPONENT daemon)
-file(GLOB pages CONFIGURE_DEPENDS ../docs/*.md)
-install(FILES ../README.md ${pages}
-  DESTINATION share/doc/conductord COMPONENT daemon)
+install(FILES ../README.md DESTINATION share/doc/conductord COMPONENT daemon)
+install(DIRECTORY ../docs/ DESTINATION share/doc/conductord COMPONENT daemon)
 
 # Each folder of plugins/ holds one library.
 get_property(folders DIRECTORY ${PROJECT_SOURCE_DIR}/plugins PROPERTY SUBDIRECTORIES)
@@ -29,9 +30,12 @@ foreach(folder IN LISTS folders)
 endforeach()
 
 install(TARGETS conductorctl RUNTIME DESTINATION bin COMPONENT ctl)
-install(FILES man/conductorctl.1 DESTINATION share/man/man1 COMPONENT ctl)
+install(DIRECTORY man/ DESTINATION share/man/man1 COMPONENT ctl FILES_MATCHING PATTERN "conductorctl*.1")
+install(FILES completions/conductorctl.bash DESTINATION share/bash-completion/completions RENAME conductorctl COMPONENT ctl)
+install(FILES completions/conductorctl.fish DESTINATION share/fish/vendor_completions.d COMPONENT ctl)
+install(FILES completions/_conductorctl DESTINATION share/zsh/site-functions COMPONENT ctl)
 
-# The name under which unit files and scripts of op-conductor start it.
+# A link for units and scripts that start op-conductor.
 install(CODE [[
   set(bin "$ENV{DESTDIR}${CMAKE_INSTALL_PREFIX}/bin")
   file(MAKE_DIRECTORY "${bin}")

@@ -1,4 +1,4 @@
-# What the tests of the packages share: a bare root, a node that is simulated outside of it, the runbook's variables.
+# Shared by the package tests: a minimal root directory, a simulated node outside it, the runbook's variables.
 # shellcheck shell=bash
 
 root=$(cd "$(dirname "${BASH_SOURCE[0]}")/../.." && pwd)
@@ -19,9 +19,9 @@ finish() {
 }
 trap finish EXIT
 
-[ "$(id -u)" = 0 ] || die "a root directory is made and entered here: run it as root"
+[ "$(id -u)" = 0 ] || die "this test uses chroot: run it as root"
 
-# Ports that nobody else on this machine is likely to use, below those that connections are given; one after another they are the test's.
+# Six consecutive ports below the ephemeral range, derived from the process id.
 base=$((20000 + $$ % 2000 * 6))
 cl=$base el=$((base + 1)) control=$((base + 2)) rpc=$((base + 3)) raft=$((base + 4)) metrics=$((base + 5))
 
@@ -30,12 +30,12 @@ ask() {  # method [params [port]]
     -d "{\"jsonrpc\":\"2.0\",\"id\":1,\"method\":\"$1\",\"params\":${2:-[]}}" "http://127.0.0.1:${3:-$rpc}"
 }
 
-eventually() {  # seconds words…: whether the words succeed in that time
+eventually() {  # seconds command…: retries the command until it succeeds
   local until=$((SECONDS + $1)); shift
   until "$@" >/dev/null 2>&1; do [ $SECONDS -lt $until ] || return 1; sleep 0.2; done
 }
 
-# A copy, made at the beginning: a build that goes on beside this test may be writing it just now.
+# Copy it first: a parallel build may be rewriting the file.
 take_simnode() {
   cp "$root/build/release/bin/simnode" "$simnode" && { "$simnode" --no-such-option 2>&1 || true; } | grep -q '^simnode \['
 }
