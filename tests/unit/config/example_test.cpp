@@ -39,7 +39,7 @@ TEST_CASE("the example as it is installed changes nothing", "[config][example]")
     CHECK(file.peers.empty());
 }
 
-TEST_CASE("every option stands in the example with its default", "[config][example]") {
+TEST_CASE("every option is in the example with its default", "[config][example]") {
     FileContents file;
     read_file(file, text(true), "example");
     CHECK(file.problems == std::vector<std::string>{});
@@ -51,28 +51,13 @@ TEST_CASE("every option stands in the example with its default", "[config][examp
 
     const Resolved defaults{false};
     for (const auto& option : options()) {
-        if (!option.in_file || option.name == "peers.rpc") continue;
+        if (!option.in_file || !option.alias_of.empty() || option.name == "peers.rpc") continue;
         CAPTURE(option.name);
-        const FileOption* shown = nullptr;
+        const Assignment* shown = nullptr;
         for (const auto& item : file.options)
             if (item.option == &option) shown = &item;
         REQUIRE(shown != nullptr);
         const bool has_default = option.need != Need::required && option.name != "pprof.type";
         if (has_default) CHECK(shown->value == defaults.value(option.name));
-    }
-}
-
-TEST_CASE("above every sample stands its unit and why that default", "[config][example]") {
-    const auto lines = example_lines();
-    bool in_options = true;
-    for (std::size_t i = 0; i < lines.size(); ++i) {
-        if (lines[i].starts_with("# ---- Tables")) in_options = false;
-        if (!in_options || !is_sample(lines[i])) continue;
-        std::string comment;
-        for (auto at = i; at > 0 && lines[at - 1].starts_with("# "); --at)
-            comment = lines[at - 1].substr(1) + comment;
-        CAPTURE(lines[i], comment);
-        CHECK(comment.find("Unit: ") != std::string::npos);
-        CHECK(comment.find("Default: ") != std::string::npos);
     }
 }

@@ -1,19 +1,25 @@
-// Files that packages carry and that must follow the table of options: the environment file and the manual
-// page. With CONDUCTOR_REWRITE=1 in the environment the test writes them anew instead of failing.
+// Generates the parts of the env template, the example file, the man page and docs/options.md that list the
+// options, from the option table and config/option-notes.txt. A test fails if its file differs. With
+// CONDUCTOR_REWRITE=1 in the environment it rewrites the file instead.
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <fstream>
 #include <iterator>
+#include <map>
 
+#include "core/base/text.hpp"
+#include "core/config/help.hpp"
+#include "core/config/local_daemon.hpp"
 #include "core/config/options.hpp"
 #include "tests/support/checkout.hpp"
+#include "tests/unit/config/support.hpp"
 
 using namespace conductor::config;
 
 namespace {
 
 std::string path_of(const std::string& file) {
-    return conductor::checkout::sources() + "/packaging/" + file;
+    return conductor::checkout::sources() + "/" + file;
 }
 
 std::string shipped(const std::string& file) {
@@ -30,45 +36,126 @@ std::string with(std::string text, const std::string& between, const std::string
     return text.replace(begin + between.size(), end - begin - between.size(), new_text);
 }
 
-void judge(const std::string& file, const std::string& as_it_should_be) {
+void check_file(const std::string& file, const std::string& expected) {
     const auto now = shipped(file);
-    if (std::getenv("CONDUCTOR_REWRITE") != nullptr && now != as_it_should_be)
-        std::ofstream{path_of(file)} << as_it_should_be;
-    INFO("packaging/" << file << " is behind the options; CONDUCTOR_REWRITE=1 with this test writes it anew");
-    CHECK(shipped(file) == as_it_should_be);
+    if (std::getenv("CONDUCTOR_REWRITE") != nullptr && now != expected)
+        std::ofstream{path_of(file)} << expected;
+    INFO(file << " is out of date; run this test with CONDUCTOR_REWRITE=1");
+    CHECK(shipped(file) == expected);
 }
 
-/// `text` in lines of at most 100 columns, each behind `start`.
-std::string wrapped(const std::string& text, const std::string& start) {
-    std::string out;
-    std::string line;
-    const auto flush = [&] {
-        out += start + line + "\n";
-        line.clear();
-    };
-    std::string word;
-    for (const char c : text + " ") {
-        if (c != ' ' && c != '\n') {
-            word += c;
-            continue;
-        }
-        if (!line.empty() && line.size() + 1 + word.size() > 100) flush();
-        line += (line.empty() || word.empty() ? "" : " ") + word;
-        word.clear();
-    }
-    if (!line.empty()) flush();
+/// Option name → note.
+std::map<std::string, std::string, std::less<>> option_notes() {
+    std::map<std::string, std::string, std::less<>> out;
+    std::ifstream in{path_of("config/option-notes.txt")};
+    for (std::string line; std::getline(in, line);)
+        if (!line.starts_with('#')) out[line.substr(0, line.find(':'))] = line.substr(line.find(':') + 1);
+    return out;
+}
+
+std::string type_name(const Option& option) {
+    static const std::map<Type, std::string> names{{Type::text, "text"},
+                                                   {Type::boolean, "true or false"},
+                                                   {Type::integer, "number"},
+                                                   {Type::count, "number"},
+                                                   {Type::duration, "duration"},
+                                                   {Type::duration_or_auto, "duration or auto"},
+                                                   {Type::seconds, "seconds or duration"},
+                                                   {Type::size, "size"},
+                                                   {Type::list, "list"}};
+    if (option.type == Type::choice) return conductor::text::join(conductor::text::split(option.choices, ' '));
+    auto out = option.unit.empty() ? names.at(option.type) : std::string{option.unit};
+    if (option.positive) out += " above 0";
+    if (!option.least.empty()) out.append(", at least ").append(option.least);
+    if (!option.most.empty()) out.append(", at most ").append(option.most);
+    return out;
+}
+
+std::string description(const Option& option) {
+    static const auto notes = option_notes();
+    auto out = conductor::text::join(conductor::text::split(option.help, '\n'), " ");
+    if (!out.ends_with('.')) out += '.';
+    if (const auto note = notes.find(option.name); note != notes.end()) out += note->second;
+    if (option.go_fallback) out += " Default under compat=go: " + std::string{*option.go_fallback} + ".";
+    if (!option.inert.empty()) out += " No effect: " + std::string{option.inert} + ".";
     return out;
 }
 
 std::string help_of(const Option& option) {
-    std::string out{option.help};
-    if (!out.empty() && !out.ends_with('.')) out += '.';
-    if (!option.unit.empty()) out += " Unit: " + std::string{option.unit} + ".";
-    if (option.type == Type::choice) out += " One of: " + std::string{option.choices} + ".";
-    if (option.need == Need::required) out += " Must be set.";
-    if (option.go_fallback) out += " Under compat=go: " + std::string{*option.go_fallback} + ".";
-    if (!option.inert.empty()) out += " No effect: " + std::string{option.inert} + ".";
+    const bool obvious = option.type == Type::text || option.type == Type::boolean;
+    return description(option) + (obvious ? "" : " Value: " + type_name(option) + ".") +
+           (option.need == Need::required ? " Required." : "");
+}
+
+std::string toml_sample(const Option& option) {
+    static const std::map<std::string_view, std::string> without_default{
+        {"execution.rpc", "http://127.0.0.1:8545"},
+        {"node.rpc", "http://127.0.0.1:9545"},
+        {"healthcheck.interval", "1"},
+        {"healthcheck.min-peer-count", "1"},
+        {"healthcheck.unsafe-interval", "12"},
+        {"pprof.type", "cpu"},
+        {"raft.server.id", "seq-1"},
+        {"raft.storage.dir", "/var/lib/conductord"}};
+    auto sample =
+        without_default.contains(option.name) ? without_default.at(option.name) : std::string{option.fallback};
+    if (option.type == Type::list)
+        return sample.empty()
+                   ? "[]"
+                   : "[\"" + conductor::text::join(conductor::text::split(sample, ','), "\", \"") + "\"]";
+    for (const auto bare : {Type::boolean, Type::integer, Type::count, Type::seconds})
+        if (option.type == bare) return sample;
+    return '"' + sample + '"';
+}
+
+/// The options by the TOML table that they belong to; "" is the top level.
+std::map<std::string, std::vector<Option>> by_table() {
+    std::map<std::string, std::vector<Option>> out;
+    for (const auto& option : options()) {
+        const auto key = option.in_file ? file_key_of(option) : std::string{option.name};
+        out[key.find('.') == std::string::npos ? "" : key.substr(0, key.find('.'))].push_back(option);
+    }
     return out;
+}
+
+std::string example_file() {
+    std::string out = "\n";
+    for (const auto& [table, members] : by_table()) {
+        if (!table.empty()) out += "[" + table + "]\n";
+        for (const auto& option : members) {
+            if (!option.in_file || !option.alias_of.empty() || option.name == "peers.rpc") continue;
+            const auto key = file_key_of(option);
+            out += wrapped(help_of(option), "# ", 110) + "#" + key.substr(key.find('.') + 1) + " = " +
+                   toml_sample(option) + "\n\n";
+        }
+    }
+    return out;
+}
+
+std::string reference_row(const Option& option) {
+    std::string fallback =
+        "`" + conductor::text::join(conductor::text::split(option.fallback, ','), "`, `") + "`";
+    if (option.fallback.empty() || !option.alias_of.empty()) fallback = "–";
+    if (option.need == Need::required) fallback = "required";
+    std::string names = "`--" + std::string{option.name} + "`";
+    if (option.has_variable) names += "<br>`" + variable_of(option) + "`";
+    std::string meaning;
+    for (const char c : description(option)) meaning.append(c == '*' ? "\\" : "").push_back(c);
+    if (!option.in_file)
+        meaning += " Not a TOML key.";
+    else if (file_key_of(option) != option.name)
+        meaning += " TOML key: `" + file_key_of(option) + "`.";
+    return "| " + names + " | " + type_name(option) + " | " + fallback + " | " + meaning + " |\n";
+}
+
+std::string reference_page() {
+    std::string out;
+    for (const auto& [table, members] : by_table()) {
+        out += "\n### " + (table.empty() ? "General" : table) + "\n\n";
+        out += "| Flag and variable | Value | Default | Meaning |\n|---|---|---|---|\n";
+        for (const auto& option : members) out += reference_row(option);
+    }
+    return out + "\n";
 }
 
 std::string environment() {
@@ -76,13 +163,13 @@ std::string environment() {
     for (const auto& option : options()) {
         if (variable_of(option).empty()) continue;
         const bool shown = option.need != Need::required;
-        out += "\n" + wrapped(help_of(option), "# ") + "#" + variable_of(option) + "=" +
+        out += "\n" + wrapped(help_of(option), "# ", 110) + "#" + variable_of(option) + "=" +
                (shown ? std::string{option.fallback} : "") + "\n";
     }
     return out;
 }
 
-/// roff takes a backslash, and a dot or quote at the beginning of a line, for its own; a hyphen for a break.
+/// Escapes backslashes, hyphens, and a dot or quote at the start of a line.
 std::string roff(const std::string& text) {
     std::string out;
     bool begins = true;
@@ -104,7 +191,7 @@ std::string manual() {
     for (const auto& option : options()) {
         out += ".TP\n\\fB\\-\\-" + roff(std::string{option.name}) + "\\fR" +
                (option.type == Type::boolean ? "" : " \\fIvalue\\fR") + "\n";
-        out += roff(wrapped(help_of(option), ""));
+        out += roff(wrapped(help_of(option), "", 100));
         if (option.need != Need::required && !option.fallback.empty())
             out += ".br\nDefault: \\fB" + roff(std::string{option.fallback}) + "\\fR.\n";
         if (const auto variable = variable_of(option); !variable.empty())
@@ -116,9 +203,10 @@ std::string manual() {
 }  // namespace
 
 TEST_CASE("the environment file names every variable with its default and sets none", "[config][packaging]") {
-    const auto file = shipped("etc/conductord.env");
-    judge("etc/conductord.env", file.substr(0, file.find("# ---- All\n")) + "# ---- All\n" + environment());
-    std::ifstream in{path_of("etc/conductord.env")};
+    const auto file = shipped("packaging/etc/conductord.env");
+    check_file("packaging/etc/conductord.env",
+               file.substr(0, file.find("# ---- All\n")) + "# ---- All\n" + environment());
+    std::ifstream in{path_of("packaging/etc/conductord.env")};
     for (std::string line; std::getline(in, line);) {
         CAPTURE(line);
         CHECK((line.empty() || line.starts_with('#')));
@@ -126,6 +214,38 @@ TEST_CASE("the environment file names every variable with its default and sets n
 }
 
 TEST_CASE("the manual page of the daemon has every flag", "[config][packaging]") {
-    const auto page = shipped("man/conductord.8");
-    judge("man/conductord.8", with(page, ".\\\" options begin\n", ".\\\" options end\n", manual()));
+    const auto page = shipped("packaging/man/conductord.8");
+    check_file("packaging/man/conductord.8",
+               with(page, ".\\\" options begin\n", ".\\\" options end\n", manual()));
+}
+
+TEST_CASE("the example file and the reference page list every option", "[config][packaging]") {
+    const std::string example = "config/conductord.example.toml";
+    check_file(example, with(shipped(example), "# ---- Options\n", "# ---- Tables", example_file()));
+    const std::string page = "docs/options.md";
+    check_file(page, with(shipped(page), "<!-- options begin -->\n", "<!-- options end -->", reference_page()));
+    for (const auto& note : option_notes()) {
+        CAPTURE(note.first);
+        CHECK(find_option(note.first) != nullptr);
+    }
+}
+
+TEST_CASE("the first block of the env template starts a reachable member that is not paused",
+          "[config][packaging]") {
+    const auto file = shipped("packaging/etc/conductord.env");
+    const auto block = file.substr(0, file.find("# ---- All\n"));
+    test::Start start;
+    for (const auto line : conductor::text::split(block, '\n'))
+        if (line.starts_with("#OP_")) start.around.environment.merge(parse_environment_file(line.substr(1)));
+    const auto values = start.settings().values;
+    CHECK_FALSE(values.flag("paused"));
+    CHECK_FALSE(values.flag("raft.bootstrap"));
+    CHECK(values.text("rpc.addr") == "0.0.0.0");
+    CHECK(values.given("consensus.advertised"));
+}
+
+TEST_CASE("the unit allows setpriority and /proc/stat", "[config][packaging]") {
+    const auto unit = shipped("packaging/systemd/conductord.service");
+    CHECK(unit.substr(unit.rfind("\nSystemCallFilter=")).starts_with("\nSystemCallFilter=setpriority\n"));
+    CHECK(unit.find("\nProcSubset=") == std::string::npos);
 }
