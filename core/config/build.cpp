@@ -8,8 +8,6 @@
 namespace conductor::config {
 namespace {
 
-using namespace std::chrono_literals;
-
 std::uint16_t port(const Resolved& values, std::string_view name) {
     return static_cast<std::uint16_t>(std::clamp<std::int64_t>(values.integer(name), 0, 65535));
 }
@@ -23,27 +21,18 @@ std::size_t megabytes(const Resolved& values, std::string_view name) {
     return static_cast<std::size_t>(std::min(values.integer(name), largest_body_mb)) * 1024 * 1024;
 }
 
-Duration or_auto(const Resolved& values, std::string_view name, Duration automatic) {
-    return values.is_auto(name) ? automatic : values.duration(name);
-}
-
 RaftSettings raft(const Resolved& v) {
     RaftSettings out;
     out.server_id = v.text("raft.server.id");
     out.storage_dir = v.text("raft.storage.dir");
     out.bootstrap = v.flag("raft.bootstrap");
-    out.snapshot_interval = v.duration("raft.snapshot-interval");
-    out.snapshot_threshold = v.count("raft.snapshot-threshold");
-    out.trailing_logs = v.count("raft.trailing-logs");
     out.heartbeat_timeout = v.duration("raft.heartbeat-timeout");
     out.lease_timeout = v.duration("raft.lease-timeout");
     out.election_timeout = election_timeout_of(v);
     out.transfer_timeout = v.duration("raft.transfer-timeout");
-    out.apply_timeout = v.duration("raft.apply-timeout");
     out.round_robin_transfer = v.flag("raft.round-robin-leader-transfer");
     out.join = v.text("raft.join") == "new" ? Join::fresh : Join::automatic;
     out.fast_failover = v.flag("raft.fast-failover");
-    out.empty_snapshots = v.flag("raft.empty-snapshots");
     out.max_message_size = v.count("raft.max-message-size");
     out.allow_cidr = v.list("raft.allow-cidr");
     return out;
@@ -69,7 +58,6 @@ HealthSettings health(const Resolved& v) {
     out.rollup_boost_next_enabled = v.flag("rollup-boost.next-enabled");
     out.rollup_boost_next_url = v.text("rollup-boost.next-healthcheck-url");
     out.rollup_boost_timeout = v.duration("rollup-boost.healthcheck-timeout");
-    out.rollup_boost_hold_partial = v.flag("rollup-boost.hold-partial");
     out.rollup_boost_partial_limit = v.count("healthcheck.rollup-boost-partial-healthiness-tolerance-limit");
     out.rollup_boost_partial_interval =
         v.duration("healthcheck.rollup-boost-partial-healthiness-tolerance-interval-seconds");
@@ -77,20 +65,9 @@ HealthSettings health(const Resolved& v) {
 }
 
 ControlSettings control(const Resolved& v) {
-    const auto time_limit = 3 * v.duration("healthcheck.unsafe-interval");
     ControlSettings out;
     out.paused = v.flag("paused");
     out.paused_persist = v.flag("paused.persist");
-    out.paused_yield_leadership = v.flag("paused.yield-leadership");
-    out.shutdown_transfer_leadership = v.flag("shutdown.transfer-leadership");
-    out.fencing = v.flag("control.warn-active-sequencer");
-    out.retry_min = v.duration("control.retry-min");
-    out.retry_max = v.duration("control.retry-max");
-    out.startup_grace = or_auto(v, "control.startup-grace", 2 * election_timeout_of(v) + 1s);
-    out.catchup_timeout = or_auto(v, "control.catchup-timeout", time_limit);
-    out.recovery_grace = or_auto(v, "control.recovery-grace", std::max<Duration>(30s, time_limit));
-    out.stop_soft_timeout = v.duration("control.stop-soft-timeout");
-    out.unsafe_repair_depth = v.count("unsafe-repair-depth");
     const auto& mode = v.text("sequencer.start-mode");
     out.start_mode = mode == "hash-param"      ? StartMode::hash_param
                      : mode == "parameterless" ? StartMode::parameterless
@@ -116,7 +93,6 @@ RpcSettings rpc(const Resolved& v) {
     out.status_page = v.flag("rpc.status-page");
     out.json_body_limit = megabytes(v, "rpc.http-body-limit-mb");
     out.binary_body_limit = megabytes(v, "rpc.binary-body-limit-mb");
-    out.cors_origins = v.list("rpc.cors-origins");
     out.proxy_methods = v.list("proxy.methods");
     return out;
 }
@@ -208,8 +184,8 @@ Settings build(const Resolved& v, const FileContents& file, const LogSettings& l
     out.consensus = {listen_host(v, "consensus.addr"), port(v, "consensus.port"),
                      v.text("consensus.advertised")};
     out.raft = raft(v);
-    out.storage = {v.duration("storage.lock-wait"), v.duration("storage.stall-timeout"),
-                   v.count("storage.retain-bytes"), v.flag("storage.give-up-unreadable")};
+    out.storage = {v.duration("storage.lock-wait"), v.count("storage.retain-bytes"),
+                   v.flag("storage.give-up-unreadable")};
     out.node = {v.text("node.rpc"), v.duration("node.rpc-timeout")};
     out.execution = {v.text("execution.rpc"), v.duration("execution.rpc-timeout")};
     out.health = health(v);

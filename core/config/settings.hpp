@@ -37,25 +37,19 @@ struct RaftSettings {
     std::string server_id;
     std::string storage_dir;  ///< data goes to `<storage_dir>/<server_id>/`
     bool bootstrap{false};
-    Duration snapshot_interval{};
-    std::uint64_t snapshot_threshold{0};  ///< entries
-    std::uint64_t trailing_logs{0};       ///< entries
     Duration heartbeat_timeout{};
     Duration lease_timeout{};
     Duration election_timeout{};
     Duration transfer_timeout{};
-    Duration apply_timeout{};
     bool round_robin_transfer{false};
     Join join{Join::automatic};
     bool fast_failover{true};
-    bool empty_snapshots{false};
     std::uint64_t max_message_size{0};    ///< bytes; more than any body of a commit
     std::vector<std::string> allow_cidr;  ///< valid networks; empty: all
 };
 
 struct StorageSettings {
     Duration lock_wait{};
-    Duration stall_timeout{};
     std::uint64_t retain_bytes{0};
     bool give_up_unreadable{false};
 };
@@ -84,7 +78,6 @@ struct HealthSettings {
     bool rollup_boost_next_enabled{false};
     std::string rollup_boost_next_url;
     Duration rollup_boost_timeout{};
-    bool rollup_boost_hold_partial{true};
     std::uint64_t rollup_boost_partial_limit{0};
     Duration rollup_boost_partial_interval{};
 };
@@ -92,16 +85,6 @@ struct HealthSettings {
 struct ControlSettings {
     bool paused{false};
     bool paused_persist{false};
-    bool paused_yield_leadership{true};
-    bool shutdown_transfer_leadership{true};
-    bool fencing{true};
-    Duration retry_min{};
-    Duration retry_max{};
-    Duration startup_grace{};
-    Duration catchup_timeout{};  ///< 0: waits for ever
-    Duration recovery_grace{};
-    Duration stop_soft_timeout{};
-    std::uint64_t unsafe_repair_depth{0};  ///< payloads
     StartMode start_mode{StartMode::automatic};
 };
 
@@ -121,7 +104,6 @@ struct RpcSettings {
     bool status_page{true};
     std::size_t json_body_limit{0};    ///< bytes
     std::size_t binary_body_limit{0};  ///< bytes
-    std::vector<std::string> cors_origins;
     std::vector<std::string> proxy_methods;
 };
 

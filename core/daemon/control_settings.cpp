@@ -1,63 +1,50 @@
 #include "core/daemon/control_settings.hpp"
 
 #include <algorithm>
-#include <charconv>
-#include <optional>
 #include <utility>
+
+#include "core/base/text.hpp"
 
 namespace conductor::daemon {
 
 using namespace std::chrono_literals;
 
-namespace {
-
-// A sum of a moment and a span must still be a moment.
-Duration at_most_a_century(Duration span) {
-    return std::min<Duration>(span, 24h * 365 * 100);
-}
-
-std::optional<Duration> block_time(const ChainFacts& chain) {
-    const auto said = chain.find("block_time_s");
-    if (said == chain.end()) return std::nullopt;
-    std::uint32_t seconds = 0;
-    const auto* const end = said->second.data() + said->second.size();
-    const auto [stopped, error] = std::from_chars(said->second.data(), end, seconds);
-    if (error != std::errc{} || stopped != end || seconds == 0) return std::nullopt;
-    return std::chrono::seconds{seconds};
-}
-
-}  // namespace
-
 control::PolicySettings policy_settings(const config::Settings& settings, std::uint64_t seed,
                                         const ChainFacts& chain) {
     control::PolicySettings out;
-    // First, so that an option that was set has the last word.
+    // Apply op-conductor's rules first, so that the options below override them.
     if (settings.compat_go) control::turn_to_go(out);
-    const auto& control = settings.control;
+    const auto& values = settings.values;
+    const auto or_auto = [&](std::string_view name, Duration automatic) {
+        return values.is_auto(name) ? automatic : values.duration(name);
+    };
+    const auto lag_limit = 3 * settings.health.unsafe_interval;
     out.self = ServerId{settings.raft.server_id};
-    out.paused = control.paused;
+    out.paused = settings.control.paused;
     out.ready = false;
-    out.rules.hold_partial = settings.health.rollup_boost_hold_partial;
-    out.rules.startup_grace_span = at_most_a_century(control.startup_grace);
-    out.rules.recovery_grace = at_most_a_century(control.recovery_grace);
+    out.rules.hold_partial = values.flag("rollup-boost.hold-partial");
+    out.rules.startup_grace_span = or_auto("control.startup-grace", 2 * settings.raft.election_timeout + 1s);
+    out.rules.recovery_grace = or_auto("control.recovery-grace", std::max<Duration>(30s, lag_limit));
     out.rules.recovery_settle = 3 * settings.health.interval;
-    if (const auto time = block_time(chain)) out.rules.progress_span = 5 * *time;  // P-3
-    out.start.depth = control.unsafe_repair_depth;
-    // Go repairs a gap of one and nothing else; whoever asks for more has chosen the ladder.
-    out.start.repairs = out.start.repairs || control.unsafe_repair_depth > 1;
-    // 0 waits for ever.
-    out.start.catchup_timeout = at_most_a_century(
-        control.catchup_timeout > Duration::zero() ? control.catchup_timeout : Duration::max());
-    out.backoff.min = control.retry_min;
-    out.backoff.max = control.retry_max;
+    if (const auto fact = chain.find("block_time_s"); fact != chain.end()) {
+        const std::chrono::seconds block_time{text::to_integer<std::uint16_t>(fact->second).value_or(0)};
+        if (block_time > 0s) out.rules.progress_span = 5 * block_time;
+    }
+    out.start.depth = values.count("unsafe-repair-depth");
+    // op-conductor repairs only a gap of one block. A greater depth enables our repairs under compat=go too.
+    out.start.repairs = out.start.repairs || values.count("unsafe-repair-depth") > 1;
+    const auto catchup = or_auto("control.catchup-timeout", lag_limit);
+    out.start.catchup_timeout = catchup > 0s ? catchup : config::longest_duration;  // 0: no limit
+    out.backoff.min = values.duration("control.retry-min");
+    out.backoff.max = values.duration("control.retry-max");
     out.backoff.seed = seed;
-    out.yield_when_idle = control.paused_yield_leadership;
-    out.transfer_at_shutdown = control.shutdown_transfer_leadership;
-    out.fencing = control.fencing;
-    out.stop_soft_timeout = control.stop_soft_timeout;
+    out.yield_when_idle = values.flag("paused.yield-leadership");
+    out.transfer_at_shutdown = values.flag("shutdown.transfer-leadership");
+    out.fencing = values.flag("control.warn-active-sequencer");
+    out.stop_soft_timeout = values.duration("control.stop-soft-timeout");
     out.node_limit = settings.node.timeout;
     out.refresh_limit = std::min(out.refresh_limit, settings.node.timeout);
-    out.confirm_limit = settings.raft.apply_timeout;
+    out.confirm_limit = values.duration("raft.apply-timeout");
     out.transfer_limit = settings.raft.transfer_timeout;
     return out;
 }
@@ -66,7 +53,7 @@ control::HealthSchedulerSettings health_scheduler_settings(const config::Setting
                                                            std::vector<control::CheckPlan> plans) {
     control::HealthSchedulerSettings out;
     out.beat = settings.health.interval;
-    out.wall_tolerance = at_most_a_century(std::max<Duration>(settings.health.unsafe_interval, 1s));
+    out.wall_tolerance = std::max<Duration>(settings.health.unsafe_interval, 1s);
     out.checks = std::move(plans);
     return out;
 }

@@ -1,4 +1,4 @@
-// What the settings mean to the control loop. Pure.
+// Builds the settings of the control loop from the configuration. Pure.
 #pragma once
 
 #include "core/config/settings.hpp"
@@ -8,7 +8,7 @@
 
 namespace conductor::daemon {
 
-/// `ready` is false: the probe of the node comes first. `chain`: as far as it is known.
+/// `ready` is false until the node has been probed. `chain` may be empty.
 [[nodiscard]] control::PolicySettings policy_settings(const config::Settings& settings, std::uint64_t seed,
                                                       const ChainFacts& chain = {});
 [[nodiscard]] control::HealthSchedulerSettings health_scheduler_settings(const config::Settings& settings,

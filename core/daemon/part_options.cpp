@@ -24,16 +24,16 @@ raft_node::Options raft_node_options(const config::Settings& settings, const std
     raft.heartbeat_timeout = settings.raft.heartbeat_timeout;
     raft.election_timeout = settings.raft.election_timeout;
     raft.lease_timeout = settings.raft.lease_timeout;
-    raft.snapshot_interval = settings.raft.snapshot_interval;
-    raft.snapshot_threshold = settings.raft.snapshot_threshold;
-    raft.trailing_logs = settings.raft.trailing_logs;
+    raft.snapshot_interval = settings.values.duration("raft.snapshot-interval");
+    raft.snapshot_threshold = settings.values.count("raft.snapshot-threshold");
+    raft.trailing_logs = settings.values.count("raft.trailing-logs");
     raft.retain_bytes = settings.storage.retain_bytes;
-    raft.empty_snapshots = settings.raft.empty_snapshots;
+    raft.empty_snapshots = settings.values.flag("raft.empty-snapshots");
     raft.give_up_unreadable = settings.storage.give_up_unreadable;
     raft.add_voter_at_once = settings.compat_go;
     raft.seed = std::random_device{}();
-    options.stall_timeout =
-        std::chrono::duration_cast<std::chrono::milliseconds>(settings.storage.stall_timeout);
+    options.stall_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
+        settings.values.duration("storage.stall-timeout"));
     options.refuse_siblings = !settings.commit.go_on_sibling;
     return options;
 }
@@ -41,7 +41,7 @@ raft_node::Options raft_node_options(const config::Settings& settings, const std
 raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft) {
     raft_node::RaftLinks::Options options;
     auto allowed = transport::AllowList::parse(raft.allow_cidr);
-    CONDUCTOR_CHECK(allowed.has_value());  // the settings were judged
+    CONDUCTOR_CHECK(allowed.has_value());  // validate() has checked the networks
     options.inbound.allowed = std::move(*allowed);
     options.inbound.max_message_bytes = raft.max_message_size;
     options.fast_failover = raft.fast_failover;
@@ -60,7 +60,7 @@ rpc::RouteOptions route_options(const config::Settings& settings, const std::str
     options.version = version;
     options.json_body_limit = settings.rpc.json_body_limit;
     options.binary_body_limit = settings.rpc.binary_body_limit;
-    options.cors_origins = settings.rpc.cors_origins;
+    options.cors_origins = settings.values.list("rpc.cors-origins");
     return options;
 }
 

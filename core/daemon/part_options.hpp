@@ -1,4 +1,4 @@
-// What the settings mean to the parts that the daemon is composed of. Pure but for the seed of elections.
+// Builds the options of the Raft node, the store and the servers from the configuration.
 #pragma once
 
 #include <string>
@@ -13,16 +13,16 @@
 
 namespace conductor::daemon {
 
-/// `header` is the address in all our messages.
+/// `header` is this member's address in the header of Raft messages.
 [[nodiscard]] raft_node::Options raft_node_options(const config::Settings& settings, const std::string& header);
 [[nodiscard]] raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft);
 [[nodiscard]] storage::StoreOptions store_options(const config::Settings& settings);
 [[nodiscard]] rpc::RouteOptions route_options(const config::Settings& settings, const std::string& version);
-/// The own nodes, `http` or `https`. For https the `ca` of `[endpoints.node]` and `[endpoints.execution]`
-/// counts, as for plugins; without one the system's authorities.
+/// This member's op-node and execution client. With https, the `ca` of `[endpoints.node]` or
+/// `[endpoints.execution]` replaces the system's certificate authorities.
 [[nodiscard]] Result<http::Endpoint, ErrorText> consensus_node(const config::Settings& settings);
 [[nodiscard]] Result<http::Endpoint, ErrorText> execution_node(const config::Settings& settings);
-/// errors  names the option whose URL the proxy cannot ask
+/// An error names the option with the invalid URL.
 [[nodiscard]] Result<rpc::NodeUpstream::Nodes, ErrorText> proxied_nodes(const config::Settings& settings);
 [[nodiscard]] http::HttpServerOptions rpc_server_options(const config::RpcSettings& rpc);
 [[nodiscard]] http::HttpServerOptions metrics_server_options(const config::MetricsSettings& metrics);

@@ -26,14 +26,11 @@ TEST_CASE("the required variables are enough, all else has its default", "[confi
     CHECK(s.raft.server_id == "seq-1");
     CHECK(s.raft.heartbeat_timeout == 1s);
     CHECK(s.raft.election_timeout == 1s);
-    CHECK(s.raft.snapshot_interval == 2min);
+    CHECK(s.values.duration("raft.snapshot-interval") == 2min);
     CHECK(s.health.interval == 1s);
     CHECK(s.health.unsafe_interval == 12s);
     CHECK(s.health.execution_p2p_url == "http://127.0.0.1:8545");
-    CHECK(s.control.startup_grace == 3s);
-    CHECK(s.control.catchup_timeout == 36s);
-    CHECK(s.control.recovery_grace == 36s);
-    CHECK(s.control.unsafe_repair_depth == 32);
+    CHECK(s.values.count("unsafe-repair-depth") == 32);
     CHECK(s.rpc.json_body_limit == 32U * 1024 * 1024);
     CHECK(s.rpc.binary_body_limit == 16U * 1024 * 1024);
     CHECK(s.rpc.port == 8545);
@@ -61,7 +58,7 @@ TEST_CASE("flag beats variable beats file beats profile beats default", "[config
                "[raft]\ntrailing-logs = 2\nstorage.dir = \"/from-file\"\n[rpc]\naddr = \"file\"\n"
                "[metrics]\naddr = \"file\"\n");
     const auto s = start.settings();
-    CHECK(s.raft.trailing_logs == 4);
+    CHECK(s.values.count("raft.trailing-logs") == 4);
     CHECK(s.rpc.addr == "variable");
     CHECK(s.metrics.addr == "file");
     CHECK(s.raft.storage_dir == "/from-file");
@@ -179,17 +176,17 @@ TEST_CASE("compat=go turns our defaults off, and an explicit option still wins",
     CHECK(s.compat_go);
     CHECK(s.rpc.json_body_limit == 5U * 1024 * 1024);
     CHECK(s.commit.go_on_sibling);
-    CHECK_FALSE(s.control.paused_yield_leadership);
-    CHECK_FALSE(s.control.shutdown_transfer_leadership);
-    CHECK_FALSE(s.health.rollup_boost_hold_partial);
+    CHECK_FALSE(s.values.flag("paused.yield-leadership"));
+    CHECK_FALSE(s.values.flag("shutdown.transfer-leadership"));
+    CHECK_FALSE(s.values.flag("rollup-boost.hold-partial"));
     CHECK_FALSE(s.raft.fast_failover);
-    CHECK(s.control.startup_grace == 0s);
-    CHECK(s.control.catchup_timeout == 0s);
-    CHECK(s.rpc.cors_origins == std::vector<std::string>{"*"});
+    CHECK(s.values.duration("control.startup-grace") == 0s);
+    CHECK(s.values.duration("control.catchup-timeout") == 0s);
+    CHECK(s.values.list("rpc.cors-origins") == std::vector<std::string>{"*"});
     CHECK(s.commit.strict);
-    CHECK(s.control.unsafe_repair_depth == 7);
+    CHECK(s.values.count("unsafe-repair-depth") == 7);
     // Defaults that protect stored data stay.
-    CHECK(s.storage.stall_timeout == 2s);
+    CHECK(s.values.duration("storage.stall-timeout") == 2s);
     CHECK(s.raft.join == Join::automatic);
 }
 

@@ -1,4 +1,4 @@
-// What of the configuration reaches the control loop.
+// How the options reach the control loop and the servers.
 #include "core/daemon/control_settings.hpp"
 
 #include <catch2/catch.hpp>
@@ -17,27 +17,27 @@ namespace {
 config::Settings settings() {
     config::Settings made;
     made.raft.server_id = "seq-1";
-    made.raft.apply_timeout = 6s;
+    made.values.set("raft.apply-timeout", "6s");
     made.raft.transfer_timeout = 7s;
     made.node.timeout = 8s;
     made.health.interval = 2s;
     made.health.unsafe_interval = 12s;
-    made.control.startup_grace = 3s;
-    made.control.recovery_grace = 31s;
-    made.control.catchup_timeout = 9s;
-    made.control.stop_soft_timeout = 1500ms;
-    made.control.retry_min = 60ms;
-    made.control.retry_max = 3s;
-    made.control.unsafe_repair_depth = 32;
+    made.values.set("control.startup-grace", "3s");
+    made.values.set("control.recovery-grace", "31s");
+    made.values.set("control.catchup-timeout", "9s");
+    made.values.set("control.stop-soft-timeout", "1500ms");
+    made.values.set("control.retry-min", "60ms");
+    made.values.set("control.retry-max", "3s");
+    made.values.set("unsafe-repair-depth", "32");
     return made;
 }
 
 }  // namespace
 
-TEST_CASE("each option of the loop arrives where it is obeyed", "[daemon][settings][1.6.3]") {
+TEST_CASE("each option of the control loop reaches its setting", "[daemon][settings]") {
     auto made = settings();
     made.control.paused = true;
-    made.control.fencing = false;
+    made.values.set("control.warn-active-sequencer", "false");
     const auto policy = policy_settings(made, 7);
     CHECK(policy.self == ServerId{"seq-1"});
     CHECK(policy.paused);
@@ -61,8 +61,7 @@ TEST_CASE("each option of the loop arrives where it is obeyed", "[daemon][settin
     CHECK(rounds.wall_tolerance == 12s);
 }
 
-TEST_CASE("a leader that waits for its health is given five blocks' time of its own chain",
-          "[daemon][settings][P-3]") {
+TEST_CASE("a recovering leader gets five block times to make progress", "[daemon][settings]") {
     const auto span = [](const ChainFacts& chain) {
         return policy_settings(settings(), 1, chain).rules.progress_span;
     };
@@ -72,41 +71,51 @@ TEST_CASE("a leader that waits for its health is given five blocks' time of its 
     CHECK(span({}) == 10s);
 }
 
-TEST_CASE("a grace of zero is none, a catch-up of zero never ends", "[daemon][settings][2.5.2]") {
+TEST_CASE("automatic timeouts follow the election timeout and the unsafe interval", "[daemon][settings]") {
+    config::Settings made;
+    made.raft.election_timeout = 1s;
+    made.health.unsafe_interval = 12s;
+    const auto policy = policy_settings(made, 1);
+    CHECK(policy.rules.startup_grace_span == 3s);
+    CHECK(policy.start.catchup_timeout == 36s);
+    CHECK(policy.rules.recovery_grace == 36s);
+    made.health.unsafe_interval = config::longest_duration;
+    CHECK(policy_settings(made, 1).start.catchup_timeout > config::longest_duration);
+}
+
+TEST_CASE("a startup grace of zero is off, a catch-up timeout of zero has no limit", "[daemon][settings]") {
     auto made = settings();
-    made.control.startup_grace = 0s;
-    made.control.catchup_timeout = 0s;
+    made.values.set("control.startup-grace", "0s");
+    made.values.set("control.catchup-timeout", "0s");
     const auto policy = policy_settings(made, 1);
     CHECK(policy.rules.startup_grace_span == 0s);
     CHECK(policy.start.catchup_timeout > 24h);
 }
 
-TEST_CASE("compat=go turns off what has no option of its own, and an explicit depth wins",
-          "[daemon][settings][1.6.6][S-74]") {
+TEST_CASE("compat=go disables the rules that have no option, and an explicit depth wins",
+          "[daemon][settings][S-74]") {
     auto made = settings();
     made.compat_go = true;
-    made.control.unsafe_repair_depth = 1;
+    made.values.set("unsafe-repair-depth", "1");
     const auto go = policy_settings(made, 1);
     CHECK_FALSE(go.start.repairs);
     CHECK_FALSE(go.start.empty_rule);
     CHECK_FALSE(go.start.peers_withhold);
     CHECK_FALSE(go.rules.start_when_nobody_takes_over);
-    made.control.unsafe_repair_depth = 5;
+    made.values.set("unsafe-repair-depth", "5");
     CHECK(policy_settings(made, 1).start.repairs);
     made.compat_go = false;
-    made.control.unsafe_repair_depth = 1;
+    made.values.set("unsafe-repair-depth", "1");
     CHECK(policy_settings(made, 1).start.repairs);
 }
 
-TEST_CASE("a health interval of unsafe age zero still tolerates a second of wall clock",
-          "[daemon][settings][4.7.4]") {
+TEST_CASE("an unsafe interval of zero still tolerates a clock step of one second", "[daemon][settings]") {
     auto made = settings();
     made.health.unsafe_interval = 0s;
     CHECK(health_scheduler_settings(made, {}).wall_tolerance == 1s);
 }
 
-TEST_CASE("peers that cannot be dialled as configured are refused at start, by name",
-          "[daemon][settings][1.7.1]") {
+TEST_CASE("peers that cannot be dialled as configured are refused at start, by name", "[daemon][settings]") {
     auto made = settings();
     const auto refusal = [&](config::PeerRpc entry) {
         made.peers.rpc = {std::move(entry)};
@@ -121,7 +130,7 @@ TEST_CASE("peers that cannot be dialled as configured are refused at start, by n
     CHECK(refusal({"seq-2", "http://10.0.0.2", "/ca.pem", {}}).find("ca is for https") != std::string::npos);
     CHECK(refusal({"seq-2", "http://10.0.0.2", {}, "/no/such/token"}).find("/no/such/token") !=
           std::string::npos);
-    // One list serves every member: what it says of ourselves is not looked at.
+    // All members can use one list, so a member's own entry is not checked.
     CHECK(refusal({"seq-1", "https://10.0.0.1:8547", "/ca.pem", {}}).empty());
 }
 
@@ -131,16 +140,16 @@ TEST_CASE("an address that does not resolve is named after its server", "[daemon
     rpc::RpcObserver silent;
     boost::asio::io_context net;
     auto made = settings();
-    made.rpc.addr = made.metrics.addr = std::string(64, 'x');  // longer than a name may be: nobody is asked
-    const auto complaint = [&](const http::HttpServerOptions& options) {
+    made.rpc.addr = made.metrics.addr = std::string(64, 'x');  // too long for DNS, so no query is sent
+    const auto listen_error = [&](const http::HttpServerOptions& options) {
         http::HttpServer server{[&] { return net.get_executor(); }, route, silent, options};
         return server.listen().error().text;
     };
-    CHECK(complaint(rpc_server_options(made.rpc)).starts_with("cannot resolve rpc address xxx"));
-    CHECK(complaint(metrics_server_options(made.metrics)).starts_with("cannot resolve metrics address xxx"));
+    CHECK(listen_error(rpc_server_options(made.rpc)).starts_with("cannot resolve rpc address xxx"));
+    CHECK(listen_error(metrics_server_options(made.metrics)).starts_with("cannot resolve metrics address xxx"));
 }
 
-TEST_CASE("the execution layer's head is read whole or not at all", "[daemon][1.7.3]") {
+TEST_CASE("the execution layer's head is read whole or not at all", "[daemon]") {
     const std::string hash{"0x" + std::string(62, '0') + "2a"};
     const auto head = head_in(R"({"number":"0x1b4","parentHash":"0x00","hash":")" + hash + "\"}");
     REQUIRE(head);
