@@ -52,7 +52,9 @@ std::string url_error(std::string_view url, const std::string& scheme) {
     const bool tls = written.starts_with("https") || written.starts_with("wss");
     const auto meant = scheme + (tls ? "s://" : "://") + std::string{rest};
     return quoted_value(url) + " must begin with " + scheme + ":// or " + scheme + "s://" +
-           (valid ? "; did you mean " + std::string{text::trim(quoted_value(meant), "\"")} + "?" : "");
+           (valid && !text::to_integer<int>(rest)
+                ? "; did you mean " + std::string{text::trim(quoted_value(meant), "\"")} + "?"
+                : "");
 }
 
 std::string host_error(std::string_view host) {

@@ -54,7 +54,7 @@ struct Exit {
 
 struct Loaded {
     LogSettings log;                       ///< how everything below is to be logged
-    std::vector<logging::HeldLine> lines;  ///< log these first, whatever the outcome
+    std::vector<logging::HeldLine> lines;  ///< log these first, for either outcome
     std::variant<Settings, Exit> outcome;
     std::optional<Settings> checked;    ///< set if `--check-config` has found no problem so far
     std::vector<std::string> problems;  ///< the problems in `outcome`, one by one

@@ -74,7 +74,7 @@ std::string check_raw_value(const Option& option, const std::string& origin, std
 
     const auto subject = origin + ": the value " + quoted_value(raw) + " contains ";
     if (has_placeholder(value))
-        problems.push_back(subject + "a placeholder that was not replaced");
+        problems.push_back(subject + placeholder_reason);
     else if (!reasons.empty()) {
         const auto shown = quoted_value(value);
         problems.push_back(subject + text::join(reasons, " and ") + "; write " + origin + "=" +

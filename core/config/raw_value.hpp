@@ -11,6 +11,8 @@
 
 namespace conductor::config {
 
+inline constexpr const char* placeholder_reason = "a placeholder that was not replaced";
+
 /// If `raw` contains such syntax, adds one line to `problems` that names `origin` and all reasons. Returns the
 /// value without that syntax, so that the mistake causes no follow-up errors.
 [[nodiscard]] std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,

@@ -14,14 +14,14 @@ namespace {
 // Reads the keys of one table. finish() reports the keys that were not read as unknown.
 class Keys {
 public:
-    /// `what` is the prefix of each error: `health "data-disk"`.
-    Keys(FileContents& into, std::string what, const TomlTable& table, const Place& place)
-        : into_{into}, what_{std::move(what)}, table_{table}, place_{place} {}
+    /// `subject` is the prefix of each error: `health "data-disk"`.
+    Keys(FileContents& into, std::string subject, const TomlTable& table, const Place& place)
+        : into_{into}, subject_{std::move(subject)}, table_{table}, place_{place} {}
 
-    void rename(std::string what) { what_ = std::move(what); }
+    void rename(std::string subject) { subject_ = std::move(subject); }
 
     void report(const Place& place, const std::string& text) {
-        into_.problems.push_back(to_string(place) + ": " + what_ + ": " + text);
+        into_.problems.push_back(to_string(place) + ": " + subject_ + ": " + text);
     }
 
     const TomlNode* take(const std::string& key) {
@@ -94,7 +94,7 @@ public:
 
 private:
     FileContents& into_;
-    std::string what_;
+    std::string subject_;
     const TomlTable& table_;
     Place place_;
     std::vector<std::string> known_;

@@ -393,10 +393,10 @@ TEST_CASE("a node whose RPC answers can be added to a cluster", "[integration]")
     }
 }
 
-// An op-conductor adds whoever can be dialled. If it was asked after that, it would list a new member as one
-// that had forgotten everything; silent for that, the member would cost a leader that was alone its lead for
-// good.
-TEST_CASE("an empty node asks who knows it before it can be added", "[integration]") {
+// An op-conductor leader adds any member that it can dial. If a new member asked for the membership only
+// afterwards, it would find itself listed and hold its vote. A leader that was the only voter would then lose
+// leadership permanently.
+TEST_CASE("an empty node asks its peers for the membership before it can be added", "[integration]") {
     const TempDir work{"conductord-asks-first"};
     const auto raft = free_port();
     std::atomic<int> asked{0};

@@ -32,7 +32,7 @@ TEST_CASE("integers are read with base prefixes and underscores", "[config][go]"
     CHECK(*read == value);
 }
 
-TEST_CASE("a bad integer is refused in the words of strconv", "[config][go]") {
+TEST_CASE("a bad integer is refused with the text of Go's strconv", "[config][go]") {
     for (const std::string text :
          {"", "+", "-", "abc", "1s", "1__0", "_1", "1_", "0x", "0x_", "08", "0b2", "1 ", " 1", "--1", "1.0"}) {
         CAPTURE(text);
@@ -103,7 +103,7 @@ TEST_CASE("log levels are known by both spellings in any case", "[config]") {
     CHECK(parse_value(*find_option("pprof.type"), "x").error().reason == "unknown profile type: \"x\"");
 }
 
-TEST_CASE("the default of every option is a value that reads as it is written", "[config]") {
+TEST_CASE("the default of every option parses and is written back unchanged", "[config]") {
     for (const auto& option : options()) {
         if (option.fallback.empty()) continue;
         CAPTURE(option.name);

@@ -42,6 +42,7 @@ TEST_CASE("a malformed variable is one problem, with its name and the reason", "
         {"NODE_RPC", "'http://u:secret@n:1'", "write OP_CONDUCTOR_NODE_RPC=http://xxxxx@n:1"},
         {"NODE_RPC", "u:secret@n:1", "did you mean http://xxxxx@n:1?"},
         {"NODE_RPC", "http:/n:1", "did you mean http://n:1?"},
+        {"NODE_RPC", "<op-node url or ip>:8545", "placeholder"},
         {"NODE_RPC", "ws://n:1", "did you mean http://n:1?"},
         {"NODE_RPC", "http://n:95450", "is not of the form http://HOST:PORT"},
         {"NODE_RPC", "http://http://n:1", "is not of the form"},

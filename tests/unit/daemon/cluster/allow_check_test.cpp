@@ -1,4 +1,4 @@
-// Members that `raft.allow-cidr` would shut out, as an operator reads of them.
+// The warnings about members that `raft.allow-cidr` excludes.
 #include "core/daemon/cluster/allow_check.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -16,7 +16,7 @@ consensus::Server server_at(const std::string& id, const std::string& address) {
     return {ServerId{id}, address, consensus::Suffrage::voter};
 }
 
-/// The lines about members after each of `memberships` has come.
+/// The warnings after the check has seen each of `memberships`.
 std::vector<std::string> lines_about(const std::vector<std::string>& networks,
                                      const std::vector<std::vector<consensus::Server>>& memberships) {
     const logging::Capture capture;
@@ -28,7 +28,7 @@ std::vector<std::string> lines_about(const std::vector<std::string>& networks,
     for (const auto& servers : memberships) {
         check.meet(servers);
         core.restart();
-        core.run_for(10s);  // ends when all are judged
+        core.run_for(10s);  // ends when all are checked
     }
     boost::asio::co_spawn(core, check.stop(), [](const std::exception_ptr&) {});
     core.restart();
@@ -38,8 +38,8 @@ std::vector<std::string> lines_about(const std::vector<std::string>& networks,
 
 }  // namespace
 
-TEST_CASE("a member whose address lies outside raft.allow-cidr is warned of by name, once",
-          "[daemon][log][s1.6.8][S-69]") {
+TEST_CASE("a member whose address lies outside raft.allow-cidr gets one warning with its id",
+          "[daemon][log][S-69]") {
     const std::vector<consensus::Server> group{
         server_at("seq-1", "192.168.0.1:50050"),  // this node itself
         server_at("seq-2", "10.0.0.2:50050"), server_at("seq-3", "192.168.0.3:50050"),
@@ -51,7 +51,7 @@ TEST_CASE("a member whose address lies outside raft.allow-cidr is warned of by n
     CHECK(lines_about({}, {group}).empty());
 }
 
-TEST_CASE("a member that comes later, or moves, is judged then", "[daemon][log][s1.6.8]") {
+TEST_CASE("a member that is added later or changes its address is checked too", "[daemon][log]") {
     const auto lines = lines_about(
         {"10.0.0.0/8"}, {{server_at("seq-2", "10.0.0.2:50050")},
                          {server_at("seq-2", "192.168.0.2:50050")},
