@@ -1,10 +1,14 @@
-conductor_module(ctl
-  SOURCES child.cpp daemon_rpc.cpp output.cpp places.cpp plugin_inspect.cpp plugin_list.cpp plugin_validate.cpp profiles.cpp
-    reload.cpp trial.cpp
-  LINK conductor_config conductor_http conductor_plugin conductor_plugin_networks)
-conductor_rarely_run(conductor_ctl)
-
 find_package(CLI11 REQUIRED)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} *.cpp)
+list(REMOVE_ITEM sources main.cpp)
+conductor_module(ctl
+  SOURCES ${sources}
+  LINK conductor_cluster_view conductor_config conductor_http conductor_plugin conductor_plugin_networks conductor_chain_state
+    conductor_transport)
+conductor_rarely_run(conductor_ctl)
+# The SDK's function text() and the namespace of core/base/text.hpp cannot share a unit.
+set_source_files_properties(plugins/conformance.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
+
 add_executable(conductorctl main.cpp)
 target_link_libraries(conductorctl PRIVATE conductor_ctl CLI11::CLI11)
 target_compile_definitions(conductorctl PRIVATE CONDUCTOR_VERSION="v${PROJECT_VERSION}")

@@ -1,50 +1,56 @@
-// What `conductorctl` does, one function a command. Each writes to `out` what was asked for and to `err` why it
-// is not to be had, and gives the exit code. Blocking; one thread, because libraries are looked at in forks of
-// it.
+// The entry point of every command; cli/command_table.cpp describes them. Each returns the exit code or throws
+// a CommandError. They block and run on the main thread.
 #pragma once
 
-#include <chrono>
-#include <iosfwd>
-#include <string>
-#include <vector>
-
-#include "core/conductorctl/output.hpp"
+#include "core/conductorctl/context.hpp"
 
 namespace conductor::conductorctl {
 
-/// What every command is told.
-struct Setting {
-    Format format{Format::table};
-    std::string rpc{"http://127.0.0.1:8545"};
-    std::chrono::milliseconds timeout{5000};
-    std::string config{"/etc/conductord/conductord.toml"};  ///< for `plugins.directories`; may be missing
-    std::vector<std::string> directories;                   ///< searched before those
-    std::ostream& out;
-    std::ostream& err;
-};
+// show/
+int show_status(const Context& context);
+int show_health(const Context& context);
+int show_members(const Context& context);
+int show_log(const Context& context);
+int show_networks(const Context& context);
 
-/// Which libraries lie where the daemon looks, and how they do where it answers.
-[[nodiscard]] int plugin_list(const Setting& setting);
+// change/
+int transfer(const Context& context);
+int pause_members(const Context& context);
+int resume_members(const Context& context);
+int drain(const Context& context);
+int undrain(const Context& context);
+int bootstrap(const Context& context);
+int member_add(const Context& context);
+int member_promote(const Context& context);
+int member_demote(const Context& context);
+int member_remove(const Context& context);
+int member_replace(const Context& context);
+int member_sync(const Context& context);
+int sequencer_start(const Context& context);
+int sequencer_stop(const Context& context);
+int sequencer_move(const Context& context);
+int override_on(const Context& context);
+int override_off(const Context& context);
+int reset_head(const Context& context);
+int waive_peer_check(const Context& context);
+int rollup_boost_mode(const Context& context);
+int reload(const Context& context);
+int recover(const Context& context);
 
-struct Which {
-    std::string plugin;               ///< a path, or an id that is looked for
-    bool options{false};              ///< inspect: also what only the mapped library says
-    std::vector<std::string> values;  ///< validate: `key=value`
-    std::chrono::seconds limit{60};   ///< validate: for one plugin of the library
-};
-/// Who a library says it is, and whether it would be let in.
-[[nodiscard]] int plugin_inspect(const Setting& setting, const Which& which);
-/// The conformance suite, in a child process.
-[[nodiscard]] int plugin_validate(const Setting& setting, const Which& which);
+// doctor/, monitor/
+int run_doctor(const Context& context);
+int run_monitor(const Context& context);
 
-/// The networks that the providers know.
-[[nodiscard]] int profile_list(const Setting& setting);
-/// What they say of one.
-[[nodiscard]] int profile_show(const Setting& setting, const std::string& name);
-/// Where two differ; without a second one, what the first sets otherwise than the program's own defaults.
-[[nodiscard]] int profile_diff(const Setting& setting, const std::string& one, const std::string& other);
+// plugins/
+int plugin_list(const Context& context);
+int plugin_inspect(const Context& context);
+int plugin_validate(const Context& context);
+int profile_list(const Context& context);
+int profile_show(const Context& context);
+int profile_diff(const Context& context);
 
-/// Has the daemon read its configuration again.
-[[nodiscard]] int reload(const Setting& setting);
+// cli/
+int print_completion(const Context& context);
+int print_manual(const Context& context);
 
 }  // namespace conductor::conductorctl

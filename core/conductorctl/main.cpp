@@ -1,117 +1,169 @@
-// conductorctl.
+// conductorctl: builds the parser from the command table, runs the chosen command and reports its error.
 #include <signal.h>
+#include <unistd.h>
 
 #include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
 #include <iostream>
-#include <optional>
+#include <sstream>
 
-#include "core/conductorctl/commands.hpp"
+#include "core/base/go_text.hpp"
+#include "core/base/json_write.hpp"
+#include "core/base/masked_url.hpp"
+#include "core/conductorctl/cli/command_table.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"
 #endif
 
+namespace conductor::conductorctl {
 namespace {
 
-using namespace conductor::conductorctl;
+std::string variable(const std::string& name) {
+    const char* value = std::getenv(name.c_str());
+    return value == nullptr ? "" : value;
+}
 
-/// The command line, and what it asked for.
-class CommandLine {
-public:
-    CommandLine() {
-        app_.set_version_flag("--version", std::string{"conductorctl version "} + CONDUCTOR_VERSION);
-        app_.require_subcommand(1);
-        app_.fallthrough();
-        app_.add_option("-o,--output", format_, "table or json")
-            ->transform(CLI::CheckedTransformer(
-                std::map<std::string, Format>{{"table", Format::table}, {"json", Format::json}}))
-            ->default_str("table");
-        app_.add_option("--rpc", setting_.rpc, "JSON-RPC of the daemon")
-            ->envname("CONDUCTORCTL_RPC")
-            ->capture_default_str();
-        app_.add_option("--timeout", seconds_, "seconds until the daemon counts as silent")
-            ->check(CLI::Range(0.01, 3600.0))
-            ->capture_default_str();
-        app_.add_option("--config", setting_.config, "configuration that names the directories of plugins")
-            ->capture_default_str();
-        app_.add_option("--directory", setting_.directories, "a directory of plugins, searched before those");
-        plugins();
-        profiles();
-        auto* reload_now = app_.add_subcommand("reload", "have the daemon read its configuration again");
-        reload_now->callback([this] { command_ = [this] { return reload(setting_); }; });
+void declare(CLI::App& app, const Parameter& parameter) {
+    const auto names = parameter.alias.empty() ? parameter.name : parameter.alias + "," + parameter.name;
+    if (parameter.value == Value::none) {
+        app.add_flag(names)->disable_flag_override();
+    } else if (parameter.count == Count::any) {
+        app.add_option(names)->take_all()->allow_extra_args(!parameter.is_option());
+    } else {
+        app.add_option(names);
     }
+}
 
-    int run(int argc, char** argv) {
-        try {
-            app_.parse(argc, argv);
-        } catch (const CLI::ParseError& error) {
-            return app_.exit(error) == 0 ? exit_ok : exit_usage;
+void declare_commands(CLI::App& root) {
+    // Subcommands inherit these settings. Errors and help are written here, not by CLI11.
+    root.fallthrough()->allow_extras()->require_subcommand(0, 1)->set_help_flag();
+    for (const auto& option : global_options()) declare(root, option);
+    std::map<std::string, CLI::App*> groups{{"", &root}};
+    for (const auto& command : all_commands()) {
+        auto& group = groups[command.group()];
+        if (group == nullptr) group = root.add_subcommand(command.group());
+        auto* app = group->add_subcommand(command.word());
+        for (const auto& parameter : command.all_parameters()) declare(*app, parameter);
+    }
+}
+
+CommandError usage_error(const Context& context, const std::string& text) {
+    const auto topic = context.command.empty() ? "" : context.command + " ";
+    return CommandError{masked_urls(text), "conductorctl " + topic + "--help", exit_usage};
+}
+
+void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, Context& context) {
+    for (const auto& parameter : parameters) {
+        auto values = app.get_option(parameter.name)->results();
+        auto source = parameter.name;
+        if (const auto set = variable(parameter.variable); values.empty() && !set.empty()) {
+            values = {set};
+            source = parameter.variable;
+        } else if (!values.empty() && !parameter.variable.empty()) {
+            context.repeat_in_fixes(parameter.name, values);
         }
-        setting_.format = format_;
-        setting_.timeout = std::chrono::milliseconds{static_cast<std::int64_t>(seconds_ * 1000)};
-        return command_();
+        if (values.empty() && !parameter.fallback.empty()) values = {parameter.fallback};
+        if (values.empty() && parameter.count == Count::required)
+            throw usage_error(context, parameter.name + " is missing");
+        if (values.size() > 1 && parameter.count != Count::any && parameter.value != Value::none)
+            throw usage_error(context, parameter.name + " is given more than once");
+        for (const auto& value : values)
+            if (const auto problem = parameter.check(value); !problem.empty())
+                throw usage_error(context, source.append(": ").append(problem));
+        if (!values.empty()) context.values[parameter.name] = std::move(values);
+    }
+}
+
+CommandError unexpected_word(const Context& context, const std::string& word, const Command* command) {
+    if (word.starts_with('-')) {
+        auto options = command != nullptr ? command->all_parameters() : std::vector<Parameter>{};
+        options.insert(options.end(), global_options().begin(), global_options().end());
+        std::vector<std::string> names;
+        for (const auto& option : options)
+            if (option.is_option()) names.push_back(option.name);
+        const auto name = word.substr(0, word.find('='));
+        return usage_error(context, "unknown option " + name + "; " + suggestion(name, names));
+    }
+    if (command != nullptr)
+        return usage_error(context, "unexpected argument " + go_quote(word) + "; usage: " + command->usage());
+    return usage_error(
+        context, "unknown command " + go_quote(word) + "; " + suggestion(word, words_after(context.command)));
+}
+
+int run_command_line(Context& context, std::vector<std::string> words) {
+    if (!words.empty() && words.front() == "help") words.front() = "--help";
+    CLI::App root;
+    declare_commands(root);
+    try {
+        std::ranges::reverse(words);
+        root.parse(words);
+    } catch (const CLI::ParseError& error) {
+        throw usage_error(context, error.what());
+    }
+    const CLI::App* chosen = &root;
+    while (!chosen->get_subcommands().empty()) {
+        chosen = chosen->get_subcommands().front();
+        context.command += (context.command.empty() ? "" : " ") + chosen->get_name();
+    }
+    read_values(root, global_options(), context);
+    if (context.value("--output") == "json") context.format = Format::json;
+    if (context.has("--help") || context.has("--version")) {
+        context.out << (context.has("--help") ? help_text(context.command)
+                                              : "conductorctl version " CONDUCTOR_VERSION "\n");
+        return exit_ok;
     }
 
-private:
-    void plugins() {
-        auto* group = app_.add_subcommand("plugin", "libraries with plugins")->require_subcommand(1);
-        group->add_subcommand("list", "what is installed, and how it does")->callback([this] {
-            command_ = [this] { return plugin_list(setting_); };
-        });
-        auto* inspect = group->add_subcommand("inspect", "who a library says it is");
-        inspect->add_option("plugin", which_.plugin, "a path or an id")->required();
-        inspect->add_flag("--options", which_.options, "map it, in a child process, and show what it declares");
-        inspect->callback([this] { command_ = [this] { return plugin_inspect(setting_, which_); }; });
-        auto* validate =
-            group->add_subcommand("validate", "try whether it keeps the contract, in a child process");
-        validate->add_option("plugin", which_.plugin, "a path or an id")->required();
-        validate->add_option("--set", which_.values, "an option of the plugin, key=value; may be repeated")
-            ->check([](const std::string& text) {
-                return text.find('=') == std::string::npos ? "is no key=value" : std::string{};
-            });
-        validate->add_option("--limit", limit_, "seconds for one plugin")
-            ->check(CLI::Range(1, 3600))
-            ->capture_default_str();
-        validate->callback([this] {
-            which_.limit = std::chrono::seconds{limit_};
-            command_ = [this] { return plugin_validate(setting_, which_); };
-        });
+    const auto commands = all_commands();
+    const auto found = std::ranges::find(commands, context.command, &Command::name);
+    const auto* command = found == commands.end() ? nullptr : &*found;
+    for (const auto& word : root.remaining(true))
+        if (word != "--") throw unexpected_word(context, word, command);
+    if (command == nullptr) {
+        context.err << help_text(context.command);
+        return exit_usage;
     }
+    read_values(*chosen, command->all_parameters(), context);
+    return command->run(context);
+}
 
-    void profiles() {
-        auto* group = app_.add_subcommand("profile", "facts and limits of networks")->require_subcommand(1);
-        group->add_subcommand("list", "every network that is known")->callback([this] {
-            command_ = [this] { return profile_list(setting_); };
-        });
-        auto* show = group->add_subcommand("show", "what is known of one");
-        show->add_option("network", one_)->required();
-        show->callback([this] { command_ = [this] { return profile_show(setting_, one_); }; });
-        auto* diff =
-            group->add_subcommand("diff", "where two differ, or what one sets otherwise than the defaults");
-        diff->add_option("network", one_)->required();
-        diff->add_option("other", other_);
-        diff->callback([this] { command_ = [this] { return profile_diff(setting_, one_, other_); }; });
+std::vector<std::string> member_ids(std::vector<std::string> options) {
+    std::stringstream lines;
+    Context context{lines, std::cerr};
+    options.insert(options.end(), {"members", "--ids", "--timeout", "1s"});
+    run_command_line(context, std::move(options));
+    std::vector<std::string> ids;
+    for (std::string id; std::getline(lines, id);) ids.push_back(id);
+    return ids;
+}
+
+int run_program(std::vector<std::string> words) {
+    if (!words.empty() && words.front() == "__complete") {
+        std::cout << completions({words.begin() + 1, words.end()}, member_ids);
+        return exit_ok;
     }
-
-    CLI::App app_{"operators' tool for conductord", "conductorctl"};
-    Setting setting_{Format::table,
-                     "http://127.0.0.1:8545",
-                     std::chrono::seconds{5},
-                     "/etc/conductord/conductord.toml",
-                     {},
-                     std::cout,
-                     std::cerr};
-    Format format_{Format::table};
-    double seconds_{5};
-    int limit_{60};
-    Which which_;
-    std::string one_, other_;
-    std::function<int()> command_;
-};
+    Context context{std::cout, std::cerr};
+    context.terminal = ::isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb";
+    context.color = context.terminal && variable("NO_COLOR").empty();
+    try {
+        return run_command_line(context, std::move(words));
+    } catch (const CommandError& error) {
+        if (context.json())
+            context.out << json::Object{}.add("error", error.what()).add("fix", error.fix).text() << '\n';
+        return context.report(error);
+    }
+}
 
 }  // namespace
+}  // namespace conductor::conductorctl
 
 int main(int argc, char** argv) {
     ::signal(SIGPIPE, SIG_IGN);
-    return CommandLine{}.run(argc, argv);
+    try {
+        return conductor::conductorctl::run_program({argv + 1, argv + argc});
+    } catch (const std::exception& error) {
+        std::cerr << "conductorctl: " << error.what() << '\n';
+        return conductor::conductorctl::exit_failed;
+    }
 }

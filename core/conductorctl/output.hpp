@@ -1,49 +1,42 @@
-// How answers are shown: a table for people, JSON for programs, from the same rows. Pure.
+// Renders the same rows as a table for people or as JSON for programs. Pure.
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
 #include <string>
-#include <string_view>
 #include <vector>
 
 namespace conductor::conductorctl {
 
 enum class Format : std::uint8_t { table, json };
 
-/// Exit codes.
-constexpr int exit_ok = 0;
-constexpr int exit_failed = 1;       ///< answered, and the answer is bad
-constexpr int exit_usage = 2;        ///< the command line
-constexpr int exit_unreachable = 3;  ///< no daemon answers
+/// The values are ANSI attributes.
+enum class Color : std::uint8_t { none = 0, bold = 1, red = 31, green = 32, yellow = 33, cyan = 36 };
 
-/// Rows under named columns. A column's name is the member's in JSON and, in capitals, the heading for people.
+[[nodiscard]] std::string painted(const std::string& text, Color color);
+
+/// A column's name is the key in JSON and, in capitals, the heading of the table.
 class Table {
 public:
     explicit Table(std::vector<std::string> columns) : columns_{std::move(columns)} {}
-    void add(std::vector<std::string> row);
-    /// Columns as wide as their widest cell, the last one not padded.
-    [[nodiscard]] std::string text() const;
-    /// An array of objects of strings, one to a line.
+    /// `colors` may be shorter than the row.
+    void add(std::vector<std::string> row, std::vector<Color> colors = {});
+    /// Each column is as wide as its widest cell. Control characters in cells are replaced.
+    [[nodiscard]] std::string text(bool color = false) const;
+    /// An array of objects of strings, one per line.
     [[nodiscard]] std::string json() const;
     [[nodiscard]] std::string in(Format format) const { return format == Format::json ? json() : text(); }
 
 private:
+    struct Row {
+        std::vector<std::string> cells;
+        std::vector<Color> colors;
+    };
     std::vector<std::string> columns_;
-    std::vector<std::vector<std::string>> rows_;
+    std::vector<Row> rows_;
 };
 
-/// `{"a":"b",…}` of members whose values are JSON text already.
-class JsonObject {
-public:
-    JsonObject& text(std::string_view name, std::string_view value);
-    JsonObject& raw(std::string_view name, std::string_view json);
-    [[nodiscard]] std::string done() const { return out_ + "}"; }
-
-private:
-    std::string out_{"{"};
-};
-
-/// `["a","b"]`
-[[nodiscard]] std::string json_list(const std::vector<std::string>& texts);
+/// Breaks `text` at spaces. It starts in column `indent`, and so does every further line.
+[[nodiscard]] std::string wrapped(const std::string& text, std::size_t indent, std::size_t width);
 
 }  // namespace conductor::conductorctl

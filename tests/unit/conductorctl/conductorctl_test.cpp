@@ -1,5 +1,5 @@
-// conductorctl, run as a program: against the bundled plugins, against libraries that misbehave, against a
-// daemon.
+// The plugin, profile and reload commands, run as a program. The cluster commands are tested in
+// tests/integration/conductorctl.
 #include <catch2/catch.hpp>
 #include <fstream>
 
@@ -17,51 +17,51 @@ std::string library(const std::string& name) {
 }
 
 /// The line of a table that begins with `start`.
-std::string line_of(const Said& said, const std::string& start) {
-    const auto at = said.text.find("\n" + start);
+std::string line_of(const ToolRun& run, const std::string& start) {
+    const auto at = run.text.find("\n" + start);
     if (at == std::string::npos) return {};
-    return said.text.substr(at + 1, said.text.find('\n', at + 1) - at - 1);
+    return run.text.substr(at + 1, run.text.find('\n', at + 1) - at - 1);
 }
 
 }  // namespace
 
-TEST_CASE("plugin list shows what lies where the daemon looks, without running it", "[ctl]") {
-    const auto said = conductorctl({"plugin", "list"});
-    CHECK(said.code == 0);
-    CHECK(said.text.starts_with("ID "));
-    const auto line = line_of(said, "io.conductord.op-node-sync ");
+TEST_CASE("plugin list shows the installed plugins without running their code", "[ctl]") {
+    const auto run = conductorctl({"plugin", "list"});
+    CHECK(run.code == 0);
+    CHECK(run.text.starts_with("ID "));
+    const auto line = line_of(run, "io.conductord.op-node-sync ");
     CHECK(line.find("health-check") != std::string::npos);
     CHECK(line.find("bundled") != std::string::npos);
     CHECK(line.find("installed") != std::string::npos);
 
-    // A constructor that aborts would end the tool, were it ever called.
+    // A constructor that aborts would end the tool if it ran.
     const auto more = conductorctl({"--directory", CONDUCTOR_TEST_PLUGINS, "plugin", "list"},
                                    {{"CONDUCTOR_TEST_CRASH", "1"}});
     CHECK(more.code == 0);
     CHECK(line_of(more, "org.example.sample ").find(CONDUCTOR_TEST_PLUGINS) != std::string::npos);
-    CHECK(more.has("for ABI "));  // other-abi says so in place of a state
+    CHECK(more.has("for ABI "));  // shown for other-abi instead of a state
 }
 
 TEST_CASE("plugin list finds the directories that the configuration names", "[ctl]") {
     const TempDir work{"ctl-config"};
     std::ofstream{work.path() / "conductord.toml"} << "[plugins]\ndirectories = [\"" << CONDUCTOR_TEST_PLUGINS
                                                    << "\"]\n";
-    const auto said = conductorctl({"--config", work.path() / "conductord.toml", "plugin", "list"});
-    CHECK_FALSE(line_of(said, "org.example.sample ").empty());
+    const auto run = conductorctl({"--config", work.path() / "conductord.toml", "plugin", "list"});
+    CHECK_FALSE(line_of(run, "org.example.sample ").empty());
 }
 
 TEST_CASE("plugin list takes the state from a daemon that answers", "[ctl]") {
     const CannedDaemon daemon{
         R"("result":[{"instance":"sync","id":"io.conductord.op-node-sync","kind":"k","version":"1","abi":"0.1","path":"","state":"healthy, 3 ms"},)"
         R"({"instance":"a","id":"io.conductord.op-node-peers","state":"healthy"},{"instance":"b","id":"io.conductord.op-node-peers","state":"busy"}])"};
-    const auto said = conductorctl({"plugin", "list"}, {{"CONDUCTORCTL_RPC", daemon.url()}});
-    CHECK(said.code == 0);
-    CHECK(line_of(said, "io.conductord.op-node-sync ").ends_with("healthy, 3 ms"));
-    CHECK(line_of(said, "io.conductord.op-node-peers ").ends_with("a: healthy; b: busy"));
-    CHECK(line_of(said, "io.conductord.superchain ").ends_with("installed"));
+    const auto run = conductorctl({"plugin", "list"}, {{"CONDUCTORCTL_RPC", daemon.url()}});
+    CHECK(run.code == 0);
+    CHECK(line_of(run, "io.conductord.op-node-sync ").ends_with("healthy, 3 ms"));
+    CHECK(line_of(run, "io.conductord.op-node-peers ").ends_with("a: healthy; b: busy"));
+    CHECK(line_of(run, "io.conductord.superchain ").ends_with("installed"));
 }
 
-TEST_CASE("plugin list knows the daemon's library under whatever name it is found here", "[ctl]") {
+TEST_CASE("plugin list recognises the daemon's library under another path", "[ctl]") {
     const TempDir work{"ctl-names"};
     std::filesystem::create_directory_symlink(CONDUCTOR_TEST_PLUGINS, work.path() / "link");
     const auto running = [](const std::string& path) {
@@ -71,24 +71,24 @@ TEST_CASE("plugin list knows the daemon's library under whatever name it is foun
     for (const auto& directory :
          {(work.path() / "link").string(), std::filesystem::relative(CONDUCTOR_TEST_PLUGINS).string()}) {
         const CannedDaemon daemon{running(library("sample"))};
-        const auto said = conductorctl({"--rpc", daemon.url(), "--directory", directory, "plugin", "list"});
-        CHECK(line_of(said, "org.example.sample ").ends_with("healthy"));
+        const auto run = conductorctl({"--rpc", daemon.url(), "--directory", directory, "plugin", "list"});
+        CHECK(line_of(run, "org.example.sample ").ends_with("healthy"));
     }
-    // Another file with the same id is not the one at work.
+    // Another file with the same id is not the running one.
     std::filesystem::copy_file(library("sample"), work.path() / "sample.so");
     const CannedDaemon daemon{running(library("sample"))};
     const auto other = conductorctl({"--rpc", daemon.url(), "--directory", work.path(), "plugin", "list"});
     CHECK(line_of(other, "org.example.sample ").ends_with("installed"));
 }
 
-TEST_CASE("plugin list goes on without a daemon that answers nonsense", "[ctl]") {
+TEST_CASE("plugin list ignores an invalid response of the daemon", "[ctl]") {
     const CannedDaemon daemon{R"("result":{"not":"a list"})"};
-    const auto said = conductorctl({"--rpc", daemon.url(), "plugin", "list"});
-    CHECK(said.code == 0);
-    CHECK(line_of(said, "io.conductord.op-node-sync ").ends_with("installed"));
+    const auto run = conductorctl({"--rpc", daemon.url(), "plugin", "list"});
+    CHECK(run.code == 0);
+    CHECK(line_of(run, "io.conductord.op-node-sync ").ends_with("installed"));
 }
 
-TEST_CASE("plugin inspect says who a library is and what the daemon would say to it", "[ctl]") {
+TEST_CASE("plugin inspect shows a library's plugins and whether the daemon would load it", "[ctl]") {
     const auto bundled = conductorctl({"plugin", "inspect", "io.conductord.op-node-sync", "--options"});
     CHECK(bundled.code == 0);
     CHECK(bundled.has("would be loaded"));
@@ -109,7 +109,7 @@ TEST_CASE("plugin inspect says who a library is and what the daemon would say to
     const auto crashing = conductorctl({"plugin", "inspect", library("crash-in-constructor"), "--options"},
                                        {{"CONDUCTOR_TEST_CRASH", "1"}});
     CHECK(crashing.code == 1);
-    CHECK(crashing.has("cannot be looked at: it died of SIG"));
+    CHECK(crashing.has("cannot be inspected: it died of SIG"));
 
     const auto absent = conductorctl({"plugin", "inspect", "io.conductord.op-node-sink"});
     CHECK(absent.code == 1);
@@ -124,19 +124,19 @@ TEST_CASE("every bundled plugin keeps the contract", "[ctl]") {
          at = all.text.find("\"id\":\"", at + 1)) {
         const auto id = all.text.substr(at + 6, all.text.find('"', at + 6) - at - 6);
         std::vector<std::string> words{"plugin", "validate", id};
-        // What has no default that could serve on any machine.
+        // These options have no default.
         if (id == "io.conductord.exec") words.insert(words.end(), {"--set", "command=/bin/true"});
         if (id == "io.conductord.disk") words.insert(words.end(), {"--set", "paths=/tmp"});
-        const auto said = conductorctl(words);
-        INFO(id << "\n" << said.text);
-        CHECK(said.code == 0);
-        CHECK(said.has("\nvalid\n"));
+        const auto run = conductorctl(words);
+        INFO(id << "\n" << run.text);
+        CHECK(run.code == 0);
+        CHECK(run.has("\nvalid\n"));
         ++tried;
     }
     CHECK(tried >= 12);
 }
 
-TEST_CASE("validate finds what a plugin does wrong, and survives it", "[ctl]") {
+TEST_CASE("validate reports a plugin's faults and survives them", "[ctl]") {
     struct Case {
         const char *mode, *step, *problem;
     };
@@ -151,22 +151,22 @@ TEST_CASE("validate finds what a plugin does wrong, and survives it", "[ctl]") {
         Case{"leaves-thread", "a thousand lives leave nothing", "threads run on"},
         Case{"leaves-memory", "a thousand lives leave nothing", "bytes a life"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
-    // What is allocated is asked of glibc, and a sanitizer allocates in its place.
+    // The check reads glibc's counters, and a sanitizer replaces that allocator.
     if (std::string{fault.mode} == "leaves-memory") return;
 #endif
-    // A busy machine has its time, except where the limit is what is tried.
+    // Only the cases that hang get a short timeout, because the machine may be busy.
     const bool hangs = std::string{fault.problem}.starts_with("hung");
-    const auto said = conductorctl({"plugin", "validate", library("sample"), "--set",
-                                    std::string{"mode="} + fault.mode, "--limit", hangs ? "2" : "60"});
-    CAPTURE(fault.mode, said.text);
-    CHECK(said.code == 1);
-    CHECK(said.has(fault.step));
-    CHECK(said.has(fault.problem));
-    CHECK(said.has("FAILED"));
-    CHECK(said.has("problem"));
+    const auto run = conductorctl({"plugin", "validate", library("sample"), "--set",
+                                   std::string{"mode="} + fault.mode, "--limit", hangs ? "2" : "60"});
+    CAPTURE(fault.mode, run.text);
+    CHECK(run.code == 1);
+    CHECK(run.has(fault.step));
+    CHECK(run.has(fault.problem));
+    CHECK(run.has("FAILED"));
+    CHECK(run.has("problem"));
 }
 
-TEST_CASE("validate tells a call that comes back late from one that obeys", "[ctl]") {
+TEST_CASE("validate detects a call that returns after its deadline", "[ctl]") {
     const auto obedient = conductorctl({"plugin", "validate", library("sample")});
     INFO(obedient.text);
     CHECK(obedient.code == 0);
@@ -177,25 +177,25 @@ TEST_CASE("validate tells a call that comes back late from one that obeys", "[ct
     CHECK(late.has("ms after its"));
 }
 
-TEST_CASE("validate names the option that there is not, and the one that is malformed", "[ctl]") {
-    const auto said = conductorctl(
+TEST_CASE("validate names unknown and malformed options", "[ctl]") {
+    const auto run = conductorctl(
         {"-o", "json", "plugin", "validate", library("sample"), "--set", "mod=x", "--set", "time_limit=soon"});
-    CHECK(said.code == 1);
-    CHECK(said.has(R"("valid":false)"));
-    CHECK(said.has(R"(did you mean \"mode\"?)"));
-    CHECK(said.has("time_limit"));
+    CHECK(run.code == 1);
+    CHECK(run.has(R"("valid":false)"));
+    CHECK(run.has(R"(did you mean \"mode\"?)"));
+    CHECK(run.has("time_limit"));
 }
 
-TEST_CASE("a library that cannot be mapped is a problem with the reason", "[ctl]") {
+TEST_CASE("validate reports why a library cannot be loaded", "[ctl]") {
     const auto name = GENERATE("bad-magic", "no-symbol", "unlike-note", "crash-in-constructor");
-    const auto said = conductorctl({"plugin", "validate", library(name)}, {{"CONDUCTOR_TEST_CRASH", "1"}});
-    CAPTURE(name, said.text);
-    CHECK(said.code == 1);
-    CHECK(said.has("it can be mapped"));
-    CHECK(said.has("FAILED"));
+    const auto run = conductorctl({"plugin", "validate", library(name)}, {{"CONDUCTOR_TEST_CRASH", "1"}});
+    CAPTURE(name, run.text);
+    CHECK(run.code == 1);
+    CHECK(run.has("it can be mapped"));
+    CHECK(run.has("FAILED"));
 }
 
-TEST_CASE("profiles: every network, one of them, and where two differ", "[ctl]") {
+TEST_CASE("profile lists, shows and compares networks", "[ctl]") {
     const auto all = conductorctl({"profile", "list"});
     CHECK(all.code == 0);
     CHECK(std::count(all.text.begin(), all.text.end(), '\n') >= 57);  // 54, two aliases, the heading
@@ -222,19 +222,19 @@ TEST_CASE("profiles: every network, one of them, and where two differ", "[ctl]")
     CHECK(unknown.has("did you mean \"op-mainnet\"?"));
 }
 
-TEST_CASE("reload shows what became of each instance", "[ctl]") {
+TEST_CASE("reload shows the outcome for each instance", "[ctl]") {
     const CannedDaemon daemon{
         R"("result":{"reloaded":["data-disk"],"kept":["sync"],"needsRestart":["driver"],"options":["raft.join"]})"};
-    const auto said = conductorctl({"--rpc", daemon.url(), "reload"});
-    CHECK(said.code == 0);
-    CHECK(line_of(said, "data-disk ").ends_with("reloaded"));
-    CHECK(line_of(said, "sync ").ends_with("kept"));
-    CHECK(line_of(said, "driver ").ends_with("needs a restart"));
-    CHECK(line_of(said, "raft.join ").ends_with("option of the program, needs a restart"));
+    const auto run = conductorctl({"--rpc", daemon.url(), "reload"});
+    CHECK(run.code == 0);
+    CHECK(line_of(run, "data-disk ").ends_with("reloaded"));
+    CHECK(line_of(run, "sync ").ends_with("kept"));
+    CHECK(line_of(run, "driver ").ends_with("needs a restart"));
+    CHECK(line_of(run, "raft.join ").ends_with("option of the program, needs a restart"));
     CHECK(conductorctl({"-o", "json", "--rpc", daemon.url(), "reload"}).has(R"({"reloaded":["data-disk"])"));
 }
 
-TEST_CASE("exit codes tell a bad answer, a bad command line and silence apart", "[ctl]") {
+TEST_CASE("exit codes distinguish a refusal, a usage error and a missing daemon", "[ctl]") {
     CHECK(conductorctl({"reload"}).code == 3);
     CHECK(conductorctl({"--rpc", "gopher://x", "reload"}).code == 3);
     const CannedDaemon refusing{R"("error":{"code":-32000,"message":"not today"})"};
@@ -250,7 +250,7 @@ TEST_CASE("exit codes tell a bad answer, a bad command line and silence apart", 
     CHECK(conductorctl({"--version"}).text.starts_with("conductorctl version v"));
 }
 
-TEST_CASE("a real daemon is asked and answers or refuses", "[ctl][integration]") {
+TEST_CASE("a real daemon reloads only with rpc.enable-admin", "[ctl][integration]") {
     const TempDir work{"ctl-daemon"};
     const auto program = std::filesystem::canonical("/proc/self/exe").parent_path() / "conductord";
     ConductorDaemon daemon{{program, work.path(), "seq-1", {}, {}}};
@@ -260,7 +260,6 @@ TEST_CASE("a real daemon is asked and answers or refuses", "[ctl][integration]")
     const auto list = conductorctl({"--rpc", url, "plugin", "list"});
     CHECK(list.code == 0);
     CHECK_FALSE(line_of(list, "io.conductord.op-node-sync ").empty());
-    // Without rpc.enable-admin nobody reloads.
     const auto refused = conductorctl({"--rpc", url, "reload"});
     CHECK(refused.code == 1);
     CHECK(daemon.stop() == 0);

@@ -10,23 +10,26 @@
 #include <stdexcept>
 
 #include "tests/support/daemon_process.hpp"
+#include "tests/support/port.hpp"
 
 namespace conductor::test {
 
 using namespace std::chrono_literals;
 
-Said conductorctl(std::vector<std::string> words, const std::map<std::string, std::string>& environment) {
+ToolRun conductorctl(std::vector<std::string> words, const std::map<std::string, std::string>& environment) {
     const TempDir work{"conductorctl"};
+    const HeldPort closed;
     const auto absent = [&](const std::string& flag) { return std::ranges::find(words, flag) == words.end(); };
     if (absent("--rpc") && !environment.contains("CONDUCTORCTL_RPC"))
-        words.insert(words.begin(), {"--rpc", "http://127.0.0.1:1"});
+        words.insert(words.begin(), {"--rpc", "http://127.0.0.1:" + std::to_string(closed.number())});
     if (absent("--config")) words.insert(words.begin(), {"--config", "/nowhere/conductord.toml"});
+    words.insert(words.begin(), {"--env-file", "/nowhere/conductord.env"});
     DaemonProcess process{{std::filesystem::canonical("/proc/self/exe").parent_path() / "conductorctl", words,
-                           environment, work.path() / "said"}};
-    Said said;
-    said.code = process.wait(60s);
-    said.text = process.output();
-    return said;
+                           environment, work.path() / "output"}};
+    ToolRun run;
+    run.code = process.wait(60s);
+    run.text = process.output();
+    return run;
 }
 
 CannedDaemon::CannedDaemon(std::string result)

@@ -1,4 +1,4 @@
-// conductorctl as a shell runs it: words in, text and exit code out.
+// Runs conductorctl and returns its output and exit code.
 #pragma once
 
 #include <filesystem>
@@ -10,16 +10,15 @@
 
 namespace conductor::test {
 
-struct Said {
-    std::optional<int> code;  ///< nothing: still runs after 60 s
+struct ToolRun {
+    std::optional<int> code;  ///< empty: still running after 60 s
     std::string text;         ///< standard output and error
     [[nodiscard]] bool has(const std::string& part) const { return text.find(part) != std::string::npos; }
 };
 
-/// Without a configuration of this machine, and with an RPC address at which nobody listens, unless `words` say
-/// otherwise.
-[[nodiscard]] Said conductorctl(std::vector<std::string> words,
-                                const std::map<std::string, std::string>& environment = {});
+/// Unless `words` override it, the tool reads no configuration of this machine and gets a closed RPC port.
+[[nodiscard]] ToolRun conductorctl(std::vector<std::string> words,
+                                   const std::map<std::string, std::string>& environment = {});
 
 /// A daemon that answers every request with one text.
 class CannedDaemon {

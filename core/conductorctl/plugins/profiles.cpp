@@ -1,8 +1,10 @@
+// `profile list`, `show` and `diff`: the networks that the profile plugins know.
 #include <map>
 #include <ostream>
 #include <set>
 
 #include "core/base/go_text.hpp"
+#include "core/base/json_write.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/config/options.hpp"
 #include "core/config/toml.hpp"
@@ -18,7 +20,7 @@ void flatten(const config::TomlTable& table, const std::string& prefix, Facts& o
         const auto name = prefix + entry.key;
         const auto& node = entry.node;
         if (const auto* inner = node.as<config::TomlTable>()) flatten(*inner, name + ".", out);
-        // The first text has the first word.
+        // If several providers set a key, the first one wins.
         else if (const auto* text = node.as<std::string>())
             out.try_emplace(name, *text);
         else if (const auto* whole = node.as<std::int64_t>())
@@ -30,26 +32,16 @@ void flatten(const config::TomlTable& table, const std::string& prefix, Facts& o
     }
 }
 
-/// What all providers together say of a network; or why that is not to be had.
-Result<Facts, ErrorText> facts_of(const std::string& name) {
+/// The merged profile of all providers.
+Facts facts_of(const std::string& name) {
     const auto providers = plugin::network_providers();
-    // Judges it as the daemon's start would: contradictions, values that no option takes, near names.
-    const auto judged = plugin::look_up_network(name, providers);
-    if (!judged) return ErrorText{"network " + go_quote(name) + ": " + judged.error().text};
-    const auto texts = plugin::profile_texts(name, providers);
-    if (!texts) return texts.error();
+    // The same checks as at the daemon's start: contradictions, invalid values and misspelt names.
+    const auto profile = plugin::look_up_network(name, providers);
+    if (!profile) throw CommandError{"network " + go_quote(name) + ": " + profile.error().text};
     Facts out;
-    for (const auto& text : *texts) {
-        const auto table = config::parse_toml(text.text, "profile of " + name);
-        if (!table) return table.error();
-        flatten(*table, "", out);
-    }
+    for (const auto& source : value_or_fail(plugin::profile_texts(name, providers)))
+        flatten(value_or_fail(config::parse_toml(source.text, "profile of " + name)), "", out);
     return out;
-}
-
-int refuse(const Setting& setting, const ErrorText& why) {
-    setting.err << "conductorctl: " << why.text << '\n';
-    return exit_failed;
 }
 
 /// The program's own defaults, named as a profile names them.
@@ -63,50 +55,48 @@ Facts defaults() {
 
 }  // namespace
 
-int profile_list(const Setting& setting) {
-    const auto names = plugin::network_names(plugin::network_providers());
-    if (!names) return refuse(setting, names.error());
+int profile_list(const Context& context) {
+    const auto names = value_or_fail(plugin::network_names(plugin::network_providers()));
     Table table{{"network", "provider"}};
-    for (const auto& one : *names) table.add({one.name, one.provider});
-    setting.out << table.in(setting.format);
+    for (const auto& one : names) table.add({one.name, one.provider});
+    context.out << table.in(context.format);
     return exit_ok;
 }
 
-int profile_show(const Setting& setting, const std::string& name) {
-    const auto facts = facts_of(name);
-    if (!facts) return refuse(setting, facts.error());
-    if (setting.format == Format::json) {
-        JsonObject object;
-        for (const auto& [key, value] : *facts) object.text(key, value);
-        setting.out << object.done() << '\n';
+int profile_show(const Context& context) {
+    const auto facts = facts_of(context.value("NETWORK"));
+    if (context.json()) {
+        json::Object object;
+        for (const auto& [key, value] : facts) object.add(key, value);
+        context.out << object.text() << '\n';
         return exit_ok;
     }
     Table table{{"key", "value"}};
-    for (const auto& [key, value] : *facts) table.add({key, value});
-    setting.out << table.text();
+    for (const auto& [key, value] : facts) table.add({key, value});
+    context.out << table.text();
     return exit_ok;
 }
 
-int profile_diff(const Setting& setting, const std::string& one, const std::string& other) {
+int profile_diff(const Context& context) {
+    const auto one = context.value("NETWORK");
+    const auto other = context.value("OTHER");
     const auto left = facts_of(one);
-    if (!left) return refuse(setting, left.error());
     const bool with_defaults = other.empty();
-    const auto right = with_defaults ? Result<Facts, ErrorText>{defaults()} : facts_of(other);
-    if (!right) return refuse(setting, right.error());
+    const auto right = with_defaults ? defaults() : facts_of(other);
 
     std::set<std::string> keys;
-    for (const auto& [key, value] : *left)
+    for (const auto& [key, value] : left)
         if (!with_defaults || key.starts_with("policy.")) keys.insert(key);
     if (!with_defaults)
-        for (const auto& [key, value] : *right) keys.insert(key);
+        for (const auto& [key, value] : right) keys.insert(key);
     const auto at = [](const Facts& facts, const std::string& key) {
         const auto found = facts.find(key);
         return found == facts.end() ? std::string{} : found->second;
     };
     Table table{{"key", one, with_defaults ? "default" : other}};
     for (const auto& key : keys)
-        if (at(*left, key) != at(*right, key)) table.add({key, at(*left, key), at(*right, key)});
-    setting.out << table.in(setting.format);
+        if (at(left, key) != at(right, key)) table.add({key, at(left, key), at(right, key)});
+    context.out << table.in(context.format);
     return exit_ok;
 }
 

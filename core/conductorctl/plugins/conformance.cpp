@@ -1,15 +1,13 @@
-#include "core/conductorctl/trial.hpp"
+#include "core/conductorctl/plugins/conformance.hpp"
 
 #include <algorithm>
 #include <conductor/testing/rules.hpp>
 
-#include "core/plugin/text.hpp"
-
 namespace conductor::conductorctl {
 namespace {
 
-/// The given options as the daemon would check them, and its fallbacks; what is required and was not given is
-/// the suite's to find.
+/// Checks the given options as the daemon does, and adds the defaults. The suite itself deals with required
+/// options that are missing.
 Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descriptor descriptor,
                                                                const std::vector<plugin::RawOption>& given) {
     std::vector<std::string> endpoints{"node", "execution"};
@@ -17,7 +15,7 @@ Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descripto
         spec.required = false;
         if (spec.type == plugin::OptionType::endpoint && spec.fallback) endpoints.push_back(*spec.fallback);
     }
-    for (const auto& option : given)  // an endpoint that was given is one that there is
+    for (const auto& option : given)  // every endpoint that is named counts as defined
         for (const auto& value : option.values)
             if (const auto* text = std::get_if<std::string>(&value.value)) endpoints.push_back(*text);
     return plugin::check_options("plugin", {}, descriptor, given, endpoints);
@@ -25,12 +23,14 @@ Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descripto
 
 }  // namespace
 
-void try_plugin(const plugin::Library& library, const plugin::Descriptor& descriptor,
-                const std::vector<plugin::RawOption>& given, const TrialReport& report) {
+void run_conformance_suite(const plugin::Library& library, const plugin::Descriptor& descriptor,
+                           const std::vector<plugin::RawOption>& given, const RuleListener& report) {
     constexpr const char* taken = "its options are taken";
     report.begins(taken);
     const auto options = checked(descriptor, given);
-    report.ended({taken, options ? std::string{} : plugin::joined(options.error()), {}});
+    std::string problems;
+    for (const auto& problem : options.error()) problems += (problems.empty() ? "" : ", ") + problem;
+    report.ended({taken, problems, {}});
     if (!options) return;
 
     const testing::Library mapped{library.path.string()};
@@ -46,7 +46,7 @@ void try_plugin(const plugin::Library& library, const plugin::Descriptor& descri
                      [&](const std::string& rule, const testing::Seen& seen) {
                          auto problem = seen.problem;
                          if (rule == testing::can_be_made && !problem.empty())
-                             problem += "; give it other options by --set key=value";
+                             problem += "; set other options with --set key=value";
                          report.ended({rule, problem, seen.note});
                      });
 }

@@ -1,9 +1,12 @@
+// `plugin inspect`: the notes of a library and, from a child process, its declarations.
 #include <algorithm>
 #include <ostream>
 
-#include "core/conductorctl/child.hpp"
+#include "core/base/json_write.hpp"
+#include "core/base/text.hpp"
 #include "core/conductorctl/commands.hpp"
-#include "core/conductorctl/places.hpp"
+#include "core/conductorctl/plugins/child.hpp"
+#include "core/conductorctl/plugins/lookup.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 
@@ -13,7 +16,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr auto look_limit = 10s;
+constexpr auto inspect_timeout = 10s;
 
 const char* type_name(plugin::OptionType type) {
     switch (type) {
@@ -63,13 +66,13 @@ Table metrics_of(const plugin::Descriptor& descriptor) {
     return table;
 }
 
-/// In the child: what the mapped library says of the plugins that were chosen.
-std::string declared(const Chosen& chosen, Format format) {
+/// Loads the library and describes the chosen plugins. Runs in the child process.
+std::string declared(const ChosenLibrary& chosen, Format format) {
     const auto notes = plugin::read_notes(chosen.file);
     if (!notes) return {};
     const auto library = plugin::map_library(chosen.file, *notes);
     if (!library)
-        return format == Format::json ? JsonObject{}.text("error", library.error().text).done()
+        return format == Format::json ? json::Object{}.add("error", library.error().text).text()
                                       : "error: " + library.error().text + "\n";
     std::string out;
     for (const auto& descriptor : (*library)->plugins) {
@@ -78,56 +81,53 @@ std::string declared(const Chosen& chosen, Format format) {
         if (!wanted) continue;
         if (format == Format::json) {
             if (!out.empty()) out += ',';
-            out += JsonObject{}
-                       .text("id", descriptor.id)
-                       .text("name", descriptor.name)
-                       .text("summary", descriptor.summary)
+            out += json::Object{}
+                       .add("id", descriptor.id)
+                       .add("name", descriptor.name)
+                       .add("summary", descriptor.summary)
                        .raw("options", options_of(descriptor).json())
                        .raw("metrics", metrics_of(descriptor).json())
-                       .raw("reasons", json_list(descriptor.reasons))
-                       .done();
+                       .add("reasons", descriptor.reasons)
+                       .text();
             continue;
         }
         out += "\n" + plugin::mended(descriptor.id) + ": " + plugin::mended(descriptor.summary) + "\n";
         if (!descriptor.options.empty()) out += "\n" + options_of(descriptor).text();
         if (!descriptor.metrics.empty()) out += "\n" + metrics_of(descriptor).text();
         if (!descriptor.reasons.empty())
-            out += "\nreasons: " + plugin::mended(plugin::joined(descriptor.reasons)) + "\n";
+            out += "\nreasons: " + plugin::mended(text::join(descriptor.reasons)) + "\n";
     }
     return out;
 }
 
 }  // namespace
 
-int plugin_inspect(const Setting& setting, const Which& which) {
-    const auto chosen = choose(setting, which.plugin);
-    if (!chosen) {
-        setting.err << "conductorctl: " << chosen.error().text << '\n';
-        return exit_failed;
-    }
+int plugin_inspect(const Context& context) {
+    const auto chosen = choose(context, context.value("PLUGIN"));
     Table notes{{"id", "kind", "version", "abi"}};
-    for (const auto& note : chosen->notes)
+    for (const auto& note : chosen.notes)
         notes.add({plugin::mended(note.id), plugin::mended(note.kind), plugin::mended(note.version),
                    plugin::abi_of(note)});
-    const auto refused = refusal(*chosen);
-    ChildEnd looked;
-    if (which.options)
-        looked = in_child([&](int out) { write_all(out, declared(*chosen, setting.format)); }, look_limit);
+    const auto refused = refusal(chosen);
+    ChildResult child;
+    if (context.has("--options"))
+        child = in_child([&](int out) { write_all(out, declared(chosen, context.format)); }, inspect_timeout);
 
-    if (setting.format == Format::json) {
-        JsonObject object;
-        object.text("path", chosen->file.string()).raw("plugins", notes.json()).text("refused", refused);
-        if (which.options) object.raw("declared", "[" + looked.written + "]").text("failure", looked.failure);
-        setting.out << object.done() << '\n';
+    if (context.json()) {
+        json::Object object;
+        object.add("path", chosen.file.string()).raw("plugins", notes.json()).add("refused", refused);
+        if (context.has("--options"))
+            object.raw("declared", "[" + child.written + "]").add("failure", child.failure);
+        context.out << object.text() << '\n';
     } else {
-        setting.out << "library: " << chosen->file.string()
+        context.out << "library: " << chosen.file.string()
                     << "\ntrust: " << (refused.empty() ? "would be loaded" : "would be refused: " + refused)
                     << "\n\n"
-                    << notes.text() << looked.written;
-        if (!looked.failure.empty())
-            setting.out << "\nthe library cannot be looked at: it " << looked.failure << '\n';
+                    << notes.text() << child.written;
+        if (!child.failure.empty())
+            context.out << "\nthe library cannot be inspected: it " << child.failure << '\n';
     }
-    return looked.failure.empty() ? exit_ok : exit_failed;
+    return child.failure.empty() ? exit_ok : exit_failed;
 }
 
 }  // namespace conductor::conductorctl

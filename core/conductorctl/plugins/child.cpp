@@ -1,4 +1,4 @@
-#include "core/conductorctl/child.hpp"
+#include "core/conductorctl/plugins/child.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -18,9 +18,9 @@ namespace {
 using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t written_limit = std::size_t{4} << 20U;
-constexpr int returned = 87;  // an exit of the library's own is unlikely to look like this
+constexpr int returned = 87;  // a library that calls exit() is unlikely to use this code
 
-std::string describe(int status, bool killed, std::chrono::milliseconds limit) {
+std::string describe_exit(int status, bool killed, std::chrono::milliseconds limit) {
     if (killed) return "hung: killed after " + std::to_string(limit.count() / 1000) + " s";
     if (WIFSIGNALED(status)) {
         const char* name = ::sigabbrev_np(WTERMSIG(status));
@@ -42,7 +42,7 @@ void write_all(int fd, const std::string& text) {
     }
 }
 
-ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::milliseconds limit) {
+ChildResult in_child(const std::function<void(int out)>& work, std::chrono::milliseconds limit) {
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return {{}, "cannot make a pipe"};
     std::fflush(nullptr);
@@ -56,7 +56,7 @@ ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::millise
     }
     ::close(pipe[1]);
 
-    ChildEnd end;
+    ChildResult end;
     bool killed = false;
     const auto until = Clock::now() + limit;
     std::array<char, 4096> bytes{};
@@ -74,7 +74,7 @@ ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::millise
         end.written.append(bytes.data(), std::min(static_cast<std::size_t>(got), room));
     }
     ::close(pipe[0]);
-    // It closed its end and may hang all the same.
+    // The child may hang after it has closed the pipe.
     int status = 0;
     while (::waitpid(child, &status, WNOHANG) == 0) {
         if (!killed && Clock::now() >= until) {
@@ -83,7 +83,7 @@ ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::millise
         }
         ::usleep(1000);
     }
-    end.failure = describe(status, killed, limit);
+    end.failure = describe_exit(status, killed, limit);
     return end;
 }
 

@@ -1,5 +1,5 @@
-// A library that may hang, crash or exit is looked at in a child process: what the child writes comes back, and
-// how it ended. For a process with one thread; blocks until the child has ended.
+// Runs code that may hang, crash or exit in a child process, and returns its output and how it ended. The
+// caller must have only one thread. Blocks until the child has ended.
 #pragma once
 
 #include <chrono>
@@ -8,15 +8,15 @@
 
 namespace conductor::conductorctl {
 
-struct ChildEnd {
+struct ChildResult {
     std::string written;  ///< at most 4 MiB
     std::string failure;  ///< how it ended, for a person; empty: it returned
 };
 
 /// Runs `work` in a fork of this process, with the end of a pipe to write to. Killed after `limit`.
-[[nodiscard]] ChildEnd in_child(const std::function<void(int out)>& work, std::chrono::milliseconds limit);
+[[nodiscard]] ChildResult in_child(const std::function<void(int out)>& work, std::chrono::milliseconds limit);
 
-/// All of `text`, or as much as the reader takes.
+/// Stops early if the reader closes the pipe.
 void write_all(int fd, const std::string& text);
 
 }  // namespace conductor::conductorctl

@@ -1,30 +1,28 @@
+// `plugin validate`: runs the conformance suite in a child process, which reports each rule through a pipe.
 #include <algorithm>
 #include <charconv>
 #include <ostream>
 #include <sstream>
 
-#include "core/conductorctl/child.hpp"
+#include "core/base/json_write.hpp"
 #include "core/conductorctl/commands.hpp"
-#include "core/conductorctl/places.hpp"
-#include "core/conductorctl/trial.hpp"
+#include "core/conductorctl/plugins/child.hpp"
+#include "core/conductorctl/plugins/conformance.hpp"
+#include "core/conductorctl/plugins/lookup.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
-struct Line {
-    std::string step, problem, note;
-};
-
-/// What the child has got done. A step that has begun and not ended is where it ended itself.
+/// The progress of the child. If it crashed or hung, `unfinished` names the rule that was running.
 struct ValidationResult {
-    std::vector<Line> lines;
+    std::vector<RuleResult> lines;
     std::string unfinished;
     bool finished{false};
 };
 
-// Fields end with a unit separator, lines with a record separator: neither stands in text that was mended.
+// Fields end with a unit separator, lines with a record separator: sanitized text contains neither.
 constexpr char field_end = '\x1f';
 constexpr char line_end = '\x1e';
 
@@ -97,10 +95,10 @@ std::vector<plugin::RawOption> options_of(const plugin::Library& library, const 
     return out;
 }
 
-/// In the child.
-void try_in(int out, const Chosen& chosen, const std::string& id, const std::vector<std::string>& values) {
+void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& id,
+                       const std::vector<std::string>& values) {
     const auto begins = [out](const std::string& name) { write_all(out, encoded('b', {name})); };
-    const auto ended = [out](const TrialStep& step) {
+    const auto ended = [out](const RuleResult& step) {
         write_all(out, encoded('e', {step.name, step.problem, step.note}));
     };
     begins("it can be mapped");
@@ -112,50 +110,49 @@ void try_in(int out, const Chosen& chosen, const std::string& id, const std::vec
         const auto& plugins = (*library)->plugins;
         const auto descriptor = std::ranges::find(plugins, id, &plugin::Descriptor::id);
         if (descriptor != plugins.end())
-            try_plugin(**library, *descriptor, options_of(**library, *descriptor, values), {begins, ended});
+            run_conformance_suite(**library, *descriptor, options_of(**library, *descriptor, values),
+                                  {begins, ended});
     }
     write_all(out, encoded('f', {}));
 }
 
 }  // namespace
 
-int plugin_validate(const Setting& setting, const Which& which) {
-    const auto chosen = choose(setting, which.plugin);
-    if (!chosen) {
-        setting.err << "conductorctl: " << chosen.error().text << '\n';
-        return exit_failed;
-    }
+int plugin_validate(const Context& context) {
+    const auto chosen = choose(context, context.value("PLUGIN"));
+    const auto limit = std::chrono::ceil<std::chrono::milliseconds>(context.duration("--limit"));
     std::size_t problems = 0;
     Table table{{"plugin", "check", "result", "detail"}};
-    for (const auto& note : chosen->notes) {
-        const auto end = in_child([&](int out) { try_in(out, *chosen, note.id, which.values); }, which.limit);
-        auto verdict = decoded(end.written);
-        if (!verdict.finished)
-            verdict.lines.push_back(
-                {verdict.unfinished.empty() ? "the whole" : verdict.unfinished,
-                 "the plugin " + (end.failure.empty() ? std::string{"ended the trial"} : end.failure),
+    for (const auto& note : chosen.notes) {
+        const auto end =
+            in_child([&](int out) { validate_in_child(out, chosen, note.id, context.list("--set")); }, limit);
+        auto result = decoded(end.written);
+        if (!result.finished)
+            result.lines.push_back(
+                {result.unfinished.empty() ? "the suite" : result.unfinished,
+                 "the plugin " + (end.failure.empty() ? std::string{"ended the validation"} : end.failure),
                  {}});
-        for (const auto& line : verdict.lines) {
+        for (const auto& line : result.lines) {
             if (!line.problem.empty()) ++problems;
-            table.add({plugin::mended(note.id), line.step, line.problem.empty() ? "ok" : "FAILED",
+            table.add({plugin::mended(note.id), line.name, line.problem.empty() ? "ok" : "FAILED",
                        line.problem.empty() ? line.note : line.problem});
         }
     }
-    const auto refused = refusal(*chosen);
-    if (setting.format == Format::json) {
-        setting.out << JsonObject{}
-                           .text("path", chosen->file.string())
-                           .raw("valid", problems == 0 ? "true" : "false")
-                           .text("refused", refused)
+    const auto refused = refusal(chosen);
+    if (context.json()) {
+        context.out << json::Object{}
+                           .add("path", chosen.file.string())
+                           .add("valid", problems == 0)
+                           .add("refused", refused)
                            .raw("checks", table.json())
-                           .done()
+                           .text()
                     << '\n';
     } else {
-        setting.out << table.text() << '\n'
+        context.out << table.text() << '\n'
                     << (problems == 0 ? "valid"
                                       : std::to_string(problems) + (problems == 1 ? " problem" : " problems"))
                     << '\n';
-        if (!refused.empty()) setting.out << "where it lies the daemon would refuse it: " << refused << '\n';
+        if (!refused.empty()) context.out << "the daemon would not load it from this path: " << refused << '\n';
     }
     return problems == 0 ? exit_ok : exit_failed;
 }
