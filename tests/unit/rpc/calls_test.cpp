@@ -4,6 +4,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/rpc/node_upstream.hpp"
+#include "tests/support/port.hpp"
 #include "tests/unit/http/tls_server.hpp"
 #include "tests/unit/rpc/node.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
@@ -327,7 +328,8 @@ TEST_CASE("the nodes behind the proxy are asked over HTTP from any thread", "[rp
     Node behind;
     IoThreads threads{2};
     const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(behind.port()));
-    const auto dead = *http::read_url("http://127.0.0.1:1/key");
+    const auto closed = "127.0.0.1:" + std::to_string(conductor::test::free_port());
+    const auto dead = *http::read_url("http://" + closed + "/key");
     {
         NodeUpstream upstream{threads.next(), {{url}, {dead}}};
         const auto asked = [&](Backend backend, const std::string& method) {
@@ -346,7 +348,7 @@ TEST_CASE("the nodes behind the proxy are asked over HTTP from any thread", "[rp
         REQUIRE_FALSE(refused.has_value());
         CHECK(refused.error().code == -32000);
         CHECK(refused.error().message ==
-              "Post \"http://127.0.0.1:1\": dial tcp 127.0.0.1:1: connect: connection refused");
+              "Post \"http://" + closed + "\": dial tcp " + closed + ": connect: connection refused");
     }
 }
 
