@@ -48,7 +48,7 @@ struct Parser<IsRequest>::Beast final : beast_http::basic_parser<IsRequest> {
 template <bool IsRequest>
 Parser<IsRequest>::Parser(std::uint64_t body_limit) : beast_{std::make_unique<Beast>()} {
     beast_->header_limit(UINT32_MAX);  // callers limit the head while they collect it
-    beast_->body_limit(body_limit);
+    beast_->body_limit(boost::make_optional(body_limit != UINT64_MAX, body_limit));
 }
 
 template <bool IsRequest>
