@@ -316,9 +316,7 @@ private:
         return replacement;
     }
     static char32_t four_digits(const char* at) noexcept {
-        char32_t v = 0;
-        for (int i = 0; i < 4; ++i) v = v * 16 + static_cast<char32_t>(hex_digit(at[i]));
-        return v;
+        return text::to_integer<std::uint16_t>({at, 4}, 16).value_or(0);
     }
 
     const char* at_;

@@ -1,22 +1,22 @@
 #include "core/base/masked_url.hpp"
 
+#include <algorithm>
+#include <vector>
+
+#include "core/base/text.hpp"
+
 namespace conductor {
 namespace {
 
 constexpr std::string_view mask = "xxxxx";
 
-void append_masked_query(std::string& out, std::string_view query) {
-    while (!query.empty()) {
-        const auto pair = query.substr(0, query.find('&'));
-        const auto equals = pair.find('=');
-        // A parameter without `=` may itself be the secret.
-        out += equals == std::string_view::npos ? mask : pair.substr(0, equals + 1);
-        if (equals != std::string_view::npos && equals + 1 < pair.size()) out += mask;
-        query.remove_prefix(pair.size());
-        if (query.empty()) break;
-        out += '&';
-        query.remove_prefix(1);
+std::string masked_query(std::string_view query) {
+    std::vector<std::string> pairs;
+    for (const auto pair : text::split(query, '&')) {
+        const auto name = pair.substr(0, pair.find('=') + 1);  // empty without `=`: the whole may be the secret
+        pairs.emplace_back(name).append(name == pair ? "" : mask);
     }
+    return text::join(pairs, "&");
 }
 
 }  // namespace
@@ -39,12 +39,9 @@ std::string masked_url(std::string_view url) {
     const auto query = rest.find('?');
     out += rest.substr(0, query);
     if (query == std::string_view::npos) return out;
-    const auto fragment = rest.find('#', query);
-    out += '?';
-    append_masked_query(
-        out, rest.substr(query + 1, fragment == std::string_view::npos ? fragment : fragment - query - 1));
-    if (fragment != std::string_view::npos) out += rest.substr(fragment);
-    return out;
+    const auto fragment = std::min(rest.find('#', query), rest.size());
+    return out + '?' + masked_query(rest.substr(query + 1, fragment - query - 1)) +
+           std::string{rest.substr(fragment)};
 }
 
 std::string masked_urls(std::string_view text) {

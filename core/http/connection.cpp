@@ -29,10 +29,7 @@ std::string peer_of(const asio::ip::tcp::socket& socket) {
 }
 
 HttpResponse expectation_failed() {
-    HttpResponse response;
-    response.status = 417;
-    response.fields = {{"Connection", "close"}};
-    return response;
+    return {417, {{"Connection", "close"}}, {}};
 }
 
 }  // namespace

@@ -1,8 +1,5 @@
 #include "core/rpc/routes.hpp"
 
-#include <algorithm>
-#include <array>
-
 #include "core/base/go_text.hpp"
 #include "core/base/json_write.hpp"
 #include "core/http/cors.hpp"
@@ -19,15 +16,10 @@ namespace asio = boost::asio;
 namespace {
 
 constexpr std::string_view binary_path{"/commit-unsafe-payload"};
-constexpr std::array<std::string_view, 8> probe_paths{"/healthz", "/healthz/", "/livez",   "/livez/",
-                                                      "/readyz",  "/readyz/",  "/leaderz", "/leaderz/"};
-constexpr std::array<std::string_view, 3> json_types{"application/json", "application/json-rpc",
-                                                     "application/jsonrequest"};
 
 bool is_json(const std::optional<std::string>& content_type) {
-    if (!content_type) return false;
-    const auto type = http::media_type(*content_type);
-    return type && std::ranges::find(json_types, *type) != json_types.end();
+    const auto type = http::media_type(content_type.value_or(""));
+    return type == "application/json" || type == "application/json-rpc" || type == "application/jsonrequest";
 }
 
 http::HttpResponse json_response(int status, std::string body) {
@@ -77,8 +69,9 @@ http::Admission up_to(std::size_t limit) {
     return {std::nullopt, limit};
 }
 
-bool is_status_path(std::string_view path) {
-    return path == "/status" || path == "/status/";
+// A trailing slash is allowed.
+bool has_path(const http::RequestHead& head, std::string_view path) {
+    return head.path.starts_with(path) && (head.path == path || head.path.substr(path.size()) == "/");
 }
 
 http::Admission method_not_allowed(const char* allowed) {
@@ -105,9 +98,10 @@ http::Admission Routes::admit(const http::RequestHead& head) {
             return at_once(redirect(head, clean));
     }
     if (head.path == binary_path) return admit_binary(head);
-    if (std::ranges::find(probe_paths, head.path) != probe_paths.end()) return at_once(probe(head));
+    for (const auto* path : {"/healthz", "/livez", "/readyz", "/leaderz"})
+        if (has_path(head, path)) return at_once(probe(head));
     if (head.path == "/") return admit_rpc(head);
-    if (options_.status_page && is_status_path(head.path))
+    if (options_.status_page && has_path(head, "/status"))
         return head.method == "GET" || head.method == "HEAD" ? up_to(0) : method_not_allowed("GET, HEAD");
     return at_once(http::text_response(404, "404 page not found"));
 }
@@ -166,7 +160,7 @@ http::Admission Routes::admit_binary(const http::RequestHead& head) {
 
 asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
     if (request.head.path == binary_path) co_return co_await answer_binary(request);
-    if (is_status_path(request.head.path)) co_return co_await answer_status(request.answer_by);
+    if (has_path(request.head, "/status")) co_return co_await answer_status(request.answer_by);
 
     auto answer = co_await answer_rpc(request);
     auto response = json_response(200, std::move(answer.body));

@@ -38,9 +38,10 @@ std::string fraction(LogTime time, std::size_t digits) {
     return '.' + std::to_string(1'000'000'000 + nanoseconds).substr(1, digits);
 }
 
-std::string shortest(double number, std::chars_format form) {
+// Without a precision in `format`, this is the shortest text that reads back as `number`.
+std::string digits_of(double number, auto... format) {
     std::array<char, 400> digits{};  // the longest fixed form of a double has 326 characters
-    const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number, form).ptr;
+    const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number, format...).ptr;
     return {digits.data(), end};
 }
 
@@ -48,18 +49,10 @@ std::string shortest(double number, std::chars_format form) {
 std::string go_double(double number, int lowest, int too_large) {
     if (std::isnan(number)) return "NaN";
     if (std::isinf(number)) return number < 0 ? "-Inf" : "+Inf";
-    const auto scientific = shortest(number, std::chars_format::scientific);
+    const auto scientific = digits_of(number, std::chars_format::scientific);
     const auto exponent = std::atoi(scientific.c_str() + scientific.find('e') + 1);
     if (number != 0 && (exponent < lowest || exponent >= too_large)) return scientific;
-    return shortest(number, std::chars_format::fixed);
-}
-
-std::string fixed_3(double number) {
-    if (!std::isfinite(number)) return go_double(number, 0, 0);
-    std::array<char, 400> digits{};
-    const auto end =
-        std::to_chars(digits.data(), digits.data() + digits.size(), number, std::chars_format::fixed, 3).ptr;
-    return {digits.data(), end};
+    return digits_of(number, std::chars_format::fixed);
 }
 
 // ---- logfmt -------------------------------------------------------------------------------------------------
@@ -183,7 +176,8 @@ std::string terminal_message(std::string_view text) {
 }
 
 std::string terminal_value(const Value& value) {
-    if (const auto* number = std::get_if<double>(&value.kind())) return fixed_3(*number);
+    if (const auto* number = std::get_if<double>(&value.kind()))
+        return std::isfinite(*number) ? digits_of(*number, std::chars_format::fixed, 3) : plain_text(value);
     auto text = plain_text(value);
     if (!is_integer(value)) return terminal_text(text);
     // Integers of six digits or more are grouped: 1,234,567.

@@ -4,12 +4,10 @@
 #include <boost/asio/bind_cancellation_slot.hpp>
 #include <boost/asio/cancellation_signal.hpp>
 #include <boost/asio/co_spawn.hpp>
-#include <boost/asio/error.hpp>
 #include <boost/asio/experimental/concurrent_channel.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <boost/system/system_error.hpp>
 #include <cstdio>
 #include <exception>
 #include <mutex>
@@ -17,6 +15,7 @@
 #include <vector>
 
 #include "core/base/check.hpp"
+#include "core/runtime/deadline.hpp"
 
 namespace conductor {
 
@@ -33,12 +32,9 @@ struct Task {
 
 // Cancellation ends a task normally. Any other exception is a bug that would otherwise go unnoticed.
 void abort_unless_cancelled(const std::exception_ptr& failure) {
-    if (!failure) return;
+    if (!failure || deadline_detail::is_cancellation(failure)) return;
     try {
         std::rethrow_exception(failure);
-    } catch (const boost::system::system_error& error) {
-        if (error.code() == asio::error::operation_aborted) return;
-        std::fprintf(stderr, "a task ended by an exception: %s\n", error.what());
     } catch (const std::exception& error) {
         std::fprintf(stderr, "a task ended by an exception: %s\n", error.what());
     }
