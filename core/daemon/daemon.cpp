@@ -10,6 +10,7 @@
 
 #include <filesystem>
 #include <utility>
+#include "core/daemon/operator/diagnostics.hpp"
 #include "core/daemon/operator/tool_methods.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
@@ -127,7 +128,7 @@ int Daemon::run() {
         ::_exit(exit_failed);  // code of a library that was refused may run
     }
     logging::info("starting OpConductor");
-    if (start_rpc() && start_metrics()) {
+    if (start_rpc() && start_flashblocks() && start_metrics()) {
         open_plugins();
         open_store();
     } else {
@@ -157,15 +158,16 @@ bool Daemon::load_plugins() {
         logging::crit("Application failed", {{"message", "failed to setup: " + peers.error().text}});
         return false;
     }
+    const auto profile = chain_of(settings_.network.profile);
+    add_diagnostics_method(methods_, settings_, gate_, *peers, profile);
     const auto worker = [this](std::function<void()> work) {
         boost::asio::post(workers_.next(), std::move(work));
     };
     vote_question_.emplace(core_, settings_, *peers);
-    control_.emplace(settings_,
-                     ControlRuntime::Dependencies{
-                         core_, *plugins_, *metrics_, gate_, std::move(*peers),
-                         chain_of(settings_.network.profile), version_, worker, [this] { stop(exit_ok); },
-                         [this](bool started) { orders_->save_started_by_hand(started); }});
+    control_.emplace(settings_, ControlRuntime::Dependencies{
+                                    core_, *plugins_, *metrics_, gate_, std::move(*peers), profile, version_,
+                                    worker, [this] { stop(exit_ok); },
+                                    [this](bool started) { orders_->save_started_by_hand(started); }});
     resume_orders();
     reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, origin_.read, origin_.effective,
                                                    [this] { supervisor_.reloading(); },
@@ -285,6 +287,13 @@ bool Daemon::add_proxy() {
     if (added) return true;
     failure_ = "failed to setup: failed to initialize rpc server: " + added.error().text;
     return false;
+}
+
+bool Daemon::start_flashblocks() {
+    const auto leads = [this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); };
+    const auto started = flashblocks_.start(settings_.relay, leads, *metrics_);
+    if (!started) failure_ = "failed to start: failed to start flashblocks handler: " + started.error().text;
+    return started.has_value();
 }
 
 bool Daemon::start_metrics() {
@@ -525,6 +534,7 @@ void Daemon::stop(int code) {
 }
 
 void Daemon::control_over() {
+    flashblocks_.stop();
     if (!server_) return rpc_stopped();
     boost::asio::co_spawn(net_.next(), server_->stop(), [this](const std::exception_ptr&) {
         logging::info("Stopped RPC server");

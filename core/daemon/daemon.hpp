@@ -18,6 +18,7 @@
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control_runtime.hpp"
+#include "core/daemon/flashblocks.hpp"
 #include "core/daemon/operator/node_admin.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
@@ -67,6 +68,7 @@ private:
     void admit_clients_after(Duration limit);
     void admit_clients();
     [[nodiscard]] bool start_metrics();
+    [[nodiscard]] bool start_flashblocks();
     void open_plugins();
     void open_store();
     void store_opened(StoreOpener::Opened opened);
@@ -142,6 +144,7 @@ private:
     bool admitted_{false};  ///< clients of `server_`
     std::optional<rpc::MetricsRoute> metrics_route_;
     std::optional<http::HttpServer> metrics_server_;
+    Flashblocks flashblocks_;
 };
 
 }  // namespace conductor::daemon

@@ -1,0 +1,106 @@
+#include "core/daemon/operator/diagnostics.hpp"
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <future>
+#include <mutex>
+#include <thread>
+
+#include "core/base/json_write.hpp"
+#include "core/daemon/node/chain_check.hpp"
+#include "core/daemon/operator/probes.hpp"
+#include "core/runtime/clock.hpp"
+
+namespace conductor::daemon {
+
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr Duration diagnostics_limit = 6s;
+
+using ProbeResult = std::shared_future<std::string>;
+
+bool has_finished(const ProbeResult& result) {
+    return result.wait_for(0s) == std::future_status::ready;
+}
+
+std::string probe_error(const std::string& text) {
+    return json::Object{}.add("error", text).text();
+}
+
+/// Shares one run of a blocking probe among all callers. Any thread.
+class SharedProbe {
+public:
+    explicit SharedProbe(Duration interval) : interval_{interval} {}
+    SharedProbe(const SharedProbe&) = delete;
+    SharedProbe& operator=(const SharedProbe&) = delete;
+    /// A probe must not use OpenSSL while the process exits. One that hangs in the disk is left behind.
+    ~SharedProbe() {
+        if (result_.valid()) result_.wait_for(diagnostics_limit);
+    }
+
+    /// Starts `probe` unless the last run is unfinished or began less than `interval` ago.
+    ProbeResult run(std::function<std::string()> probe) {
+        const std::lock_guard lock{mutex_};
+        if (result_.valid() && (!has_finished(result_) || now() < started_ + interval_)) return result_;
+        std::packaged_task<std::string()> task{std::move(probe)};
+        result_ = task.get_future().share();
+        started_ = now();
+        std::thread{std::move(task)}.detach();  // it owns all that it uses
+        return result_;
+    }
+
+private:
+    const Duration interval_;
+    std::mutex mutex_;
+    ProbeResult result_;
+    Instant started_{};
+};
+
+struct DiagnosticsState {
+    explicit DiagnosticsState(ProbeTargets configured)
+        : targets{std::make_shared<const ProbeTargets>(std::move(configured))} {}
+    std::shared_ptr<const ProbeTargets> targets;
+    SharedProbe connections{2s};
+    SharedProbe disk{10s};
+};
+
+std::string probe_json(const ProbeResult& result) {
+    return has_finished(result) ? result.get() : probe_error("no result within 6s");
+}
+
+boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, const control::GroupView& group) {
+    try {
+        const auto targets = state.targets;
+        const auto servers = group.membership().servers;
+        const auto connections =
+            state.connections.run([targets, servers] { return probe_connections(*targets, servers); });
+        const auto disk = state.disk.run([targets] { return probe_disk(targets->settings); });
+        boost::asio::steady_timer timer{co_await boost::asio::this_coro::executor};
+        const auto until = now() + diagnostics_limit;
+        while (now() < until && !(has_finished(connections) && has_finished(disk))) {
+            timer.expires_after(20ms);
+            co_await timer.async_wait(boost::asio::use_awaitable);
+        }
+        json::Object result;
+        result.raw("connections", probe_json(connections)).raw("disk", probe_json(disk));
+        co_return result.text();
+    } catch (const std::exception& error) {  // the process is out of threads or file descriptors
+        co_return rpc::application_error(std::string{"diagnostics failed: "} + error.what());
+    }
+}
+
+}  // namespace
+
+void add_diagnostics_method(rpc::MethodTable& table, const config::Settings& settings,
+                            const control::GroupView& group, peer_status::AddressBook peers,
+                            ChainFacts profile) {
+    const auto state = std::make_shared<DiagnosticsState>(
+        ProbeTargets{settings, std::move(peers), facts_for(settings.network, std::move(profile))});
+    table.add<>("conductor_diagnostics", rpc::Access::read,
+                [state, &group] { return run_diagnostics(*state, group); });
+}
+
+}  // namespace conductor::daemon

@@ -1,0 +1,20 @@
+// `conductor_diagnostics` (docs/doctor.md#the-rpc-method): the facts for `conductorctl doctor` that only this
+// member can measure. The method has no parameters and contacts only configured addresses. Its probes run on
+// threads of their own, one of each kind at a time, and their results are reused, so callers cannot load the
+// disk or the other members.
+#pragma once
+
+#include "core/config/settings.hpp"
+#include "core/control/interfaces.hpp"
+#include "core/daemon/node/chain_facts.hpp"
+#include "core/peer_status/address_book.hpp"
+#include "core/rpc/methods.hpp"
+
+namespace conductor::daemon {
+
+/// `group` outlives the RPC server. `profile` has the facts of the network profile, if one is configured.
+void add_diagnostics_method(rpc::MethodTable& table, const config::Settings& settings,
+                            const control::GroupView& group, peer_status::AddressBook peers,
+                            ChainFacts profile);
+
+}  // namespace conductor::daemon

@@ -1,0 +1,27 @@
+// The two measurements behind `conductor_diagnostics`. Each blocks its thread and returns a JSON object
+// (docs/doctor.md#the-rpc-method). They only report facts; conductorctl applies the thresholds.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/config/settings.hpp"
+#include "core/daemon/node/chain_facts.hpp"
+#include "core/peer_status/address_book.hpp"
+
+namespace conductor::daemon {
+
+struct ProbeTargets {
+    config::Settings settings;
+    peer_status::AddressBook peers;
+    ChainFacts chain;  ///< of the configured network; empty: none is configured
+};
+
+/// Contacts the other members, op-node, the engine and all TLS servers at once. Takes at most 4 s.
+[[nodiscard]] std::string probe_connections(const ProbeTargets& targets,
+                                            const std::vector<consensus::Server>& servers);
+
+/// Measures the free space, and flushes five blocks of 1 MiB to a file without a name in the data directory.
+[[nodiscard]] std::string probe_disk(const config::Settings& settings);
+
+}  // namespace conductor::daemon
