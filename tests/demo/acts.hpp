@@ -17,4 +17,7 @@ void recorded_act(const std::filesystem::path& conductord, const std::filesystem
 /// off, and left alone. Ends with an account of every block.
 void group_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
+/// A reader of flashblocks follows the leader through a failover and counts the flashblocks that it missed.
+void flashblocks_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
+
 }  // namespace conductor::demo

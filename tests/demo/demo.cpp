@@ -25,6 +25,7 @@ int main(int argc, char** argv) {
         sequencing_act(flags["--daemon"], flags["--simnode"]);
         recorded_act(flags["--daemon"], flags["--blocks"]);
         group_act(flags["--daemon"], flags["--simnode"]);
+        flashblocks_act(flags["--daemon"], flags["--simnode"]);
     } catch (const Failed& failed) {
         title("FAILED: " + failed.why);
         return 1;

@@ -5,5 +5,7 @@ target_link_libraries(conductor_simnode PUBLIC conductor_rpc conductor_payload c
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_simnode PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 conductor_unity(conductor_simnode 8)
-add_executable(simnode main.cpp)
-target_link_libraries(simnode PRIVATE conductor_simnode)
+add_executable(simnode flashblock_stream.cpp main.cpp)
+target_link_libraries(simnode PRIVATE conductor_relay conductor_simnode)
+target_compile_options(simnode PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
+conductor_unity(simnode 0)

@@ -50,6 +50,7 @@ std::string status(const Controlled& all) {
     out.flag("el_open", all.execution.is_open());
     out.number("peers", node.gossip.peer_count());
     out.number("sealed", node.counts.sealed);
+    out.number("flashblocks", node.counts.flashblocks);
     out.number("commits_failed", node.counts.commits_failed);
     out.text("last_commit_error", node.counts.last_commit_error);
     out.number("gossip_sent", node.gossip.sent);

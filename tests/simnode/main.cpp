@@ -12,6 +12,8 @@
 #include <csignal>
 #include <cstdio>
 
+#include "core/runtime/logging.hpp"
+#include "tests/simnode/flashblock_stream.hpp"
 #include "tests/simnode/methods.hpp"
 
 namespace {
@@ -26,12 +28,14 @@ struct Flags {
     std::vector<Endpoint> peers;
     bool binary_commit{false};
     NodeSettings node;
+    FlashblockSettings flashblocks;
 };
 
 constexpr const char* usage =
     "simnode [--cl-port N] [--el-port N] [--control-port N] [--conductor URL] [--peer URL]…\n"
     "        [--block-time-ms N] [--genesis-seed N] [--genesis-time UNIX_S] [--payload-bytes N]\n"
-    "        [--safe-distance BLOCKS] [--binary-commit true|false]\n";
+    "        [--safe-distance BLOCKS] [--binary-commit true|false]\n"
+    "        [--flashblocks-port N] [--flashblock-ms N] [--flashblock-bytes N]\n";
 
 [[noreturn]] void refuse(const std::string& why) {
     std::fprintf(stderr, "simnode: %s\n%s", why.c_str(), usage);
@@ -63,6 +67,12 @@ void take(Flags& flags, const std::string& flag, const std::string& value) {
         flags.el_port = port();
     } else if (flag == "--control-port") {
         flags.control_port = port();
+    } else if (flag == "--flashblocks-port") {
+        flags.flashblocks.port = port();
+    } else if (flag == "--flashblock-ms") {
+        flags.flashblocks.interval = std::chrono::milliseconds{number(flag, value, 1, 3'600'000)};
+    } else if (flag == "--flashblock-bytes") {
+        flags.flashblocks.padding = number(flag, value, 0, std::size_t{128} << 20U);
     } else if (flag == "--conductor") {
         flags.conductor = endpoint(flag, value);
     } else if (flag == "--peer") {
@@ -102,8 +112,10 @@ Flags read_flags(int argc, char** argv) {
     return flags;
 }
 
-asio::awaitable<void> close_all(TaskGroup& tasks, std::vector<Surface*> surfaces) {
+asio::awaitable<void> close_all(TaskGroup& tasks, std::vector<Surface*> surfaces,
+                                std::optional<FlashblockStream>& stream) {
     co_await tasks.stop();
+    if (stream) co_await stream->stop();
     for (auto* const surface : surfaces) co_await surface->close();
 }
 
@@ -141,18 +153,31 @@ int main(int argc, char** argv) {
         std::fprintf(stderr, "simnode: %s\n", opened.error().text.c_str());
         listens = false;
     }
+    std::optional<FlashblockStream> stream;
+    std::string stream_url;
+    if (flags.flashblocks.port) {
+        logging::global().set_level(logging::Level::error);
+        const auto port = stream.emplace(executor, node, flags.flashblocks).listen();
+        if (port) {
+            stream_url = " flashblocks=ws://127.0.0.1:" + std::to_string(*port);
+            tasks.spawn(executor, stream->run());
+        } else {
+            std::fprintf(stderr, "simnode: --flashblocks-port: %s\n", port.error().message().c_str());
+            listens = false;
+        }
+    }
 
     const auto end = [&] {
         ::alarm(1);  // should anything refuse to end: nothing here is worth keeping
-        asio::co_spawn(executor, close_all(tasks, {&consensus, &execution, &control}), asio::detached);
+        asio::co_spawn(executor, close_all(tasks, {&consensus, &execution, &control}, stream), asio::detached);
     };
     asio::signal_set signals{executor, SIGTERM, SIGINT};
     signals.async_wait([&](const boost::system::error_code& error, int) {
         if (!error) end();
     });
     if (listens) {
-        std::printf("simnode cl=%s el=%s control=%s\n", consensus.url().c_str(), execution.url().c_str(),
-                    control.url().c_str());
+        std::printf("simnode cl=%s el=%s control=%s%s\n", consensus.url().c_str(), execution.url().c_str(),
+                    control.url().c_str(), stream_url.c_str());
         std::fflush(stdout);
     } else {
         signals.cancel();

@@ -50,7 +50,7 @@ public:
         bool false_blocks{false};  ///< the execution layer's blocks do not hash to the hash they claim
     } misbehaviour;
     struct Counts {
-        std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0};
+        std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0};
         std::string last_commit_error;
     } counts;
 
