@@ -3,6 +3,9 @@
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g0>")
 set(CONDUCTOR_NOT_OPTIMISED $<$<CONFIG:RelWithDebInfo>:-O0>)
 
+# Tests in Python use modules from Debian packages, which another interpreter on the PATH would not find.
+set(Python3_EXECUTABLE /usr/bin/python3 CACHE FILEPATH "interpreter of the tests in Python")
+
 add_library(conductor_test_checkout STATIC support/checkout.cpp support/pattern.cpp support/port.cpp)
 target_link_libraries(conductor_test_checkout PUBLIC conductor_flags)
 target_compile_definitions(conductor_test_checkout PRIVATE

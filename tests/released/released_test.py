@@ -82,7 +82,7 @@ class Released(unittest.TestCase):
             flag, default, variable = re.fullmatch(r"(--[^ (]+)(?: value)?(?:\(default: (.*?)\))?(?:\(\$(\w+)\))?", line).groups()
             if flag in ("--check-config", "--config", "--help", "--version"):
                 continue
-            value = "1" if default is None else default.strip('"')
+            value = {"--pprof.type": "cpu"}.get(flag, "1") if default is None else default.strip('"')
             with self.subTest(flag):
                 self.assertNotRegex(run(*check, f"{flag}={value}").stdout, refusal)
                 if variable:

@@ -1,0 +1,72 @@
+"""The page /status of real daemons, in headless Chromium. SCREENSHOTS=FOLDER keeps a picture of each state."""
+import http.client
+import os
+import shutil
+import unittest
+
+from selenium import webdriver
+from selenium.webdriver.chrome.service import Service
+
+from hosts import HostsTest, eventually
+
+ROWS = "return [...document.querySelectorAll('tr')].map(row => [...row.cells].map(cell => cell.textContent))"
+
+
+class StatusPage(HostsTest):
+    def open(self, host, scripts=True):
+        options = webdriver.ChromeOptions()
+        options.binary_location = shutil.which("chromium")
+        for flag in ("--headless", "--disable-gpu", "--disable-quic", "--no-first-run", "--disable-background-networking",
+                     "--disable-component-update", "--disable-sync", "--disable-dev-shm-usage", "--no-proxy-server",
+                     "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.*", "--window-size=1280,860"):
+            options.add_argument(flag)
+        if os.geteuid() == 0:
+            options.add_argument("--no-sandbox")
+        if not scripts:
+            options.add_experimental_option("prefs", {"profile.managed_default_content_settings.javascript": 2})
+        self.browser = webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options)
+        self.addCleanup(self.browser.quit)
+        self.browser.get(f"{host.url}/status")
+
+    def shows(self, state, *parts):
+        eventually(lambda: all(part in self.browser.execute_script("return document.body?.innerText ?? ''") for part in parts))
+        if folder := os.environ.get("SCREENSHOTS"):
+            self.browser.save_screenshot(f"{folder}/{state}.png")
+
+    def test_the_page_follows_a_failover_without_a_reload(self):
+        hosts = self.make_hosts().bootstrap()
+        self.open(hosts[2])
+        self.shows("healthy", "The cluster is healthy")
+        self.assertEqual([row[:2] for row in self.browser.execute_script(ROWS)],
+                         [["ID", "ROLE"], ["seq-1", "leader"], ["seq-2", "follower"], ["seq-3", "follower"]])
+        self.browser.execute_script("window.firstLoad = true")
+        hosts[1].crash()
+        self.shows("failover", "The cluster is degraded", "seq-1 does not respond", "seq-1 was lost as leader",
+                   "was elected", "started its sequencer")
+        hosts[2].crash()
+        self.shows("stale", "This conductor does not respond")
+        self.assertTrue(self.browser.execute_script("return window.firstLoad"))
+        loaded = self.browser.execute_script("return performance.getEntriesByType('resource').map(entry => entry.name)")
+        self.assertEqual(set(loaded), {f"{hosts[2].url}/status"})
+
+    def test_without_scripts_the_page_reloads_and_markup_stays_text(self):
+        host = self.make_hosts(1)[1]
+        host.set(RAFT_SERVER_ID="a<img", RAFT_BOOTSTRAP="true", PEERS_RPC="")
+        host.start()
+        self.open(host, scripts=False)
+        self.shows("paused", "a<img was elected", "conductorctl resume --all")
+        self.assertEqual(self.browser.execute_script("return [document.images.length, typeof refresh]"), [0, "undefined"])
+        host.call("conductor_resume")
+        self.shows("resumed", "a<img started its sequencer")
+
+    def test_an_option_turns_the_page_off(self):
+        host = self.make_hosts(1, RPC_STATUS_PAGE="false")[1]
+        host.start()
+        connection = http.client.HTTPConnection(host.ip, self.hosts.rpc_port, timeout=30)
+        self.addCleanup(connection.close)
+        connection.request("GET", "/status")
+        self.assertEqual(connection.getresponse().status, 404)
+
+
+if __name__ == "__main__":
+    unittest.main()
