@@ -97,6 +97,9 @@ void plan_bootstrap(Change& change) {
     check_single_founder(change.cluster());
     check_file_is_current(change);
     const auto members = wanted_members(change);
+    if (members.size() == 1 && change.session.file().path.empty())
+        change.refuse("only " + members.front().id + " is known, and one member survives no failure",
+                      "Name all members: conductorctl bootstrap FILE");
     const bool standby = change.context.has("--standby");
     const bool founds = change.cluster().voters() == 0;
     const auto leader = founds ? plan_founding(change, members) : change.leader();

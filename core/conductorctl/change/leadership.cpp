@@ -11,6 +11,10 @@ namespace {
 struct Selection {
     std::vector<std::string> responding;  ///< the leader first
     std::vector<std::string> silent;
+
+    [[nodiscard]] std::string are(const std::string& state) const {
+        return text::join(responding) + (responding.size() == 1 ? " is " : " are ") + state + ".";
+    }
 };
 
 Selection select_members(const Change& change) {
@@ -51,7 +55,7 @@ void check_resume(Change& change, const Member& member) {
 
 void plan_pausing(Change& change) {
     auto selection = select_members(change);
-    change.goal("paused: " + text::join(selection.responding) + ".");
+    change.goal(selection.are("paused"));
     std::ranges::reverse(selection.responding);
     for (const auto& id : selection.responding) {
         const auto report = change.report(id);
@@ -74,7 +78,7 @@ void plan_resuming(Change& change) {
     }
     if (leader_resumed && active_sequencers(change.cluster()).empty()) plan_wait_for_blocks(change);
     plan_failure_of_silent(change, selection, "resumed");
-    change.goal("not paused: " + text::join(selection.responding) + ".");
+    change.goal(selection.are("resumed"));
 }
 
 void plan_draining(Change& change) {
@@ -229,6 +233,8 @@ int undrain(const Context& context) {
     return undraining.run([](Change& change) {
         const auto& member = change.session.member(change.session.chosen_id());
         change.goal(member.id + " is in service.");
+        if (member.report && member.report->overridden)
+            change.refuse(member.id + " is overridden", command_for("override off", member.id));
         if (member.report && !member.report->paused && !unfit(change.cluster(), member)) return;
         check_resume(change, member);
         if (change.forced()) (void)change.report(member.id);

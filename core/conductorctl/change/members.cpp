@@ -48,7 +48,12 @@ void locate(Change& change, const std::string& id, const std::string& address) {
     for (const auto& candidate : candidates) {
         const auto found = session.probe(candidate);
         if (!found.report) {
-            if (given || found.error.find("has the id") != std::string::npos)
+            // Where several members share a host, the guess leads to one of them.
+            const bool stranger = found.error.find("has the id") != std::string::npos &&
+                                  std::ranges::none_of(change.cluster().members, [&](const Member& member) {
+                                      return found.error.ends_with(" " + member.id);
+                                  });
+            if (given || stranger)
                 change.refuse(id + " does not respond at " + found.rpc + ": " + found.error, member_rpc_fix);
             continue;
         }

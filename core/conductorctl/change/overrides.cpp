@@ -111,7 +111,7 @@ std::string override_successor(Change& change, const std::string& id) {
 void plan_override_off(Change& change) {
     const auto id = overridden_member(change);
     if (id.empty()) return change.goal("no responding member is overridden.");
-    const auto report = change.report(id);
+    const auto report = fresh_report(change, id);
     change.goal(id + " is not overridden.");
     if (!report.overridden) return;
     const bool ordinary_leader = report.leader && !report.paused && !report.publishes_unstored;

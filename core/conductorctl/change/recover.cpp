@@ -109,6 +109,17 @@ json::Object describe_recovery(const Context& context, const chain_log::Director
         .add("fence", fence);
 }
 
+std::string steps_after_recovery(const std::filesystem::path& directory) {
+    std::string out = "  sudo systemctl start conductord\n";
+    std::error_code ignored;
+    if (std::filesystem::exists(directory / "override", ignored)) {
+        out += "  (restart op-node)\n  sudo conductorctl override off\n  sudo conductorctl undrain\n";
+    } else if (std::filesystem::exists(directory / "paused", ignored)) {
+        out += "  sudo conductorctl resume\n";
+    }
+    return out + "  sudo conductorctl member add ID RAFT_ADDRESS    (for each new, empty member)";
+}
+
 }  // namespace
 
 int recover(const Context& context) {
@@ -151,10 +162,8 @@ int recover(const Context& context) {
                            "Fence them, then repeat the command with --i-fenced-the-others."};
     if (const auto written = directory->make_sole_voter(ServerId{id}, address); !written)
         throw CommandError{written.error().text, "The command can be repeated."};
-    return finish("done", "Done: " + id +
-                              " is the only voter and has kept its whole log. Next:\n"
-                              "  sudo systemctl start conductord\n"
-                              "  conductorctl member add ID RAFT_ADDRESS    (for each new, empty member)");
+    return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
+                              steps_after_recovery(path));
 }
 
 }  // namespace conductor::conductorctl

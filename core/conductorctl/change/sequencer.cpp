@@ -49,7 +49,7 @@ void wait_until_pauses_are_known(Change& change, const std::string& id) {
 
 void plan_starting(Change& change) {
     const auto id = change.context.has("ID") ? change.context.value("ID") : change.leader();
-    const auto report = change.report(id);
+    const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is active.");
     if (report.sequencing == true) return;
     if (!report.overridden && change.leader() != id)
@@ -70,7 +70,7 @@ void plan_stopping(Change& change) {
         throw CommandError{"several sequencers are active: " + text::join(ids),
                            "conductorctl sequencer stop ID", exit_usage};
     const auto id = ids.empty() ? change.leader() : ids.front();
-    const auto report = change.report(id);
+    const auto report = fresh_report(change, id);
     change.goal("the sequencer of " + id + " is stopped.");
     if (report.sequencing == false) return;
     if (report.leader && change.cluster().leader() != nullptr) check_all_paused(change);
@@ -81,7 +81,7 @@ void plan_stopping(Change& change) {
 
 void plan_moving(Change& change) {
     const auto id = change.context.value("ID");
-    const auto report = change.report(id);
+    const auto report = fresh_report(change, id);
     const auto leader = change.leader();
     change.goal(id + " leads and sequences.");
     auto others = active_sequencers(change.cluster());
@@ -107,6 +107,17 @@ void plan_moving(Change& change) {
 }
 
 }  // namespace
+
+Report fresh_report(Change& change, const std::string& id) {
+    auto report = change.report(id);
+    if (!change.session.member(id).conductord) return report;
+    change.settle([&] {  // op-node may be restarting
+        const auto active = change.session.call_node(id, "admin_sequencerActive");
+        if (active) report.sequencing = json::View::parse(*active).boolean();
+        return active.has_value();
+    });
+    return report;
+}
 
 void require_node(const Change& change, const std::string& id) {
     if (!change.session.member(id).conductord && !change.session.contact(id).node)

@@ -22,6 +22,9 @@ void transfer_leadership(Change& change, const std::string& target);
 
 // sequencer.cpp
 
+/// The member's report, with `sequencing` from the node itself: the conductor's value can be one
+/// `healthcheck.interval` old. Replaces the reports.
+Report fresh_report(Change& change, const std::string& id);
 void plan_start_sequencer(Change& change, const std::string& id);
 /// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
 void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});

@@ -8,11 +8,21 @@
 #include "core/base/text.hpp"
 #include "core/config/local_daemon.hpp"
 #include "core/raft/transport/dial.hpp"
+#include "core/runtime/clock.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
 constexpr Duration default_call_timeout = std::chrono::seconds{5};
+constexpr Duration quick_survey_timeout = std::chrono::milliseconds{250};
+constexpr Duration full_survey_interval = std::chrono::seconds{10};
+
+std::set<std::string> timed_out_members(const Cluster& cluster) {
+    std::set<std::string> out;
+    for (const auto& member : cluster.members)
+        if (member.error == "timed out") out.insert(member.id);
+    return out;
+}
 
 boost::asio::awaitable<std::string> dial_error(std::string address, Duration limit) {
     const auto socket = co_await transport::dial(std::move(address), limit);
@@ -104,9 +114,11 @@ void Session::run_until_done(const std::size_t& pending) {
     }
 }
 
-cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover) {
+cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover,
+                                         std::optional<Duration> limit) {
     cluster_view::SurveyPlan plan{.contacts = std::move(contacts), .trust = trust_, .discover = discover};
     if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
+    if (limit) plan.timeout = std::min(plan.timeout, *limit);
     cluster_view::Survey out;
     std::size_t pending = 1;
     boost::asio::co_spawn(io_, cluster_view::survey(client_, std::move(plan)),
@@ -119,6 +131,25 @@ cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool dis
     return out;
 }
 
+// A host that is switched off would cost every step of a change the whole timeout. Once it has timed out, a
+// short timeout is enough, as long as all other members respond within it.
+cluster_view::Survey Session::survey_all(const std::vector<Contact>& contacts) {
+    if (!hanging_.empty() && now() < next_full_survey_) {
+        auto quick = run_survey(contacts, true, quick_survey_timeout);
+        // A slow op-conductor gives a partial report instead of an error.
+        const bool partial = std::ranges::any_of(quick.cluster.members, [this](const Member& row) {
+            const auto* before = cluster().find(row.id);
+            return row.report && !row.report->head && before != nullptr && before->report &&
+                   before->report->head;
+        });
+        if (!partial && std::ranges::includes(hanging_, timed_out_members(quick.cluster))) return quick;
+    }
+    auto full = run_survey(contacts, true);
+    hanging_ = timed_out_members(full.cluster);
+    next_full_survey_ = now() + full_survey_interval;
+    return full;
+}
+
 const Cluster& Session::refresh() {
     const auto is_given = [this](const std::string& id) {
         return std::ranges::count(given_, id, &Contact::id) > 0;
@@ -126,7 +157,7 @@ const Cluster& Session::refresh() {
     auto contacts = given_;
     for (const auto& [id, other] : known_)
         if (!is_given(id)) contacts.push_back(other);
-    survey_ = run_survey(std::move(contacts), true);
+    survey_ = survey_all(contacts);
 
     // Remember the members that responded: the given address may be the next one to fail.
     for (const auto& row : survey_.cluster.members) {
@@ -234,7 +265,8 @@ std::string Session::command(const std::string& id, const std::string& method, c
 // The conductor comes first, because it certainly knows the right node.
 Response Session::call_node(const std::string& id, const std::string& method, const std::string& hash) {
     const auto& target = contact(id);
-    const auto limit = method.starts_with("admin_") ? change_timeout : Duration{};
+    const auto limit =
+        method == "optimism_syncStatus" || method == "admin_sequencerActive" ? Duration{} : change_timeout;
     if (member(id).conductord) {
         auto response = call(target.conductor, "conductor_callNode",
                              hash.empty() ? params_of(method) : params_of(method, hash), limit);

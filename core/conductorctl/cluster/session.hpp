@@ -5,6 +5,7 @@
 #include <boost/asio/io_context.hpp>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -84,7 +85,9 @@ public:
 private:
     void read_local_daemon();
     [[nodiscard]] Duration timeout() const;
-    cluster_view::Survey run_survey(std::vector<Contact> contacts, bool discover);
+    cluster_view::Survey run_survey(std::vector<Contact> contacts, bool discover,
+                                    std::optional<Duration> limit = {});
+    cluster_view::Survey survey_all(const std::vector<Contact>& contacts);
     void run_until_done(const std::size_t& pending);
 
     const Context& context_;
@@ -96,6 +99,8 @@ private:
     boost::asio::io_context io_;
     http::Client client_;
     cluster_view::Survey survey_;
+    std::set<std::string> hanging_;  // timed out in the last full survey
+    Instant next_full_survey_{};
 };
 
 }  // namespace conductor::conductorctl
