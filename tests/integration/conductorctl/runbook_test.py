@@ -1,0 +1,193 @@
+"""Executes the commands of the manual as they are written, each on the host of its prompt.
+
+A line without a prompt must appear in the output of the command above it. The test plays systemd.
+"""
+import json
+import re
+import shlex
+import signal
+import subprocess
+import unittest
+from pathlib import Path
+
+from hosts import ENVIRONMENT, ROOT, HostsTest, eventually, run_tool
+
+PAGES = ("cluster.md", "everyday.md", "recovery.md")
+
+
+def sections(page):
+    """The code blocks of each heading, as (language, text)."""
+    parts = re.split(r"^#{2,} (.*)\n", (ROOT / "docs" / page).read_text(), flags=re.M)
+    return {title: re.findall(r"```(\w*)\n(.*?)```", body, re.S) for title, body in zip(parts[1::2], parts[2::2])}
+
+
+class Runbook(HostsTest):
+    def follow(self, title):
+        """Returns the number of commands."""
+        (blocks,) = [sections(page)[title] for page in PAGES if title in sections(page)]
+        commands = 0
+        for language, text in blocks:
+            if language == "ini":
+                for host in self.hosts.all:
+                    host.configure(text)
+            elif language == "toml":
+                (self.hosts.folder / "cluster.toml").write_text(self.hosts[1].localize(text))
+            else:
+                for line in text.splitlines():
+                    if prompt := re.fullmatch(r"(?:seq-(\d)|laptop)\$ (.*?)(?: +# exits with (\d))?", line):
+                        self.last = self.execute(prompt[1] and self.hosts[int(prompt[1])], prompt[2], int(prompt[3] or 0))
+                        commands += 1
+                    else:
+                        self.assert_says(self.last, self.hosts[1].localize(line))
+        return commands
+
+    def execute(self, host, line, code=0):
+        match shlex.split((host or self.hosts[1]).localize(line)):
+            case ["conductorctl", *words]:
+                return run_tool(shlex.join(words), code, cwd=self.hosts.folder)
+            case ["sudo", "conductorctl", *words]:
+                return host.ctl(shlex.join(words), code)
+            case ["sudo", "systemctl", "start" | "enable", *_, "conductord"]:
+                host.start()
+            case ["sudo", "systemctl", "stop" | "disable", *_, "conductord"]:
+                host.stop()
+            case ["sudo", "systemctl", "restart", "conductord"]:
+                host.stop()
+                host.start()
+            case ["sudo", "systemctl", "reload", "conductord"]:
+                host.daemon.send_signal(signal.SIGHUP)
+                eventually(lambda: "SIGHUP" in host.log())
+            case ["sudo", "systemctl", "restart", "op-node"]:
+                host.sim("restart", 300)
+            case ["systemctl", "status", "conductord"]:
+                self.assertIsNone(host.daemon.poll())
+            case ["sudo", "systemd-run", *options, "conductord", flag]:
+                self.assertIn(f"EnvironmentFile={host.env_file}", options)
+                subprocess.run([host.program, flag], env={**ENVIRONMENT, **host.variables}, check=True, capture_output=True)
+            case ["sudo", "rm", "-r", path] if Path(path).is_relative_to(host.folder):
+                subprocess.run(["rm", "-r", path], check=True)
+            case _:
+                self.fail(f"the test cannot execute: {line}")
+        return None
+
+    def status(self, host):
+        return json.loads(host.ctl("status -o json", None).stdout)
+
+    def test_every_section_with_commands_is_followed(self):
+        written = {title for page in PAGES for title, blocks in sections(page).items() if blocks}
+        self.assertEqual(written, set(re.findall(r'self\.follow\("([^"]+)"\)', Path(__file__).read_text())))
+
+    def test_three_empty_hosts_become_a_cluster_that_survives_the_death_of_each(self):
+        hosts = self.make_hosts()
+        lines = [line for _, text in sections("install.md")["Under systemd"] for line in text.strip().splitlines()]
+        for host in hosts.all:
+            for line in lines:
+                if "apt install" not in line:  # tests/packaging installs the packages
+                    self.execute(host, line)
+        self.follow("From a file")
+        self.follow("From a file")
+        self.assert_says(self.last, "Nothing to do")
+        for host in hosts.all:
+            host.ctl(f"transfer --to {host.id}")
+            host.crash()
+            self.assert_one_growing_chain()
+            self.assert_says(host.ctl("status", 3), f"{host.id} does not respond", f"member replace {host.id}")
+            host.start()
+            host.ctl("undrain")
+
+    def test_members_change_while_blocks_flow(self):
+        hosts = self.make_hosts(5, PAUSED="true")
+        hosts[1].set(RAFT_BOOTSTRAP="true")
+        self.follow("Bootstrap")
+        self.follow("Add a member")
+        self.assertFalse(hosts[4].call("conductor_paused"))
+        self.follow("Demote, promote and remove a member")
+        self.follow("A member has lost its data")
+        self.follow("Replace a member")
+        self.assertEqual(sorted(hosts[5].ctl("members --ids").stdout.split()), ["seq-2", "seq-3", "seq-5"])
+        self.assert_one_growing_chain()
+
+    def test_everyday_commands_and_a_rolling_restart_without_a_failover(self):
+        hosts = self.make_hosts(RPC_ENABLE_ADMIN="true")
+        self.follow("Bootstrap")
+        self.follow("Look at the cluster")
+        self.follow("Hand over")
+        before = self.status(hosts[1])
+        self.assertEqual(before["leader"], "seq-1")
+        self.follow("Rolling restart")
+        # Two transfers, from seq-1 to seq-2 and back, and no other election.
+        self.assertEqual(self.status(hosts[1])["members"][0]["term"], before["members"][0]["term"] + 2)
+        self.follow("Pause and resume")
+        self.follow("Control the sequencer by hand")
+        self.follow("Reload")
+        self.assert_one_growing_chain()
+
+    def lose_the_majority(self, count):
+        hosts = self.make_hosts(count).bootstrap()
+        hosts[1].sim("stall", True)  # a block in flight is the page's separate case
+        eventually(lambda: all(m["head"] == m["storedHead"] for m in self.status(hosts[3])["members"]))
+        hosts[2].crash()
+        hosts[1].crash()
+        hosts[1].sim("stall", False)
+        eventually(lambda: hosts[3].ctl("status", None).returncode == 4)
+        return hosts
+
+    def test_the_disaster_drill_takes_five_commands(self):
+        hosts = self.lose_the_majority(3)
+        self.assert_says(hosts[3].ctl("status", 4), "1 of 3 voters", "conductorctl override on seq-3", "conductorctl recover")
+        self.assert_says(hosts[3].ctl("transfer", 4), "no leader")
+        commands = self.follow("A majority is down")
+        self.assert_says(hosts[3].ctl("resume", 1), "override off seq-3")
+        self.assert_one_growing_chain()
+        hosts[1].start()
+        hosts[2].start()
+        commands += self.follow("When the others are back")
+        self.assertLessEqual(commands, 5)
+        hosts[3].ctl("status")
+        self.assert_one_growing_chain()
+
+    def test_one_survivor_recovers_without_losing_a_block(self):
+        hosts = self.lose_the_majority(5)
+        newest = hosts.published()[-1]
+        self.assert_says(hosts[3].ctl("recover --i-fenced-the-others", 1), "systemctl stop conductord")
+        hosts[3].stop()
+        hosts[2].start()
+        self.assert_says(hosts[3].ctl("recover --i-fenced-the-others --force", 1), f"still respond: seq-2 at {hosts[2].raft}")
+        hosts[2].crash()
+        self.assert_says(hosts[3].ctl("recover", 1), hosts[1].raft, hosts[2].raft, "--i-fenced-the-others")
+        plan = self.assert_shape("recover", hosts[3].ctl("recover -n -o json"))
+        self.assertEqual(plan["head"]["hash"], newest["hash"])
+        self.follow("A majority is gone for good")
+        self.assert_one_growing_chain()
+        self.follow("Grow the cluster again")
+        hosts[3].crash()
+        self.assert_one_growing_chain()
+
+    def test_a_leader_that_does_not_start_is_unblocked(self):
+        hosts = self.make_hosts(RPC_ENABLE_ADMIN="true", HEALTHCHECK_UNSAFE_INTERVAL="7200")
+        for host in hosts.all:
+            host.start()
+        hosts[1].ctl("bootstrap --standby")
+        self.assert_says(hosts[1].ctl("bootstrap --standby"), "Nothing to do")
+        self.assert_says(hosts[1].ctl("status", 3), "All members are paused", "conductorctl resume --all")
+        hosts[3].crash()
+        eventually(lambda: hosts[1].call("conductor_peers")[1]["paused"] is None)
+        self.assert_says(hosts[1].ctl("resume seq-1 --wait 1s", 1), "gave up after 1s", "seq-1 does not sequence")
+        self.assertEqual(hosts.published(), [])
+        self.follow("It waits for other voters")
+        self.assert_one_growing_chain()
+
+        hosts[3].start()
+        hosts[1].ctl("pause --all")
+        hosts[1].ctl("sequencer stop")
+        for host in hosts.all:
+            host.sim("sync", False)
+        hosts[1].sim("fork", 2, 1)
+        self.assert_says(hosts[1].ctl("reset-head", 1), "would be given up")
+        self.follow("Unsafe head mismatch")
+        leader = self.status(hosts[1])["members"][0]
+        self.assertEqual(leader["storedHead"], leader["head"])
+
+
+if __name__ == "__main__":
+    unittest.main()
