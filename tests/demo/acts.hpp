@@ -1,5 +1,5 @@
-// What the demo shows. Each act starts its own processes in a directory of its own, and leaves neither behind;
-// throws Failed where a step does not go as told.
+// The parts of the demo. Each starts its own processes in a temporary directory and removes both. Each throws
+// Failed if a step fails.
 #pragma once
 
 #include <filesystem>
@@ -9,12 +9,11 @@ namespace conductor::demo {
 /// conductord beside a node: bootstrap, resume, SIGKILL under load, an engine that stops and comes back.
 void sequencing_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
-/// conductord alone, fed with blocks that op-node once sent, killed in the middle: nothing acknowledged is
-/// lost.
+/// One conductord gets recorded blocks and is killed under load. No acknowledged block is lost.
 void recorded_act(const std::filesystem::path& conductord, const std::filesystem::path& blocks);
 
-/// Three of each, and a network between them: formed by hand, and then its leader is killed, handed over, cut
-/// off, and left alone. Ends with an account of every block.
+/// A cluster of three: the leader is killed, transfers leadership, is cut off, and loses its quorum. At the end
+/// every block is verified.
 void group_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
 /// A reader of flashblocks follows the leader through a failover and counts the flashblocks that it missed.

@@ -77,7 +77,7 @@ void Chronicle::print() {
     for (std::size_t i = 0; i < chapters_.size(); ++i) {
         const auto& chapter = chapters_[i];
         const auto until = i + 1 < chapters_.size() ? chapters_[i + 1].from_unix_ms : UINT64_MAX;
-        std::string who;
+        std::string sequencers;
         std::uint64_t blocks = 0;
         std::uint64_t pause_ms = 0;
         std::uint64_t highest = before;
@@ -88,9 +88,9 @@ void Chronicle::print() {
             highest = std::max(highest, block.number);
             if (k > 0) pause_ms = std::max(pause_ms, block.unix_ms - published_[k - 1].unix_ms);
             const auto& id = sites_.at(block.site).id;
-            if (!who.ends_with(id)) who += (who.empty() ? "" : ", ") + id;
+            if (!sequencers.ends_with(id)) sequencers += (sequencers.empty() ? "" : ", ") + id;
         }
-        std::printf("  %-42s %-14s %6llu %7llu  %-13s %s\n", chapter.name.c_str(), who.c_str(),
+        std::printf("  %-42s %-14s %6llu %7llu  %-13s %s\n", chapter.name.c_str(), sequencers.c_str(),
                     printable(blocks), printable(highest - before - blocks),
                     in_seconds(static_cast<double>(pause_ms) / 1000).c_str(),
                     chapter.hand_over_s > 0 ? in_seconds(chapter.hand_over_s).c_str() : "-");
@@ -119,11 +119,12 @@ void Chronicle::check_engines() {
             const auto json = sites_.at(i).node.sim("sim_payload", "[" + std::to_string(number) + "]");
             if (i == 0) first = json;
             if (json == "null") throw Failed{which + " is missing in the engine of " + sites_.at(i).id};
-            if (json != first) throw Failed{which + " is another one in the engine of " + sites_.at(i).id};
+            if (json != first) throw Failed{which + " differs in the engine of " + sites_.at(i).id};
         }
         const auto block = payload::envelope_from_json(first);
         if (!block) throw Failed{which + " does not decode: " + block.error().message};
-        if (number > 1 && block->parent != parent) throw Failed{which + " does not stand on the one before"};
+        if (number > 1 && block->parent != parent)
+            throw Failed{which + " is not a child of the previous block"};
         parent = block->hash;
         chain_.emplace(block->hash, block->ssz);
         if (!unasked.contains(to_hex(block->hash))) through_raft_.emplace(block->hash, block->ssz);
@@ -132,14 +133,12 @@ void Chronicle::check_engines() {
     }
     for (const auto& lost : {with_raft, unasked})
         if (!lost.empty()) throw Failed{"published, and not on the chain any more: " + *lost.begin()};
-    say("engines of all three: one chain, blocks 1 to %llu, no number missing or twice; all %zu blocks that "
-        "were "
-        "ever published stand on it",
-        printable(head), published_.size());
+    step("all three engines have the same blocks 1 to %llu without a gap, including all %zu published blocks",
+         printable(head), published_.size());
 }
 
-// Under the override Raft is not asked. What it takes up afterwards is the newest of those blocks, and perhaps
-// the one that was on its way when the quorum was lost.
+// Blocks of the override bypass Raft. Afterwards the log has the newest of them, and possibly the block that
+// was being committed when the quorum was lost.
 void Chronicle::check_logs() {
     std::string newest;  // of the override
     for (const auto& block : published_)
@@ -152,10 +151,9 @@ void Chronicle::check_logs() {
         if (std::ranges::none_of(*stored, [&](const auto& block) { return to_hex(block.first) == newest; }))
             throw Failed{sites_.at(i).id + ": Raft went on without the newest block of the override"};
     }
-    say("logs of all three, opened and read: each has all %zu blocks that went through Raft, byte for byte, "
-        "and "
-        "nothing that is not on the chain; of the %zu under the override it has the newest, from which Raft "
-        "went on",
+    step(
+        "all three logs have the %zu blocks that went through Raft, byte for byte, and none outside the chain. "
+        "Of the %zu blocks of the override they have the newest, from which Raft continued",
         through_raft_.size(), chain_.size() - through_raft_.size());
 }
 

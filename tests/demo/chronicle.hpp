@@ -1,5 +1,5 @@
-// What three nodes have published, by chapters of the story, and whether all of it is still there at the end:
-// in every engine, and in the log of every conductor. One thread.
+// Records the blocks that three nodes publish in each chapter of the demo, and verifies at the end that every
+// engine and every Raft log has them. One thread.
 #pragma once
 
 #include <cstdint>
@@ -15,22 +15,22 @@ class Chronicle {
 public:
     explicit Chronicle(test::Sites& sites) : sites_{sites} {}
 
-    /// What is published from now on belongs to a chapter of this name.
+    /// Starts a new chapter.
     void chapter(const std::string& name);
-    /// In this chapter another one took over, and its first block came so much later.
+    /// Records the time until the new leader's first block in this chapter.
     void handed_over(double seconds);
-    /// From now on blocks are published that no conductor was asked about; or no longer.
+    /// Sets whether the following blocks are published without a commit.
     void without_raft(bool on);
-    /// Asks the nodes that answer. Before one of them is killed, and at the end.
+    /// Fetches the published blocks from the running nodes. Call it before a node is killed.
     void collect();
-    /// A table, a row a chapter.
+    /// Prints one row for each chapter.
     void print();
 
-    /// Before: nobody sequences any more. Whether each engine has one and the same chain, without a gap, and on
-    /// it every block that was ever published; throws Failed otherwise.
+    /// Call it after sequencing has stopped. Throws Failed unless all engines have the same chain, without a
+    /// gap and with every published block.
     void check_engines();
-    /// Before: the conductors have stopped. Whether each log has every block that was published through Raft,
-    /// byte for byte; throws Failed otherwise.
+    /// Call it after the conductors have stopped. Throws Failed unless each log has every committed block byte
+    /// for byte.
     void check_logs();
 
 private:

@@ -1,5 +1,5 @@
-// `./dev demo`: what conductord is for, in three acts with real processes. Prints each step with its time;
-// exits 1 where a step fails; leaves nothing running and nothing behind.
+// `./dev demo`: shows conductord in four parts with real processes, and prints each step with its time. Exits
+// with 1 if a step fails. Leaves no process or file behind.
 #include <cstdio>
 #include <exception>
 #include <map>
@@ -18,9 +18,8 @@ int main(int argc, char** argv) {
     }
     end_on_signals();
     title(
-        "conductord keeps the sequencer of a rollup available: it stores every block on disk before the node "
-        "may\n"
-        "publish it, starts the node, judges its health, and stops it. Real processes; the seconds are real.");
+        "conductord keeps a rollup's sequencer available. It stores each block before the node may publish "
+        "it,\nchecks the node's health, and starts and stops it. This demo runs real processes in real time.");
     try {
         sequencing_act(flags["--daemon"], flags["--simnode"]);
         recorded_act(flags["--daemon"], flags["--blocks"]);
@@ -34,6 +33,7 @@ int main(int argc, char** argv) {
         return 1;
     }
     title(
-        "Done: the chain went on after each failure, nothing acknowledged was lost, nothing is left running.");
+        "Done: the chain continued after each failure, no acknowledged block was lost, and all processes have "
+        "ended.");
     return 0;
 }

@@ -49,12 +49,12 @@ private:
         member_ = *leader;
         client_ = std::make_unique<test::WebSocketClient>(ports_[member_].number(),
                                                           test::WebSocketClient::Mode::read);
-        say("the reader connects to flashblocks.demo, which points to %s", sites_.at(member_).id.c_str());
+        step("the reader connects to flashblocks.demo, which points to %s", sites_.at(member_).id.c_str());
     }
 
     void record(const std::string& message) {
         const auto sequence = json::View::parse(message)["metadata"]["sequence"].u64();
-        if (!sequence) throw Failed{"the reader got a message that is no flashblock: " + message};
+        if (!sequence) throw Failed{"the reader got a message that is not a flashblock: " + message};
         received_.at(member_).insert(*sequence);
         if (total_++ > 0) longest_silence_ = std::max(longest_silence_, silence_.seconds());
         silence_ = {};
@@ -91,25 +91,27 @@ void flashblocks_act(const std::filesystem::path& conductord, const std::filesys
     sites.introduce();
     if (const auto error = sites.form(); !error.empty()) throw Failed{error};
     if (!sites.sequence()) throw Failed{"the cluster produces no blocks"};
-    say("a new cluster runs. The demo resolves the name flashblocks.demo to the leader, as a load balancer "
+    step(
+        "a new cluster runs. The demo resolves the name flashblocks.demo to the leader, as a load balancer "
         "would");
 
     FlashblockReader reader{sites, ports};
     reader.read(8);
     const auto old = reader.member();
-    say("the reader has %zu flashblocks. SIGKILL for the leader, %s", reader.received(old).size(),
-        sites.at(old).id.c_str());
+    step("the reader has %zu flashblocks. SIGKILL for the leader, %s", reader.received(old).size(),
+         sites.at(old).id.c_str());
     sites.kill(old);
     while (reader.member() == old) reader.read(1);
     const auto unsent = sites.at(old).node.count("flashblocks") - *reader.received(old).rbegin();
     reader.read(7);
     const auto& received = reader.received(reader.member());
-    say("the stream paused for %.1f s. The reader missed %llu flashblocks of the old builder, whose block is "
+    step(
+        "the stream paused for %.1f s. The reader missed %llu flashblocks of the old builder, whose block is "
         "built again",
         reader.longest_silence(), printable(unsent));
     const auto missed = *received.rbegin() - received.size();
-    say("of the new leader's first %llu flashblocks it missed %llu", printable(*received.rbegin()),
-        printable(missed));
+    step("of the new leader's first %llu flashblocks it missed %llu", printable(*received.rbegin()),
+         printable(missed));
     if (missed > 1) throw Failed{"the reader missed more than one flashblock of the new leader"};
 }
 

@@ -39,7 +39,8 @@ void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, Account& acc
             largest = std::max(largest, block.body.size());
             ++count;
         }
-        say("%zu recorded blocks sent as op-node sent them, as %s, %.1f to %.1f KB each: all acknowledged in "
+        step(
+            "%zu recorded blocks sent as op-node sent them, as %s, %.1f to %.1f KB each: all acknowledged in "
             "%.1f ms, the slowest took %.1f ms",
             count, json ? "JSON" : "SSZ", static_cast<double>(smallest) / 1e3,
             static_cast<double>(largest) / 1e3, all.ms(), slowest_ms);
@@ -56,8 +57,8 @@ void commit_largest_as_json(ConductorDaemon& daemon, const Blocks& blocks, Accou
     const auto client = daemon.client();
     const Stopwatch watch;
     if (!commit(*client, block, account)) throw Failed{"the largest block was not acknowledged as JSON"};
-    say("the largest of them as JSON, %.1f MB: acknowledged after %.1f ms",
-        static_cast<double>(block.body.size()) / 1e6, watch.ms());
+    step("the largest of them as JSON, %.1f MB: acknowledged after %.1f ms",
+         static_cast<double>(block.body.size()) / 1e6, watch.ms());
 }
 
 /// Commits ever higher blocks until the daemon stops answering; another thread kills it meanwhile.
@@ -76,8 +77,9 @@ std::uint64_t load_until_killed(ConductorDaemon& daemon, const Blocks& blocks, A
     }
     killer.join();
     (void)daemon.process().wait(5s);
-    say("SIGKILL while blocks come as fast as they can: %llu more were acknowledged, block %llu was on its way "
-        "and got no answer",
+    step(
+        "SIGKILL under full load: %llu more blocks were acknowledged, and the commit of block %llu got no "
+        "response",
         printable(committed.load()), printable(number));
     return number - 1;
 }
@@ -93,8 +95,8 @@ RecordedBlock sibling_of(const RecordedBlock& block) {
     return sibling;
 }
 
-/// The head is back: a sibling of it is refused. Head is the newest acknowledged block, or the unanswered one
-/// behind it if the disk already had that.
+/// Shows that the head was recovered: its sibling is refused. The head is the newest acknowledged block, or the
+/// next one if it reached the disk.
 void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, const RecordedBlock& in_flight,
                 Account& account) {
     const auto client = daemon.client();
@@ -102,8 +104,8 @@ void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, const Reco
         const auto why = account.commit(*client, sibling_of(*head));
         if (why == "no answer") throw Failed{"no answer to a commit after the restart"};
         if (why.find("conflicting payload at head") == std::string::npos) continue;
-        say("block %llu is the head again; another block of the same number and parent is refused:",
-            printable(head->envelope.number.value()));
+        step("block %llu is the head again; another block of the same number and parent is refused:",
+             printable(head->envelope.number.value()));
         return quote(why.substr(0, why.find_last_not_of('\n') + 1));
     }
     throw Failed{"neither the newest acknowledged block nor the one on its way is the head"};
@@ -113,9 +115,9 @@ void audit(const ConductorDaemon& daemon, const Account& account) {
     const auto stored = blocks_in_log(daemon.store());
     if (!stored) throw Failed{stored.error()};
     if (const auto wrong = compare(*stored, account); !wrong.empty()) throw Failed{wrong};
-    say("its log, opened and read: all %zu acknowledged blocks are there, byte for byte; of the %zu that got "
-        "no "
-        "acknowledgement %zu; nothing that nobody sent",
+    step(
+        "its log has all %zu acknowledged blocks byte for byte. Of %zu unacknowledged blocks it has %zu, and "
+        "it has no others",
         account.acknowledged.size(), account.sent.size() - account.acknowledged.size(),
         stored->size() - account.acknowledged.size());
 }
@@ -123,7 +125,7 @@ void audit(const ConductorDaemon& daemon, const Account& account) {
 }  // namespace
 
 void recorded_act(const std::filesystem::path& conductord, const std::filesystem::path& data) {
-    title("Act two: nothing acknowledged is lost. This program plays op-node and sends blocks of real chains.");
+    title("Part 2: no acknowledged block is lost. This program acts as op-node and sends recorded blocks.");
     const TempDir work{"conductord-demo"};
     const auto blocks = recorded_blocks(data);
     Account account;
@@ -133,14 +135,14 @@ void recorded_act(const std::filesystem::path& conductord, const std::filesystem
     commit_recorded(daemon, blocks, account);
     commit_largest_as_json(daemon, blocks, account);
     const auto newest = load_until_killed(daemon, blocks, account);
-    start(daemon, "conductord starts again on what is left");
+    start(daemon, "conductord restarts on the same directory");
     const auto block = [&](std::uint64_t number) { return at_height(blocks[number % blocks.size()], number); };
     check_head(daemon, block(newest), block(newest + 1), account);
 
     const auto client = daemon.client();
     for (std::uint64_t number = newest + 10; number < newest + 20; ++number)
         if (!commit(*client, block(number), account)) throw Failed{"a block was refused after the restart"};
-    say("10 more blocks on top: acknowledged");
+    step("10 more blocks on top: acknowledged");
     stop(daemon);
     audit(daemon, account);
 }

@@ -40,8 +40,8 @@ void watch_blocks(const SimnodeProcess& node, std::uint64_t more) {
     const auto from = node.head_number();
     await("new blocks", [&] { return node.head_number() >= from + more; });
     const auto to = node.head_number();
-    say("blocks flow: %llu to %llu in %.1f s, each stored by conductord before the node made it its head",
-        printable(from + 1), printable(to), watch.seconds());
+    step("blocks flow: %llu to %llu in %.1f s, each stored by conductord before the node made it its head",
+         printable(from + 1), printable(to), watch.seconds());
 }
 
 void quote_metrics(std::uint16_t port, std::initializer_list<const char*> series) {
@@ -65,18 +65,19 @@ void kill_and_restart(ConductorDaemon& daemon, SimnodeProcess& node) {
     const auto failed_before = node.count("commits_failed");
     daemon.process().kill_hard();
     const Stopwatch halted;
-    say("conductord gets SIGKILL while the node seals 20 blocks a second");
+    step("conductord gets SIGKILL while the node seals 20 blocks a second");
     await("the node to notice", [&] { return node.count("commits_failed") > failed_before; });
     const auto head = node.head_number();
-    say("block %llu is the last acknowledged one; the node cannot have the next one stored, so it stays "
-        "unpublished",
+    step(
+        "block %llu is the last acknowledged one; the node cannot commit the next block and does not publish "
+        "it",
         printable(head));
 
     start(daemon, "conductord starts again");
     await("sequencing to go on", [&] { return node.head_number() > head; });
     const auto stopped = daemon.process().output().find("stopping sequencer") != std::string::npos;
-    say("block %llu is stored on top: the chain goes on %.1f s after the SIGKILL%s", printable(head + 1),
-        halted.seconds(), stopped ? "" : ", without a stop of the node");
+    step("block %llu is stored on top: the chain goes on %.1f s after the SIGKILL%s", printable(head + 1),
+         halted.seconds(), stopped ? "" : ", without a stop of the node");
     watch_blocks(node, 20);
 }
 
@@ -84,13 +85,15 @@ void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std
     node.sim("sim_listener", R"(["el",false])");
     node.sim("sim_stall", "[true]");
     const Stopwatch ill;
-    say("the node's execution engine stops: no block is sealed any more");
-    await("the verdict", [&] { return ask(daemon, "conductor_sequencerHealthy") == "false"; });
-    say("conductor_sequencerHealthy: false, %.1f s later (newest block older than 2 s, asked every second):",
-        ill.seconds());
+    step("the node's execution engine stops: no block is sealed any more");
+    await("the health check to fail", [&] { return ask(daemon, "conductor_sequencerHealthy") == "false"; });
+    step("conductor_sequencerHealthy: false, %.1f s later (newest block older than 2 s, asked every second):",
+         ill.seconds());
     quote_log(daemon, "Sequencer is unhealthy", 5s);
     await("the node to be stopped", [&] { return !node.flag("active"); });
-    say("conductord has told the node to stop, and would hand over; in a group of one there is nobody to:");
+    step(
+        "conductord has stopped the node. It cannot transfer leadership, because the cluster has no other "
+        "member:");
     quote_log(daemon, "failed to transfer leadership", 5s);
     quote_metrics(metrics, {R"(op_conductor_healthchecks_count{error="sequencer is not healthy")"});
 
@@ -100,11 +103,11 @@ void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std
     const auto head = node.head_number();
     await("health again",
           [&] { return node.head_number() > head && ask(daemon, "conductor_sequencerHealthy") == "true"; });
-    say("the engine is back: %.1f s later conductord has started the node again and calls it healthy",
-        well.seconds());
+    step("the engine is back: %.1f s later conductord has restarted the sequencer and reports it healthy",
+         well.seconds());
 }
 
-/// The chain of the node: what conductord has acknowledged, block for block, and nothing else.
+/// The node's chain, which consists of exactly the acknowledged blocks.
 Account account_of(const SimnodeProcess& node) {
     Account account;
     BlockHash parent;
@@ -114,7 +117,7 @@ Account account_of(const SimnodeProcess& node) {
             payload::envelope_from_json(node.sim("sim_payload", "[" + std::to_string(number) + "]"));
         if (!block) throw Failed{"the node's block does not decode: " + block.error().message};
         if (number > 1 && block->parent != parent)
-            throw Failed{"block " + std::to_string(number) + " does not stand on the one before"};
+            throw Failed{"block " + std::to_string(number) + " is not a child of the previous block"};
         parent = block->hash;
         account.sent.emplace(block->hash, block->ssz);
         account.acknowledged.emplace(block->hash, block->ssz);
@@ -126,21 +129,20 @@ void end(ConductorDaemon& daemon, SimnodeProcess& node) {
     (void)ask(daemon, "conductor_pause");
     const auto stopped = result_of(node.cl("admin_stopSequencer"));
     if (stopped.empty()) throw Failed{"the node does not stop"};
-    say("conductor_pause, and admin_stopSequencer on the node: as an operator does it before maintenance");
+    step("conductor_pause, and admin_stopSequencer on the node: as an operator does it before maintenance");
     const auto account = account_of(node);
     stop(daemon);
     const auto wrong = compare_log(daemon.store(), account);
     if (!wrong.empty()) throw Failed{wrong};
-    say("its log, opened and read: all %zu blocks of the node's chain are there, byte for byte, and no "
-        "others",
-        account.acknowledged.size());
+    step("its log has all %zu blocks of the node's chain byte for byte, and no others",
+         account.acknowledged.size());
     if (node.stop() != 0) throw Failed{"the node did not end cleanly"};
 }
 
 }  // namespace
 
 void sequencing_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
-    title("Act one: conductord beside a sequencer (a simulated consensus node with its execution engine).");
+    title("Part 1: one conductord beside a sequencer (a simulated op-node with its execution engine).");
     const TempDir work{"conductord-demo"};
     SimnodeProcess node{{simnode,
                          work.path(),
@@ -149,8 +151,8 @@ void sequencing_act(const std::filesystem::path& conductord, const std::filesyst
     node.start();
     if (!node.serves()) throw Failed{"the node does not start: " + node.process().last_words()};
     node.sim("sim_peerCount", "[1]");
-    say("the node runs and does not sequence: consensus client %s, engine %s", node.cl_url().c_str(),
-        node.el_url().c_str());
+    step("the node runs and does not sequence: consensus client %s, engine %s", node.cl_url().c_str(),
+         node.el_url().c_str());
 
     const std::map<std::string, std::string> variables{
         {"OP_CONDUCTOR_NODE_RPC", node.cl_url()}, {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()},
@@ -165,11 +167,11 @@ void sequencing_act(const std::filesystem::path& conductord, const std::filesyst
     expect(daemon, "conductor_leader", "true");
     expect(daemon, "conductor_paused", "true");
     if (node.flag("active")) throw Failed{"the node sequences although conductord is paused"};
-    say("conductor_leader: true, conductor_paused: true; the node still does not sequence");
+    step("conductor_leader: true, conductor_paused: true; the node still does not sequence");
 
     (void)ask(daemon, "conductor_resume");
     await("the node to be started", [&] { return node.flag("active"); });
-    say("conductor_resume: conductord starts the node");
+    step("conductor_resume: conductord starts the node");
     quote_log(daemon, "started sequencer", 5s);
     watch_blocks(node, 40);
     kill_and_restart(daemon, node);

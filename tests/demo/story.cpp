@@ -41,7 +41,7 @@ void title(const std::string& text) {
     std::fflush(stdout);
 }
 
-void say(const char* format, ...) {
+void step(const char* format, ...) {
     check_signals();
     char text[512];
     va_list arguments;
@@ -72,8 +72,8 @@ void start(test::ConductorDaemon& daemon, const char* what) {
         throw Failed{"conductord does not answer; its log:\n" + daemon.process().last_words()};
     const auto answers_ms = watch.ms();
     if (!daemon.leads()) throw Failed{"conductord does not lead; its log:\n" + daemon.process().last_words()};
-    say("%s: RPC answers after %.0f ms, leader after %.0f ms (pid %d)", what, answers_ms, watch.ms(),
-        daemon.process().pid());
+    step("%s: RPC answers after %.0f ms, leader after %.0f ms (pid %d)", what, answers_ms, watch.ms(),
+         daemon.process().pid());
 }
 
 void stop(test::ConductorDaemon& daemon) {
@@ -81,7 +81,7 @@ void stop(test::ConductorDaemon& daemon) {
     if (daemon.stop() != 0)
         throw Failed{"conductord did not end cleanly after SIGTERM; its log:\n" +
                      daemon.process().last_words()};
-    say("conductord gets SIGTERM: ended with code 0 after %.0f ms", watch.ms());
+    step("conductord gets SIGTERM: ended with code 0 after %.0f ms", watch.ms());
 }
 
 }  // namespace conductor::demo

@@ -1,4 +1,4 @@
-// How the demo speaks: one line a step, with the seconds since it began, and what conductord itself wrote. One
+// The demo's output: one line for each step with the elapsed seconds, and quotes from conductord's log. One
 // thread.
 #pragma once
 
@@ -11,7 +11,7 @@
 
 namespace conductor::demo {
 
-/// A step that did not go as told. Ends the demo with exit code 1.
+/// A failed step. Ends the demo with exit code 1.
 struct Failed {
     std::string why;
 };
@@ -30,31 +30,31 @@ void title(const std::string& text);
 constexpr unsigned long long printable(std::uint64_t number) {
     return number;
 }
-[[gnu::format(printf, 1, 2)]] void say(const char* format, ...);
-/// What somebody else wrote, on a line of its own.
+[[gnu::format(printf, 1, 2)]] void step(const char* format, ...);
+/// Prints a line of another program's output.
 void quote(const std::string& line);
 /// The first line of its log that contains `text`, without its date. Throws Failed if it is not there within
 /// `limit`.
 void quote_log(test::ConductorDaemon& daemon, const std::string& text, std::chrono::milliseconds limit);
 
-/// From now on Ctrl-C and SIGTERM end the demo at its next step, in order: nothing is left running or behind.
+/// Makes Ctrl-C and SIGTERM end the demo at its next step, with the usual clean-up.
 void end_on_signals();
 /// Throws Failed after such a signal.
 void check_signals();
 
-/// Waits; throws Failed with `what` where `holds` does not in time.
+/// Waits at most 30 s for `holds`, then throws Failed.
 template <class Condition>
 void await(const char* what, Condition holds) {
     const bool came = test::eventually(std::chrono::seconds{30}, [&] {
         check_signals();
         return holds();
     });
-    if (!came) throw Failed{std::string{"waited in vain: "} + what};
+    if (!came) throw Failed{std::string{"timeout while waiting for "} + what};
 }
 
-/// Starts it (again) and waits until it leads; says how long that took.
+/// Starts the daemon, waits until it leads, and prints the time.
 void start(test::ConductorDaemon& daemon, const char* what);
-/// SIGTERM; says how long the end took.
+/// Sends SIGTERM and prints the time until the exit.
 void stop(test::ConductorDaemon& daemon);
 
 }  // namespace conductor::demo

@@ -23,8 +23,8 @@ namespace {
 constexpr std::uint64_t chain_id = 901;
 constexpr std::uint64_t gas_limit = 200'000'000;
 constexpr std::uint64_t base_fee = 1'000'000'000;
-constexpr std::size_t padding_piece = 100'000;  ///< of data in one transaction
-// Jovian's: version 1, denominator 250, elasticity 6, no minimum base fee (payload.md 1.6).
+constexpr std::size_t padding_piece = 100'000;  ///< bytes of data in one transaction
+// As in Jovian: version 1, denominator 250, elasticity 6, no minimum base fee.
 constexpr std::array<std::uint8_t, 17> extra_data{1, 0, 0, 0, 250, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 0};
 
 Digest digest(std::string_view what, ByteSpan of, std::uint64_t a = 0, std::uint64_t b = 0) {
@@ -64,7 +64,7 @@ ByteVector deposit(const Digest& entropy, std::uint64_t number) {
     return typed(0x7e, items);
 }
 
-// Data that does not compress, so that sizes on the wire are what was asked for.
+// Incompressible data, so that a block has the requested size on the wire.
 ByteVector padding(const Digest& entropy, std::uint64_t nonce, std::size_t bytes) {
     ByteVector data(bytes);
     auto state = layout::u64_at(entropy.data()) ^ ((nonce + 1) * 0x9e3779b97f4a7c15ULL);
@@ -101,7 +101,7 @@ public:
         draft_.present[which] = true;
     }
 
-    // Twice through the decoder: the hash is part of what is decoded, but not of what is hashed.
+    // Decodes twice: first to compute the block hash, then with that hash in place.
     Envelope build(const std::vector<ByteVector>& transactions) {
         std::ranges::copy(extra_data, draft_.extra.begin());
         draft_.extra_size = extra_data.size();

@@ -1,4 +1,4 @@
-// The execution layer's view of a block, its members in the order of op-geth, which is that of the alphabet.
+// A block as op-geth returns it, with the keys in alphabetical order.
 #include <algorithm>
 
 #include "core/base/hex.hpp"
@@ -12,7 +12,7 @@ namespace {
 
 constexpr std::string_view no_requests{"0xe3b0c44298fc1c149afbf4c8996fb92427ae41e4649b934ca495991b7852b855"};
 constexpr std::string_view no_uncles{"0x1dcc4de8dec75d7aab85b567b6ccd41ad312451b948a7413f0a142fd40d49347"};
-constexpr std::size_t header_bytes = 630;  ///< of RLP, within a few: nobody computes with `size`
+constexpr std::size_t header_bytes = 630;  ///< approximate RLP size; no test uses `size`
 
 std::string quantity_le(ByteSpan little_endian) {
     std::vector<std::uint8_t> big(little_endian.rbegin(), little_endian.rend());

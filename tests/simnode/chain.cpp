@@ -48,7 +48,7 @@ Imported Chain::import(const Envelope& block) {
     return Imported::new_head;
 }
 
-// A parent that is held but lies on a dead branch brings its whole branch back.
+// If the parent is on an abandoned branch, that whole branch becomes canonical again.
 void Chain::adopt(const Envelope& block) {
     std::vector<Envelope> branch{block};
     while (true) {

@@ -1,5 +1,5 @@
-// The blocks one node knows and which of them it stands on. Old blocks go once there are too many bytes of
-// them; genesis stays. Pure; one thread.
+// The blocks that one node knows, and its head. Old blocks are dropped beyond a size limit; genesis stays.
+// Pure; one thread.
 #pragma once
 
 #include <cstdint>
@@ -10,17 +10,17 @@
 
 namespace conductor::simnode {
 
-/// What became of a block that somebody handed in.
+/// The result of importing a block.
 enum class Imported : std::uint8_t {
-    new_head,  ///< its parent was the head; blocks that had waited for it followed
-    known,     ///< held already
-    old,       ///< not above the head, and not ours: op-node leaves such blocks alone
+    new_head,  ///< its parent was the head; queued descendants were imported too
+    known,     ///< already stored
+    old,       ///< unknown and not above the head; op-node ignores such blocks
     queued,    ///< waits for its parent
     ignored,   ///< the node takes no gossip now
     full,      ///< would have to wait, but the queue is full
 };
 
-/// What is kept: at least `blocks`, and more while they have fewer than `bytes`.
+/// The chain keeps at least `blocks` blocks, and more while their size is below `bytes`.
 struct ChainLimits {
     std::size_t bytes{std::size_t{192} << 20U};
     std::size_t blocks{64};
@@ -34,9 +34,9 @@ public:
 
     [[nodiscard]] const Envelope& head() const { return canonical_.rbegin()->second; }
     [[nodiscard]] const Envelope& genesis() const { return canonical_.begin()->second; }
-    /// On the chain of the head; null where there is none, or no longer.
+    /// The canonical block with this number; null if it is unknown or was dropped.
     [[nodiscard]] const Envelope* at(std::uint64_t number) const;
-    /// Any block, on a dead branch too.
+    /// Also finds blocks of abandoned branches.
     [[nodiscard]] const Envelope* find(const BlockHash& hash) const;
     [[nodiscard]] std::size_t queued() const { return waiting_.size(); }
     /// `depth` below the head, or genesis.
@@ -44,7 +44,7 @@ public:
 
     /// The hash was checked by the caller.
     Imported import(const Envelope& block);
-    /// Makes `block`, whose parent is held, the head, whatever stood there: a fork choice.
+    /// A fork choice: makes `block` the head. Its parent must be stored.
     void adopt(const Envelope& block);
     /// Steps back `depth` blocks, at most to genesis; the queue is forgotten.
     void rewind(std::uint64_t depth);

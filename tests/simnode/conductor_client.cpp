@@ -27,7 +27,7 @@ asio::awaitable<Result<JsonText, ErrorText>> post_bytes(Endpoint to, std::string
 }
 }  // namespace
 
-// Both tries share the budget: `attempt_once` is given what is left of it.
+// Both attempts share one timeout: `attempt_once` gets the remaining time.
 template <class Try>
 asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::within_budget(Try attempt_once) const {
     const auto until = now() + budget;

@@ -1,5 +1,5 @@
-// What op-node asks of its conductor, within op-node's limits: one second for both tries of a call, 50 ms
-// between them (conductor 8.2). One thread.
+// op-node's calls to its conductor, with op-node's limits: 1 s for both attempts of a call, and 50 ms between
+// them. One thread.
 #pragma once
 
 #include <optional>
@@ -13,7 +13,7 @@ class ConductorClient {
 public:
     /// `conductor.binary-commit` of Base's op-node: SSZ to a path of its own instead of a JSON-RPC call.
     void set_binary_commit(bool binary) noexcept { binary_ = binary; }
-    /// Empty: nobody there, every call fails as op-node's does without an endpoint.
+    /// Without an endpoint every call fails, as in op-node.
     void set_endpoint(std::optional<Endpoint> endpoint) { endpoint_ = std::move(endpoint); }
     /// op-node's admin_overrideLeader: both calls succeed without asking.
     void set_overridden(bool overridden) noexcept { overridden_ = overridden; }

@@ -102,7 +102,7 @@ std::string rollup_config(const Node& node) {
     return out.done();
 }
 
-// The two state roots are made up; what is hashed of them is nobody's business here.
+// The two state roots are invented; no test checks the output root.
 Answer output_at(const Node& node, const std::string& number_text) {
     std::array<std::uint8_t, 8> bytes{};
     const auto quoted = json::quote(number_text);
@@ -135,7 +135,7 @@ asio::awaitable<Answer> start(Node& node, json::RawValue param) {
     co_return co_await std::move(starting);
 }
 
-// Go decodes an argument before it counts how many there are, and crashes on one that is not there.
+// op-node decodes an argument before it counts the arguments, and its handler panics if one is missing.
 asio::awaitable<Answer> post_payload(Node& node, std::optional<json::RawValue> params) {
     auto elements = rpc::positional(params);
     if (!elements) co_return elements.error();

@@ -98,7 +98,7 @@ Answer set_peers(Node& node, const json::RawValue& list) {
     std::vector<Endpoint> peers;
     json::ElementCursor elements{list};
     while (const auto element = elements.next()) {
-        if (element->kind != json::Kind::string) return bad("a peer is no string");
+        if (element->kind != json::Kind::string) return bad("a peer is not a string");
         const auto endpoint = parse_endpoint(json::unescape(element->raw));
         if (!endpoint) return bad(endpoint.error().text);
         peers.push_back(*endpoint);
@@ -118,7 +118,7 @@ Answer set_conductor(Node& node, const std::string& url) {
     return done();
 }
 
-// The port was ours a moment ago: somebody who took it meanwhile is given time to go.
+// Retries, because another socket may have taken the port while it was closed.
 asio::awaitable<Answer> open(Surface& surface) {
     asio::steady_timer timer{co_await asio::this_coro::executor};
     std::string why;
@@ -237,7 +237,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
         return done();
     });
     table.add<>("sim_stopSequencing", write, [&node] {
-        node.stop_by_hand();
+        node.stop_sequencing();
         return done();
     });
     table.add<std::uint64_t, std::uint64_t>("sim_fork", write,

@@ -14,7 +14,8 @@ namespace {
 
 using Found = Result<const Envelope*, rpc::RpcError>;
 
-// rpc.BlockNumber of go-ethereum: a tag or a quantity; what is no string has no prefix either.
+// go-ethereum's rpc.BlockNumber: a tag or a quantity. A value that is not a string gets the error for a missing
+// `0x`.
 Found block_of(const Node& node, const json::RawValue& which) {
     const auto& chain = node.chain();
     const auto tag = which.kind == json::Kind::string ? which.raw.substr(1, which.raw.size() - 2) : which.raw;

@@ -1,4 +1,4 @@
-// A fault as it is told over the control listener:
+// Parses the argument of `sim_fault`:
 // {"method":"…","kind":"hang|error|nonsense","ms":N,"code":N,"status":N,"text":"…","effect":B,"times":N}. Pure.
 #pragma once
 
@@ -8,8 +8,7 @@
 
 namespace conductor::simnode {
 
-/// Left out: every method, `hang`, -32000 for an error, 200 for nonsense, no effect, until cleared.
-///   errors  names the member
+/// Defaults: every method, `hang`, code -32000, status 200, no effect, until cleared. An error names the key.
 [[nodiscard]] Result<Fault, std::string> read_fault(const json::RawValue& spec);
 
 }  // namespace conductor::simnode

@@ -1,4 +1,4 @@
-// What a surface does wrong on demand, method by method. Pure; one thread.
+// The injected faults of one RPC port, by method. Pure; one thread.
 #pragma once
 
 #include <chrono>
@@ -17,17 +17,17 @@ struct Fault {
         nonsense,  ///< answers `text` with HTTP status `code`
     };
     Kind kind{Kind::hang};
-    std::string method;  ///< `*`: every one
+    std::string method;  ///< `*`: all methods
     std::chrono::milliseconds delay{0};
     int code{0};
     std::string text;
-    bool takes_effect{false};  ///< the call is obeyed first, only its answer suffers
+    bool takes_effect{false};  ///< the call is executed, and only its response is faulty
     std::uint64_t times{0};    ///< 0: until cleared
 };
 
 class Faults {
 public:
-    /// Replaces the one of the same method.
+    /// Replaces an earlier fault for the same method.
     void set(Fault fault) {
         clear(fault.method);
         faults_.push_back(std::move(fault));
@@ -37,7 +37,7 @@ public:
     }
     void clear_all() { faults_.clear(); }
 
-    /// The fault that a request with these methods meets; counts it.
+    /// Returns the fault that applies to a request with these methods, and counts the use.
     [[nodiscard]] std::optional<Fault> meet(const std::vector<std::string>& methods) {
         for (auto it = faults_.begin(); it != faults_.end(); ++it) {
             bool hit = false;

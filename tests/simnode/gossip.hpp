@@ -1,4 +1,4 @@
-// Blocks on their way to other nodes: one bounded queue and one task for each peer. One thread.
+// Sends blocks to other nodes, with one bounded queue and one task for each peer. One thread.
 #pragma once
 
 #include <boost/asio/steady_timer.hpp>
@@ -20,10 +20,10 @@ public:
     explicit Gossip(boost::asio::any_io_executor executor) : executor_{std::move(executor)} {}
 
     void set_tasks(TaskGroup& tasks) noexcept { tasks_ = &tasks; }
-    /// Their control listeners; replaces the peers before.
+    /// Replaces the peers. The endpoints are their control ports.
     void set_peers(const std::vector<Endpoint>& peers);
     [[nodiscard]] std::size_t peer_count() const noexcept { return peers_.size(); }
-    /// Drops the oldest where a peer is too slow.
+    /// If a peer's queue is full, its oldest block is dropped.
     void publish(const Envelope& block);
     /// The block of that number from the first peer that has it.
     boost::asio::awaitable<std::optional<Envelope>> ask(std::uint64_t number) const;

@@ -1,4 +1,4 @@
-// The text in a gzip stream, as HTTP bodies and test data carry it. Pure.
+// Decompresses gzip, for HTTP bodies and test data. Pure.
 #pragma once
 
 #include <cstddef>
@@ -8,7 +8,7 @@
 
 namespace conductor::simnode {
 
-/// Nothing where the stream is broken, ends early, or holds more than `most` bytes.
+/// Empty if the stream is corrupt, truncated, or expands to more than `most` bytes.
 [[nodiscard]] std::optional<std::string> gunzip(std::string_view packed, std::size_t most);
 
 }  // namespace conductor::simnode

@@ -90,11 +90,11 @@ Result<Endpoint, ErrorText> parse_endpoint(const std::string& url) {
 asio::awaitable<Result<HttpReply, ErrorText>> http_post(Endpoint to, std::string body, Duration limit,
                                                         BodyKind kind) {
     beast::tcp_stream stream{co_await asio::this_coro::executor};
-    stream.expires_after(std::chrono::duration_cast<std::chrono::nanoseconds>(limit));  // for all of it
+    stream.expires_after(std::chrono::duration_cast<std::chrono::nanoseconds>(limit));  // for the whole call
     error_code ignored;
     stream.socket().open(to.address.protocol(), ignored);
     stream.socket().set_option(asio::socket_base::reuse_address{true},
-                               ignored);  // leaves ports to who starts next
+                               ignored);  // a server may bind this port later
     if (const auto [error] = co_await stream.async_connect(to.address, as_values); error)
         co_return failed(to, "dial", error);
     stream.socket().set_option(asio::ip::tcp::no_delay{true}, ignored);

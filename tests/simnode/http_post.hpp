@@ -1,5 +1,5 @@
-// One POST, bounded in time, with the errors that Go's client would report. One connection a call: a peer that
-// was restarted meanwhile never costs a call. Runs on the caller's executor, which is one thread.
+// An HTTP POST with a timeout and the error texts of Go's client. Each call has its own connection, so a peer's
+// restart does not fail the next call. Runs on the caller's single-threaded executor.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -27,13 +27,12 @@ enum class BodyKind : std::uint8_t { json, bytes };
 boost::asio::awaitable<Result<HttpReply, ErrorText>> http_post(Endpoint to, std::string body, Duration limit,
                                                                BodyKind kind = BodyKind::json);
 
-/// JSON as it stood in an answer. A type of its own: a bare string could as well be a ErrorText.
+/// The JSON text of a response. A plain string would be ambiguous in a Result with ErrorText.
 struct JsonText {
     std::string text;
 };
 
-/// One JSON-RPC call as go-ethereum's client writes it: `params` is an array's text, empty where there are
-/// none.
+/// A JSON-RPC call as go-ethereum's client writes it. `params` is the text of an array, or empty.
 struct RpcCall {
     RpcCall(std::uint64_t number, std::string name, std::string array)
         : id{number}, method{std::move(name)}, params{std::move(array)} {}
@@ -42,8 +41,7 @@ struct RpcCall {
     std::string params;
 };
 
-/// The `result` of one JSON-RPC call as JSON text.
-///   errors  the node's message, or why there is none
+/// The `result` as JSON text. The error is the server's message or the transport error.
 boost::asio::awaitable<Result<JsonText, ErrorText>> rpc_post(Endpoint to, RpcCall call, Duration limit);
 
 }  // namespace conductor::simnode

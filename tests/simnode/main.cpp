@@ -1,6 +1,6 @@
-// simnode: a consensus node with its execution layer, simulated, to stand beside a conductor in integration
-// tests. One thread. Prints one line with its addresses once it listens; ends on SIGTERM or SIGINT within one
-// second. Exit codes: 0 stopped, 1 cannot listen, 2 wrong flag.
+// simnode simulates op-node and its execution client for integration tests. One thread. It prints its addresses
+// when it listens, and exits within 1 s of SIGTERM or SIGINT. Exit codes: 0 stopped, 1 cannot listen, 2 wrong
+// flag.
 #include <unistd.h>
 
 #include <boost/asio/co_spawn.hpp>
@@ -129,10 +129,10 @@ int main(int argc, char** argv) {
 
     TaskGroup tasks;
     Node node{executor, flags.node};
-    SurfaceHabits as_op_node;
+    SurfaceTraits as_op_node;
     as_op_node.cors = true;
     as_op_node.healthz = true;
-    SurfaceHabits ours;
+    SurfaceTraits ours;
     ours.body_limit = std::size_t{96} << 20U;
     Surface consensus{context, flags.cl_port, as_op_node};
     Surface execution{context, flags.el_port, {}};
@@ -168,7 +168,7 @@ int main(int argc, char** argv) {
     }
 
     const auto end = [&] {
-        ::alarm(1);  // should anything refuse to end: nothing here is worth keeping
+        ::alarm(1);  // kills the process if the shutdown hangs
         asio::co_spawn(executor, close_all(tasks, {&consensus, &execution, &control}, stream), asio::detached);
     };
     asio::signal_set signals{executor, SIGTERM, SIGINT};

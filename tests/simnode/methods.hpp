@@ -1,5 +1,5 @@
-// The methods of the three surfaces, by the names and with the texts of op-node and op-geth (recorded in
-// vectors/engine) and the simulation's own `sim_*`. Whoever is referred to outlives the surface.
+// The RPC methods of the three ports: those of op-node and op-geth as recorded in tests/data/engine, and
+// `sim_*`. All referenced objects outlive the port.
 #pragma once
 
 #include "tests/simnode/node.hpp"

@@ -78,12 +78,12 @@ asio::awaitable<void> Node::sequence() {
 asio::awaitable<bool> Node::produce() {
     if (!sealed_ || sealed_->parent != chain_.head().hash) sealed_ = next_block(salt_);
     const auto block = *sealed_;
-    const auto life = life_;
+    const auto restarts = restarts_;
     auto committing = conductor.commit(block);
     committing_ = true;
     const auto committed = co_await std::move(committing);
     committing_ = false;
-    if (life != life_) co_return false;
+    if (restarts != restarts_) co_return false;
     if (!committed) {
         ++counts.commits_failed;
         counts.last_commit_error = committed.error().text;
@@ -118,8 +118,8 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
 asio::awaitable<rpc::Answer> Node::stop() {
     if (!active_) co_return rpc::application_error("sequencer not running");
     if (committing_) {
-        // op-node waits for a block that is on its way to become head, and only while it leads; for one that
-        // was not committed it does not wait. The call may be cancelled meanwhile.
+        // While it leads, op-node waits for a running commit. It does not wait for a block whose commit has
+        // failed. This call may be cancelled during the wait.
         struct Waiting {
             explicit Waiting(int& counted) : count{counted} { ++count; }
             ~Waiting() { --count; }
@@ -134,20 +134,20 @@ asio::awaitable<rpc::Answer> Node::stop() {
         if (leads && *leads && committing_ && now() >= until)
             co_return rpc::application_error("context deadline exceeded");
     }
-    stop_by_hand();
+    stop_sequencing();
     co_return '"' + to_hex(chain_.head().hash) + '"';
 }
 
-void Node::stop_by_hand() {
+void Node::stop_sequencing() {
     active_ = false;
     wake_.cancel();
 }
 
 void Node::restarted() {
-    ++life_;
+    ++restarts_;
     sealed_.reset();
     conductor.set_overridden(false);
-    stop_by_hand();
+    stop_sequencing();
 }
 
 void Node::fork(std::uint64_t depth, std::uint64_t count) {
@@ -203,7 +203,7 @@ asio::awaitable<void> Node::catch_up(Instant until) {
     while (now() < until && !misbehaviour.lagging && misbehaviour.syncs) {
         auto asking = gossip.ask(chain_.head().number.value() + 1);
         const auto block = co_await std::move(asking);
-        // No peer has more, or what it has is of another branch, which only a reorganisation could cure.
+        // No peer has a further block, or the block is on another branch and would need a reorg.
         if (!block || misbehaviour.lagging || import(*block) != Imported::new_head) break;
     }
     catching_up_ = false;

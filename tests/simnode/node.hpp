@@ -1,6 +1,6 @@
-// A consensus node and its execution layer in one: keeps the chain, seals a block every block time while it
-// sequences, commits each through its conductor before it becomes the head and is gossiped, and takes what
-// others gossip (conductor 8.2). Knows no HTTP surface. One thread.
+// The simulated op-node and execution client, without their HTTP ports. While it sequences, the node seals one
+// block per block time, commits it through the conductor, then makes it the head and gossips it. It also
+// imports the blocks of its peers. One thread.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -37,7 +37,7 @@ public:
 
     ConductorClient conductor;
     Gossip gossip;
-    /// Faults of the node itself; those of its answers are the surface's.
+    /// Faults of the node's behaviour. Faults of responses are in faults.hpp.
     struct Misbehaviour {
         bool lagging{false};  ///< imports no gossip
         bool stalled{false};  ///< active, but seals nothing
@@ -66,13 +66,13 @@ public:
     boost::asio::awaitable<rpc::Answer> start(BlockHash head);
     boost::asio::awaitable<rpc::Answer> stop();
     boost::asio::awaitable<rpc::Answer> post(Envelope block);
-    /// A gossiped block; what became of it.
+    /// Imports a gossiped block.
     [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block);
 
-    // What the operator of the simulation does by hand.
-    void stop_by_hand();
-    void restarted();  ///< stopped, nothing overridden; the execution layer kept its chain
-    /// `depth` blocks go and `count` others come, committed and gossiped nowhere.
+    // Actions of the control port.
+    void stop_sequencing();
+    void restarted();  ///< stops sequencing and clears the override; the chain stays
+    /// Replaces the last `depth` blocks by `count` others, which are neither committed nor gossiped.
     void fork(std::uint64_t depth, std::uint64_t count);
 
 private:
@@ -91,12 +91,12 @@ private:
     Instant head_since_;  ///< the head's arrival here: the next block is due one block time later
     Instant due_;
     std::optional<Envelope> sealed_;  ///< built, and not head yet
-    bool committing_{false};          ///< and its commit is under way
+    bool committing_{false};          ///< the commit of sealed_ is running
     std::deque<Produced> produced_;
     std::uint64_t sequence_{0};
     std::uint64_t salt_{0};
-    std::uint64_t life_{0};  ///< grows with every restart: what an earlier life began must not end in this one
-    int stopping_{0};        ///< calls that wait for the block in flight; no other is begun meanwhile
+    std::uint64_t restarts_{0};  ///< counts restarts; a commit from before a restart is ignored
+    int stopping_{0};            ///< stop calls that wait for a commit; no block is started meanwhile
     bool active_{false};
     bool catching_up_{false};
 };

@@ -20,7 +20,7 @@ std::string peer_stats(const Node& node) {
     return out.done();
 }
 
-// How op-node describes a libp2p peer; none of it is real here but that there is one.
+// A libp2p peer in op-node's format. Only its existence is real; the details are invented.
 struct Described {
     std::string id;
     bool itself{false};

@@ -37,7 +37,7 @@ std::string id_of(const rpc::Frame& frame) {
     return message.has_valid_id() ? std::string{*message.id} : "null";
 }
 
-// A wait that ends by `until` at the latest; whether it could be as long as asked for.
+// Waits for `wanted`, but not beyond `until`. Returns false if the wait was cut short.
 asio::awaitable<bool> pause(Duration wanted, Instant until) {
     const auto left = until - now();
     asio::steady_timer timer{co_await asio::this_coro::executor,
@@ -60,8 +60,8 @@ http::HttpResponse too_late(const rpc::Frame& frame) {
 
 }  // namespace
 
-Surface::Surface(asio::io_context& net, std::uint16_t port, SurfaceHabits habits)
-    : net_{net}, port_{port}, habits_{habits}, dispatcher_{methods, observer_, {}} {}
+Surface::Surface(asio::io_context& net, std::uint16_t port, SurfaceTraits traits)
+    : net_{net}, port_{port}, traits_{traits}, dispatcher_{methods, observer_, {}} {}
 
 Result<void, ErrorText> Surface::open() {
     http::HttpServerOptions options;
@@ -87,12 +87,12 @@ http::Admission Surface::admit(const http::RequestHead& head) {
     http::Admission admission;
     const auto refuse = [&](int status, std::string_view text) {
         admission.at_once = http::text_response(status, text);
-        if (habits_.cors) http::add_cors_fields(*admission.at_once, head);
+        if (traits_.cors) http::add_cors_fields(*admission.at_once, head);
         return admission;
     };
-    admission.body_limit = habits_.body_limit;
+    admission.body_limit = traits_.body_limit;
     if (head.method == "POST" && posts.contains(head.path)) return admission;
-    if (habits_.healthz && head.path == "/healthz") {
+    if (traits_.healthz && head.path == "/healthz") {
         admission.at_once = json_response("{\"version\":\"v1.19.0\"}\n");
         return admission;
     }
@@ -105,9 +105,9 @@ http::Admission Surface::admit(const http::RequestHead& head) {
         return admission;
     }
     if (head.method == "PUT" || head.method == "DELETE") return refuse(405, "method not allowed");
-    if (head.content_length > habits_.body_limit)
+    if (head.content_length > traits_.body_limit)
         return refuse(413, "content length too large (" + std::to_string(head.content_length) + ">" +
-                               std::to_string(habits_.body_limit) + ")");
+                               std::to_string(traits_.body_limit) + ")");
     if (!is_json(head.content_type))
         return refuse(415, "invalid content type, only application/json is supported");
     return admission;
@@ -119,7 +119,7 @@ asio::awaitable<http::HttpResponse> Surface::answer(http::HttpRequest& request) 
         co_return post->second(request.body.buffer().text());
     }
     auto response = co_await answer_rpc(request);
-    if (habits_.cors) http::add_cors_fields(response, request.head);
+    if (traits_.cors) http::add_cors_fields(response, request.head);
     const bool wanted = request.head.accept_encoding.find("gzip") != std::string::npos;
     if (wanted && !response.plain && !response.body.empty()) {
         response.body = http::gzip(response.body);

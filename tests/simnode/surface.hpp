@@ -1,5 +1,5 @@
-// One HTTP listener with a table of JSON-RPC methods behind it, as go-ethereum's server answers, with faults in
-// front. Can be closed and opened again on its port. One thread.
+// One JSON-RPC port that responds like go-ethereum's server, with fault injection. It can be closed and
+// reopened. One thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -14,26 +14,26 @@
 
 namespace conductor::simnode {
 
-/// What the three surfaces differ in.
-struct SurfaceHabits {
-    bool cors{false};     ///< `Vary: Origin`, as op-node; op-geth has it not
-    bool healthz{false};  ///< op-node's
+/// The differences between the three ports.
+struct SurfaceTraits {
+    bool cors{false};     ///< sends `Vary: Origin`, which op-node does and op-geth does not
+    bool healthz{false};  ///< serves op-node's /healthz
     std::size_t body_limit{std::size_t{5} << 20U};
 };
 
 class Surface final : public http::HttpHandler {
 public:
-    /// Answers what is posted to another path than `/`; the body is complete.
+    /// Handles a POST to a path other than `/`. The body is complete.
     using Post = std::function<http::HttpResponse(std::string_view body)>;
 
     /// One thread runs `net`.
-    Surface(boost::asio::io_context& net, std::uint16_t port, SurfaceHabits habits);
+    Surface(boost::asio::io_context& net, std::uint16_t port, SurfaceTraits traits);
 
     rpc::MethodTable methods;  ///< complete before open()
     Faults faults;
     std::map<std::string, Post> posts;
 
-    /// Binds; the first time any port where 0 was asked for, the same one ever after.
+    /// Port 0 picks a free port at the first call. Later calls reuse it.
     [[nodiscard]] Result<void, ErrorText> open();
     /// Cuts every connection. Must not run on one of them.
     boost::asio::awaitable<void> close();
@@ -51,7 +51,7 @@ private:
 
     boost::asio::io_context& net_;
     std::uint16_t port_;
-    SurfaceHabits habits_;
+    SurfaceTraits traits_;
     rpc::RpcObserver observer_;
     rpc::Dispatcher dispatcher_;
     std::map<std::string, std::uint64_t> calls_;

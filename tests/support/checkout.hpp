@@ -1,5 +1,5 @@
-// Where the recordings and the sources of this checkout lie. Only checkout.cpp is compiled with the paths, so
-// that every other object file is the same in every checkout.
+// The paths of the test data and the sources. Only checkout.cpp is compiled with them, so all other object
+// files are equal in every checkout.
 #pragma once
 
 #include <string>

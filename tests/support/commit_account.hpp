@@ -1,5 +1,5 @@
-// What a client sent to a conductor and what was acknowledged, compared with the log that the conductor leaves
-// behind. For integration tests and the demo. Blocking; one thread.
+// Records the sent and the acknowledged blocks, and compares them with a conductor's log. For integration tests
+// and the demo. Blocking; one thread.
 #pragma once
 
 #include <filesystem>
@@ -18,15 +18,15 @@ struct Account {
     BlocksByHash sent;
     BlocksByHash acknowledged;
 
-    /// Commits and notes the answer; empty where it was acknowledged, otherwise the answer or "no answer".
+    /// Commits and records the block. Returns an empty string on success, else the response or "no answer".
     std::string commit(HttpClient& client, const RecordedBlock& block);
 };
 
-/// All blocks in the log of a daemon that does not run; the error says what cannot be read.
+/// All blocks in the log of a stopped daemon. The error names the unreadable part.
 [[nodiscard]] Result<BlocksByHash, std::string> blocks_in_log(const std::filesystem::path& store);
 
-/// Empty: everything acknowledged is there, byte for byte, and nothing that nobody sent; otherwise what is
-/// wrong.
+/// Empty if every acknowledged block is stored byte for byte and every stored block was sent. Otherwise the
+/// difference.
 [[nodiscard]] std::string compare(const BlocksByHash& stored, const Account& account);
 [[nodiscard]] std::string compare_log(const std::filesystem::path& store, const Account& account);
 

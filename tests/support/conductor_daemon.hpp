@@ -1,6 +1,5 @@
-// One conductord as an operator would start it: with the runbook's variables, on loopback, on ports of its
-// own that it keeps when it is started again, over a storage directory that outlives it.
-// Blocking; one thread.
+// One conductord on loopback, started with the runbook's variables. It keeps its ports and its data directory
+// across restarts. Blocking; one thread.
 #pragma once
 
 #include <chrono>
@@ -30,25 +29,25 @@ class ConductorDaemon {
 public:
     explicit ConductorDaemon(DaemonSetup setup);
 
-    /// From the next start() on.
+    /// Takes effect at the next start().
     void set(const std::string& variable, const std::string& value) { setup_.environment[variable] = value; }
     /// Starts it (again). Returns at once.
     void start();
     /// Waits until its RPC answers; false: it ended first, or `limit` passed.
     [[nodiscard]] bool serves(std::chrono::milliseconds limit = time_limit);
-    /// Waits until it says that it leads.
+    /// Waits until `conductor_leader` returns true.
     [[nodiscard]] bool leads(std::chrono::milliseconds limit = time_limit);
 
-    /// Where other members reach it; it keeps this when it is started again. Empty: not open within `limit`.
+    /// Stays the same across restarts. Empty if the Raft port is not open within `limit`.
     [[nodiscard]] std::string raft_address(std::chrono::milliseconds limit = time_limit);
 
     [[nodiscard]] DaemonProcess& process() { return *process_; }
-    /// Of its RPC.
+    /// The RPC port.
     [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
     [[nodiscard]] std::uint16_t raft_port() const noexcept { return raft_.number(); }
     /// A new connection, after serves().
     [[nodiscard]] std::unique_ptr<HttpClient> client(std::chrono::milliseconds limit = time_limit) const;
-    /// Where its log lies.
+    /// The directory of its Raft log.
     [[nodiscard]] std::filesystem::path store() const { return setup_.work / "data" / setup_.id; }
 
     /// SIGTERM; the exit code, or nothing if it still runs after `limit`.

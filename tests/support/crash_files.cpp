@@ -56,7 +56,7 @@ void DiskImage::apply(const Operation& operation) {
         operation);
 }
 
-// For each operation of the prefix: is it known to be on disk, because its file or directory was synced later?
+// An operation is durable if its file or directory was synced later within the first `count` operations.
 DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
     std::map<Inode, std::size_t> synced;  // the last sync within the prefix
     std::map<std::string, std::size_t> synced_names;
@@ -69,7 +69,7 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
         return found != last.end() && found->second > at;
     };
 
-    // How much of what was never synced survives is drawn once for each image: all, nothing, and in between.
+    // The share of unsynced operations that survives is drawn once per image, from none to all.
     const auto luck = std::uniform_int_distribution<int>{0, 4}(draw);
     const auto survives = [&] { return std::uniform_int_distribution<int>{0, 3}(draw) < luck; };
 
@@ -81,7 +81,7 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
                 image.apply(operation);
                 continue;
             }
-            // Sectors reach the disk one by one, in any order; a size may grow over bytes that never came.
+            // Sectors reach the disk in any order. The file size may cover bytes that were never written.
             auto& file = image.files[wrote->inode];
             const auto end = wrote->offset + wrote->bytes.size();
             const auto whole = luck > 0 && std::uniform_int_distribution<int>{0, 2}(draw) == 0;
@@ -212,7 +212,7 @@ FileResult<std::vector<std::string>> CrashFiles::list(const std::string& directo
     return std::vector<std::string>{names.begin(), names.end()};
 }
 
-// Directories are made once, in front of everything that a test is about; they are durable at once.
+// Directories are durable at once, because tests create them before the operations under test.
 FileResult<void> CrashFiles::make_directory(const std::string& directory) {
     for (auto part = directory; !part.empty(); part = directory_of(part)) disk_.directories.insert(part);
     return {};

@@ -1,7 +1,7 @@
-// A disk in memory that remembers every operation, so that a test can build the directory as a crash at any
-// moment could have left it: what was synced is there; of the rest any part may be, each write torn at
-// 512-byte borders in any order, each name old or new. Also what deterministic tests run on: equal seeds and
-// equal calls give equal bytes. One thread.
+// An in-memory disk that records every operation, so that a test can build the state after a crash at any
+// moment. Synced data survives. Unsynced writes may be torn at 512-byte boundaries in any order, and an
+// unsynced name may be old or new. Deterministic tests also use it: equal seeds and calls give equal bytes. One
+// thread.
 #pragma once
 
 #include <cstdint>
@@ -25,7 +25,7 @@ using storage::OpenMode;
 
 using Inode = std::uint64_t;
 
-/// What happened, in order.
+/// The recorded operations.
 struct Wrote {
     Inode inode;
     std::uint64_t offset;
@@ -38,7 +38,7 @@ struct Resized {
 struct Synced {
     Inode inode;
 };
-struct Linked {  ///< a name now means this file; whatever it meant before
+struct Linked {  ///< the name now refers to this file and replaces an earlier one
     std::string path;
     Inode inode;
 };
@@ -62,14 +62,14 @@ struct DiskImage {
 
     [[nodiscard]] std::vector<std::uint8_t>* find(const std::string& path);
     void apply(const Operation& operation);
-    /// Of every file whose path holds `part`.
+    /// All paths that contain `part`.
     [[nodiscard]] std::vector<std::string> paths(const std::string& part) const;
     void remove(const std::string& path) { names.erase(path); }
     friend bool operator==(const DiskImage&, const DiskImage&) = default;
 };
 
-/// Builds what a crash after the first `count` operations on `start` may have left: names and bytes that were
-/// synced, and of the others what `draw` decides.
+/// Builds a possible disk after a crash that follows the first `count` operations on `start`. `draw` decides
+/// which unsynced names and bytes survive.
 class CrashedDisk {
 public:
     CrashedDisk(const std::vector<Operation>& history, DiskImage start)

@@ -33,7 +33,7 @@ DaemonProcess::DaemonProcess(const Launch& launch) : output_{launch.output} {
     const auto size = std::filesystem::file_size(output_, none);
     output_start_ = none ? 0 : size;
 
-    // Everything that allocates is done before fork: the child of a threaded parent may call little.
+    // Allocate before fork: the child of a threaded process may call only async-signal-safe functions.
     std::vector<std::string> arguments{launch.program.string()};
     arguments.insert(arguments.end(), launch.arguments.begin(), launch.arguments.end());
     std::vector<std::string> environment;

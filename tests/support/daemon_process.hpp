@@ -14,7 +14,7 @@
 
 namespace conductor::test {
 
-/// How long a test waits for what must come. It ends a hang and judges no speed.
+/// The timeout for an expected event. It ends a hang and does not measure speed.
 constexpr std::chrono::seconds time_limit{30};
 
 struct Launch {
@@ -38,7 +38,7 @@ public:
     [[nodiscard]] bool running();
     /// SIGKILL, and waits until it is gone.
     void kill_hard();
-    /// What it has written since this object was made.
+    /// The output of this run of the process.
     [[nodiscard]] std::string output() const;
     /// For the message of a test that fails: whether it runs or how it ended, and its last_lines().
     [[nodiscard]] std::string last_words();
@@ -54,7 +54,7 @@ private:
     std::optional<int> status_;
 };
 
-/// The last twenty lines, long ones cut: what fits where only the beginning of a message is kept.
+/// The last twenty lines, with long ones shortened, because test reports truncate long messages.
 [[nodiscard]] std::string last_lines(const std::string& text);
 
 /// A directory under the system's temporary one that is removed with its owner.

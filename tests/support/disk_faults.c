@@ -1,6 +1,6 @@
 /* Preloaded into a real process: a disk that fails, hangs, is slow or full. While the file named by
  * CONDUCTOR_DISK_FAULTS says "fail", every fdatasync fails with EIO; "slow MS" makes each take that much
- * longer; "hang SECONDS" holds all of them until that long after the first, then the disk is well again, as
+ * longer; "hang SECONDS" holds all of them until that long after the first, then the disk works again, as
  * after a controller's reset. While it says "full", every pwritev and fallocate fails with ENOSPC. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
@@ -22,7 +22,7 @@ static long now(void) {
     return time.tv_sec;
 }
 
-/* What the file says; 0: there is none. */
+/* Reads the control file. Returns 0 if there is none. */
 static int ordered(char text[64]) {
     const char* path = getenv("CONDUCTOR_DISK_FAULTS");
     if (!path) return 0;

@@ -1,5 +1,5 @@
-// Another file system with faults on command: each operation can be made to fail, once or for ever, a flush to
-// hang until it is let go, a write to be short. Thread-safe, as far as the file system below is.
+// Wraps a file system and injects faults: any operation can fail once or always, a flush can hang until it is
+// released, and a write can be short. Thread-safe if the wrapped file system is.
 #pragma once
 
 #include <condition_variable>
@@ -17,7 +17,7 @@ struct Fault {
     std::string operation;  ///< as FileError names it: write, fdatasync, fsync, open, rename, …; empty: all
     std::string path_part;  ///< only files whose path holds this; empty: all
     int code{0};
-    std::size_t after{0};  ///< so many that fit pass before it strikes
+    std::size_t after{0};  ///< this many matching operations succeed first
     bool once{true};
 };
 
@@ -26,11 +26,11 @@ public:
     explicit FaultyFiles(storage::FileSystem& below) : below_{below} {}
 
     void plan(Fault fault);
-    /// The disk refuses to read this block of 4096 bytes of each file whose path holds `path_part`.
+    /// Makes this 4096-byte block unreadable in each file whose path contains `path_part`.
     void spoil(std::string path_part, std::uint64_t block);
-    void clear();                              ///< no fault and no spoilt block from now on
-    [[nodiscard]] std::size_t struck() const;  ///< how often a fault has struck
-    void count(std::string operation);         ///< from now on; counted() says how often
+    void clear();                              ///< removes all faults and unreadable blocks
+    [[nodiscard]] std::size_t struck() const;  ///< the number of injected failures
+    void count(std::string operation);         ///< starts to count this operation for counted()
     [[nodiscard]] std::size_t counted() const;
     void write_at_most(std::size_t bytes);  ///< each write call; 0: no limit
     void hang_syncs(const std::string& path_part);

@@ -56,7 +56,7 @@ bool HttpClient::connect() {
     ::setsockopt(socket_, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof limit);
     const int on = 1;
     ::setsockopt(socket_, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-    ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);  // leaves its port to who starts next
+    ::setsockopt(socket_, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);  // a server may bind this port later
 
     sockaddr_in to{};
     to.sin_family = AF_INET;
@@ -82,7 +82,7 @@ bool HttpClient::receive_more() {
     char block[65536];
     ssize_t got = 0;
     do got = ::recv(socket_, block, sizeof block, 0);
-    while (got < 0 && errno == EINTR);  // so ends a wait with a limit in a process that was stopped and goes on
+    while (got < 0 && errno == EINTR);  // SIGSTOP and SIGCONT interrupt a wait that has a timeout
     if (got <= 0) return false;
     unread_.append(block, static_cast<std::size_t>(got));
     return true;

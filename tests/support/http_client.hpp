@@ -26,8 +26,8 @@ public:
     HttpClient(const HttpClient&) = delete;
     HttpClient& operator=(const HttpClient&) = delete;
 
-    /// Sends `head` and `body` as they are and reads one answer. Nothing where nobody listens, the connection
-    /// ends early, or the limit passes; the next call connects anew then.
+    /// Sends `head` and `body` unchanged and reads one response. Empty if the connection is refused, ends early
+    /// or times out; the next call then reconnects.
     [[nodiscard]] std::optional<HttpAnswer> exchange(std::string_view head, std::string_view body);
 
     /// POST with Content-Length.

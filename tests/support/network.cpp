@@ -17,7 +17,7 @@
 namespace conductor::test {
 namespace {
 
-constexpr std::size_t most_queued = std::size_t{4} << 20U;  // of one direction; the sender waits beyond it
+constexpr std::size_t most_queued = std::size_t{4} << 20U;  // per direction; then the sender waits
 constexpr std::size_t piece_bytes = std::size_t{64} << 10U;
 
 sockaddr_in loopback(std::uint16_t port) {
@@ -47,7 +47,7 @@ int bound(std::uint16_t port) {
 }  // namespace
 
 struct Network::Port {
-    std::string from;  ///< empty: raft, whoever it is
+    std::string from;  ///< empty: a Raft port, open to all hosts
     std::string to;
     std::uint16_t target{0};
     int listener{-1};
@@ -67,7 +67,7 @@ struct Network::Pipe {
     std::size_t queued{0};
     Clock::time_point rests_until{};
     bool ended{false};    ///< nothing more comes in
-    bool shut{false};     ///< and the other side was told
+    bool shut{false};     ///< the end was passed on to the receiver
     bool stalled{false};  ///< nothing gets through any more
 };
 
@@ -163,7 +163,7 @@ void Network::open(const std::string& host, bool open) {
             }
             port->listener = bound(port->place.number());
             if (port->listener < 0 || ::listen(port->listener, 256) != 0)
-                throw std::runtime_error("a port of the network was taken by somebody else");
+                throw std::runtime_error("another process has taken a proxy port");
         }
     }
     wake();
@@ -200,7 +200,7 @@ void Network::accept(Port& port) {
     connection->server = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int on = 1;
     ::setsockopt(connection->server, SOL_SOCKET, SO_REUSEADDR, &on,
-                 sizeof on);  // leaves its port to who starts next
+                 sizeof on);  // a server may bind this port later
     const auto target = loopback(port.target);
     if (::connect(connection->server, reinterpret_cast<const sockaddr*>(&target), sizeof target) != 0) return;
     ::fcntl(connection->server, F_SETFL, ::fcntl(connection->server, F_GETFL) | O_NONBLOCK);
@@ -211,7 +211,7 @@ void Network::accept(Port& port) {
     connections_.push_back(std::move(connection));
 }
 
-// A request is its type, a map, and first of its keys the sender's address: 00 89 a4 "Addr" ae
+// A Raft request begins with its type and a map whose first key is the sender's address: 00 89 a4 "Addr" ae
 // "127.0.0.1:4711".
 void Network::name_sender(Connection& connection, const std::string& first) {
     constexpr std::size_t address_at = 8;

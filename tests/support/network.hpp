@@ -1,6 +1,6 @@
-// Loopback with faults. What hosts say to each other goes through ports of this object, which delays, slows,
-// holds or swallows it, each direction by itself. Raft connections are told apart by the address that each
-// request of theirs begins with (raft-wire 3). One thread inside; calls may come from any.
+// A TCP proxy between simulated hosts that delays, throttles, holds or drops traffic, separately for each
+// direction. It identifies the sender of a Raft connection by the address at the start of each request
+// (docs/formats/wire.md). It has its own thread; any thread may call it.
 #pragma once
 
 #include <chrono>
@@ -16,13 +16,12 @@
 
 namespace conductor::test {
 
-/// What becomes of bytes on their way from one host to another.
+/// The faults of one direction between two hosts.
 struct Road {
-    bool cut{false};  ///< held until the road is well again, ends of connections too; nobody is told
+    bool cut{false};  ///< silently holds all bytes and closes until the fault is removed
     std::chrono::milliseconds delay{0};
     std::size_t bytes_per_second{0};  ///< 0: no limit
-    /// What comes in one piece larger than this stalls its connection for good, as behind a router that drops
-    /// big packets and says nothing; 0: no limit.
+    /// A larger read stalls its connection permanently, like a path MTU black hole. 0: no limit.
     std::size_t largest_piece{0};
 };
 
@@ -33,22 +32,22 @@ public:
     Network(const Network&) = delete;
     Network& operator=(const Network&) = delete;
 
-    /// A new port behind which a port of `to` is reached by `from` alone.
+    /// Opens a proxy port through which `from` reaches the port `target` of `to`.
     [[nodiscard]] std::uint16_t road(const std::string& from, const std::string& to, std::uint16_t target);
-    /// A new port behind which everybody reaches the raft port of `to`. Who dials is known by his own such
-    /// port.
+    /// Opens a proxy port through which all hosts reach the Raft port of `to`. A sender is identified by its
+    /// own such port, which it advertises.
     [[nodiscard]] std::uint16_t raft_road(const std::string& to, std::uint16_t target);
 
-    /// From now on, for connections that exist as well.
+    /// Also applies to existing connections.
     void set(const std::string& from, const std::string& to, const Road& road);
-    /// Both ways between this host and each other one.
+    /// Cuts both directions between this host and all others.
     void cut_off(const std::string& host);
-    /// All roads are well. What was held goes on.
+    /// Removes all faults and delivers the held bytes.
     void heal();
-    /// Whether the ports of a host are open, as when it runs; closed, they refuse.
+    /// Opens or closes the host's proxy ports. A closed port refuses connections.
     void open(const std::string& host, bool open);
-    /// As after a power cut: each connection ends at this host, the other side is not told, and what it sends
-    /// is lost. New connections are well.
+    /// Simulates a power cut: the host's connections end without notice to the peers, whose further bytes are
+    /// lost. New connections work.
     void forget_connections_of(const std::string& host);
 
     /// Bytes that have arrived at `to` from `from`.
@@ -70,7 +69,7 @@ private:
     [[nodiscard]] const Road& road_of(const Pipe& pipe) const;
     [[nodiscard]] std::optional<Clock::time_point> due(const Pipe& pipe) const;
 
-    std::mutex mutex_;  ///< of everything below: the thread inside, and whoever calls
+    std::mutex mutex_;  ///< guards all members below
     std::vector<std::unique_ptr<Port>> ports_;
     std::vector<std::unique_ptr<Connection>> connections_;
     std::map<std::pair<std::string, std::string>, Road> roads_;

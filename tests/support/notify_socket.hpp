@@ -1,4 +1,4 @@
-// The end of sd_notify(3) that a service manager holds: a datagram socket, and what came over it. Blocking; one
+// The service manager's side of sd_notify(3): a datagram socket that receives the messages. Blocking; one
 // thread.
 #pragma once
 
@@ -12,7 +12,7 @@ namespace conductor::test {
 
 class NotifySocket {
 public:
-    /// `path` is what NOTIFY_SOCKET holds: '@' in front makes a name without a file.
+    /// `path` is the value of NOTIFY_SOCKET. A leading '@' means an abstract socket.
     explicit NotifySocket(const std::string& path);
     ~NotifySocket();
     NotifySocket(const NotifySocket&) = delete;
@@ -20,11 +20,11 @@ public:
 
     /// The next message, or nothing within `limit`.
     [[nodiscard]] std::optional<std::string> next(std::chrono::milliseconds limit);
-    /// Reads until a message contains `text`; all that came, that one last. Empty: not within `limit`.
+    /// Returns all messages up to the first one that contains `text`. Empty after `limit`.
     [[nodiscard]] std::vector<std::string> until(const std::string& text, std::chrono::milliseconds limit);
     /// How many messages equal to `text` come within `period`; others are dropped.
     [[nodiscard]] std::size_t count(const std::string& text, std::chrono::milliseconds period);
-    /// Forgets what has come.
+    /// Discards the received messages.
     void drain();
 
 private:

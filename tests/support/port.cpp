@@ -11,8 +11,8 @@
 
 namespace conductor::test {
 
-// The holder is bound and never listens: a socket without SO_REUSEADDR, as each is here while it is bound,
-// finds its port taken. Below the range from which the system takes ports for those who name none.
+// The holder binds without SO_REUSEADDR and never listens, so a second holder finds the port taken. The range
+// lies below the system's ephemeral ports.
 HeldPort::HeldPort() : holder_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)} {
     constexpr int lowest = 10'000;
     constexpr int highest = 32'000;

@@ -1,15 +1,15 @@
-// Ports for what a test starts.
+// Reserves ports for the processes of a test.
 #pragma once
 
 #include <cstdint>
 
 namespace conductor::test {
 
-/// A TCP port on loopback on which nobody listens at first. While this lives, no other test and not the system
-/// gives it to anybody; who is told of it may listen on it, again and again, with SO_REUSEADDR.
+/// A reserved TCP port on loopback. While this object lives, neither another test nor the system uses it. A
+/// server can listen on it repeatedly with SO_REUSEADDR.
 class HeldPort {
 public:
-    /// Throws where no port is free.
+    /// Throws if no port is free.
     HeldPort();
     ~HeldPort();
     HeldPort(HeldPort&& other) noexcept;
@@ -21,7 +21,7 @@ private:
     std::uint16_t number_{0};
 };
 
-/// One that is held as long as this process lives. One thread.
+/// A port that stays reserved until this process exits. One thread.
 [[nodiscard]] std::uint16_t free_port();
 
 }  // namespace conductor::test

@@ -21,7 +21,7 @@ payload::Envelope envelope_of(const std::string& name, bool json, const std::str
     } else if (auto envelope = payload::envelope_from_ssz(Bytes::copy_of(body))) {
         return *envelope;
     }
-    throw std::runtime_error(name + " is no commit request");
+    throw std::runtime_error(name + " is not a commit request");
 }
 
 }  // namespace

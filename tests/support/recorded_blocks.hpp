@@ -1,4 +1,5 @@
-// Commit requests as op-node sent them (tests/data/commit): body, way in, and what the conductor must keep.
+// Recorded commit requests of op-node (tests/data/commit), each with the envelope that the conductor must
+// store.
 #pragma once
 
 #include <cstdint>
@@ -22,13 +23,13 @@ struct RecordedBlock {
     }
 };
 
-/// All blocks of the directory, smallest first. Throws where one does not decode: then the checkout is broken.
+/// All blocks of the directory, smallest first. Throws if one cannot be decoded.
 [[nodiscard]] std::vector<RecordedBlock> recorded_blocks(const std::filesystem::path& directory);
 
 /// The same block at another height: its claimed hash changes with the number, so that no two are alike.
 [[nodiscard]] RecordedBlock at_height(const RecordedBlock& block, std::uint64_t number);
 
-/// Whole file, unpacked where its name ends in .gz.
+/// The whole file, decompressed if its name ends in .gz.
 [[nodiscard]] std::string read_file(const std::filesystem::path& path);
 
 }  // namespace conductor::test

@@ -17,7 +17,7 @@ std::string call(std::uint16_t port, std::string_view method, std::string_view p
     return rpc_call(client, method, params);
 }
 
-/// What follows `"name":` first.
+/// The value after the first `"name":`.
 std::string_view member(std::string_view object, std::string_view name) {
     const auto key = "\"" + std::string{name} + "\":";
     const auto at = object.find(key);

@@ -19,7 +19,7 @@ namespace conductor::test {
 
 struct SimnodeSetup {
     std::filesystem::path program;       ///< of simnode
-    std::filesystem::path work;          ///< what it prints lies here
+    std::filesystem::path work;          ///< the directory for its output file
     std::string id{"node-1"};            ///< names that file
     std::vector<std::string> arguments;  ///< flags other than ports, `--block-time-ms=100`
 };
@@ -38,7 +38,7 @@ public:
     /// SIGTERM; the exit code, or nothing if it still runs after `limit`.
     [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = time_limit);
 
-    // After serves(): where the three listeners are.
+    // Valid after serves().
     [[nodiscard]] std::string cl_url() const { return url(cl_.number()); }
     [[nodiscard]] std::string el_url() const { return url(el_.number()); }
     [[nodiscard]] std::string control_url() const { return url(control_.number()); }
@@ -52,7 +52,7 @@ public:
     /// A `sim_*` command that must succeed: its result as JSON text. Throws with the whole answer otherwise.
     std::string sim(std::string_view verb, std::string_view params = "[]") const;
 
-    // Out of sim_status.
+    // Values of `sim_status`.
     [[nodiscard]] std::uint64_t count(std::string_view member) const;
     [[nodiscard]] bool flag(std::string_view member) const;
     [[nodiscard]] std::uint64_t head_number() const { return count("number"); }
@@ -66,10 +66,10 @@ private:
     HeldPort cl_, el_, control_;
 };
 
-/// The `result` of an answer as JSON text; empty where it has none.
+/// The `result` of a response as JSON text; empty if it has none.
 [[nodiscard]] std::string result_of(const std::string& answer);
 
-/// Looks every few milliseconds; whether `holds` did before `limit` passed.
+/// Polls every 5 ms. Returns whether `holds` became true within `limit`.
 template <class Condition>
 [[nodiscard]] bool eventually(std::chrono::milliseconds limit, Condition holds) {
     const auto until = std::chrono::steady_clock::now() + limit;

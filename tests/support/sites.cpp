@@ -182,7 +182,7 @@ int Sites::leader() {
 }
 
 std::string Sites::commit(Account& account, const RecordedBlock& block) {
-    std::string answer{"nobody leads"};
+    std::string answer{"no leader"};
     (void)eventually(time_limit, [&] {
         const auto leads = leader();
         if (leads < 0) return false;

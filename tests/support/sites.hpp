@@ -1,5 +1,5 @@
-// Three real conductord beside three real simnodes, on loopback: what integration tests of a group and the demo
-// share. With a network of faults between the hosts where the caller wants one. Blocking; one thread.
+// Three conductord processes with three simnodes on loopback, for cluster tests and the demo. Optionally a
+// proxy injects network faults between them. Blocking; one thread.
 #pragma once
 
 #include <memory>
@@ -19,7 +19,7 @@ struct Site {
     SimnodeProcess node;
     ConductorDaemon daemon;
     bool runs{false};
-    std::string node_peers{};  ///< what its node is told of the others
+    std::string node_peers{};  ///< the argument of `sim_peers` for its node
 };
 
 struct SitesSetup {
@@ -28,13 +28,13 @@ struct SitesSetup {
     std::string name;                           ///< of the temporary directory
     std::map<std::string, std::string> more{};  ///< variables of every conductor
     std::vector<std::string> node_flags{"--block-time-ms=100"};
-    /// Hosts reach each other through network() alone, and every conductor is told where the others are.
+    /// All traffic between hosts goes through network(), and `peers.rpc` is set.
     bool networked{false};
 };
 
 /// The exposition of its metrics port; empty: no answer.
 [[nodiscard]] std::string metrics_of(ConductorDaemon& daemon);
-/// The value of a series as the exposition names it; nothing where it is not served.
+/// The value of a series, named as in the scrape. Empty if it is absent.
 [[nodiscard]] std::optional<double> figure_of(ConductorDaemon& daemon, const std::string& series);
 
 class Sites {
@@ -42,7 +42,7 @@ public:
     /// The nodes serve, know each other, and share a genesis. No conductor runs yet.
     explicit Sites(const SitesSetup& setup);
 
-    /// Starts a conductor, again perhaps, and tells its node; false: it does not serve.
+    /// Starts or restarts a conductor and points its node at it. False if it does not serve.
     [[nodiscard]] bool start(std::size_t which);
     /// SIGKILL, of the conductor alone or with its node.
     void kill(std::size_t which);
@@ -51,23 +51,22 @@ public:
     [[nodiscard]] bool start_node(std::size_t which);
     /// SIGTERM; the exit code.
     [[nodiscard]] std::optional<int> stop(std::size_t which);
-    /// Every conductor is told where the RPC of the others is, as `peers.rpc` has it. Before form(), and not
-    /// where it is networked.
+    /// Sets `peers.rpc` on all conductors. Call it before form(), and not with `networked`.
     void introduce();
-    /// The first bootstraps, the others are added as voters by RPC. Empty, or what went wrong.
+    /// Bootstraps the first member and adds the others as voters. Returns the error or an empty string.
     [[nodiscard]] std::string form();
-    /// Adds one that runs; empty, or the answer.
+    /// Adds a running conductor. Returns the error response or an empty string.
     [[nodiscard]] std::string add_voter(std::size_t leader, std::size_t which);
-    /// Resumes all; with three empty logs the first then starts its node. Whether its blocks flow.
+    /// Starts the first node and resumes all members. Returns whether blocks are produced.
     [[nodiscard]] bool sequence();
 
-    /// Who says that it leads, once somebody does; -1: nobody within ten seconds.
+    /// Waits for a leader and returns its index, or -1 after `time_limit`.
     [[nodiscard]] int leader();
-    /// Whether `which` says so now.
+    /// The result of `conductor_leader`.
     [[nodiscard]] bool leads(std::size_t which);
-    /// Commits through whoever leads, until it is acknowledged; empty, or the last answer.
+    /// Commits through the current leader, with retries. Returns the last error or an empty string.
     [[nodiscard]] std::string commit(Account& account, const RecordedBlock& block);
-    /// Whether all who run have applied a head of that number soon.
+    /// Waits until all running members have applied a head with this number or a higher one.
     [[nodiscard]] bool all_reach(std::uint64_t number);
     [[nodiscard]] std::string call(std::size_t which, const std::string& method,
                                    const std::string& params = "[]");
@@ -79,7 +78,7 @@ public:
 
     [[nodiscard]] Site& at(std::size_t which) { return *sites_.at(which); }
     [[nodiscard]] std::size_t size() const noexcept { return sites_.size(); }
-    /// Where it is networked. Hosts are named by the ids.
+    /// Only with `networked`. A host's name is its member id.
     [[nodiscard]] Network& network() { return *network_; }
     [[nodiscard]] const std::filesystem::path& work() const noexcept { return work_.path(); }
 
@@ -88,7 +87,7 @@ private:
     void join_directly();
 
     TempDir work_;
-    std::optional<Network> network_;  // outlives whoever speaks through it
+    std::optional<Network> network_;  // outlives the processes that use it
     std::vector<std::unique_ptr<Site>> sites_;
 };
 

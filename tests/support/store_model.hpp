@@ -1,4 +1,4 @@
-// What a log store must hold, told as simply as possible: the model that the real store is compared with.
+// A simple model of the log's content, with which tests compare the real store.
 #pragma once
 
 #include <optional>
@@ -23,11 +23,11 @@ struct ModelLog {
     void append(const consensus::Entry& entry);
 };
 
-/// Empty if `store` holds exactly `log`; otherwise what differs. Reads every entry.
+/// Empty if `store` holds exactly `log`, otherwise the difference. Reads every entry.
 [[nodiscard]] std::string difference(storage::LogStore& store, const ModelLog& log);
-/// The same by what recovered() says alone.
+/// The same, but compares only the result of recovered().
 [[nodiscard]] std::string difference(const consensus::StoredState& state, const ModelLog& log);
-/// Empty if two starts say the same.
+/// Empty if two starts recovered the same state.
 [[nodiscard]] std::string difference(const consensus::StoredState& a, const consensus::StoredState& b);
 
 [[nodiscard]] consensus::Entry command(std::uint64_t term, std::uint64_t index, Bytes data);

@@ -1,5 +1,5 @@
 /* Preloaded into a real process: a wall clock that jumps. It is wrong by as many seconds as the file named by
- * CONDUCTOR_WALL_CLOCK says; the clocks that measure how long something took are right. */
+ * CONDUCTOR_WALL_CLOCK says; the monotonic clocks are unchanged. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <fcntl.h>

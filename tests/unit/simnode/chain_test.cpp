@@ -1,4 +1,4 @@
-// The pure parts of simnode: blocks, the chain they form, and what a fault is.
+// The pure parts of simnode: blocks, the chain and faults.
 
 #include <catch2/catch.hpp>
 
@@ -63,8 +63,7 @@ TEST_CASE("equal requests make equal blocks, and salt, parent and seed tell them
     CHECK(make_genesis(1, 5).hash != make_genesis(2, 5).hash);
 }
 
-TEST_CASE("a chain takes what follows its head, keeps what came early, and leaves alone what is old",
-          "[simnode][chain]") {
+TEST_CASE("a chain imports a child of its head, queues early blocks and ignores old ones", "[simnode][chain]") {
     const auto line = line_of(4);
     Chain chain{line[0]};
     CHECK(chain.import(line[3]) == Imported::queued);
@@ -113,7 +112,7 @@ TEST_CASE("a fork choice moves the head to another branch and back", "[simnode][
     CHECK(chain.head().hash == line[0].hash);
 }
 
-TEST_CASE("old blocks go once there are too many bytes of them, genesis stays", "[simnode][chain]") {
+TEST_CASE("old blocks are dropped beyond the size limit, and genesis stays", "[simnode][chain]") {
     ChainLimits limits;
     limits.bytes = 50'000;
     limits.blocks = 4;
@@ -131,7 +130,7 @@ TEST_CASE("old blocks go once there are too many bytes of them, genesis stays", 
     CHECK(chain.at(chain.head().number.value() - 2) != nullptr);  // too many bytes, but too few blocks
 }
 
-TEST_CASE("a fault meets its method as often as it was told to, and an exact one replaces its like",
+TEST_CASE("a fault applies the given number of times and replaces one for the same method",
           "[simnode][fault]") {
     Faults faults;
     faults.set(*fault_from(R"({"method":"a","kind":"error","text":"first"})"));
@@ -153,7 +152,7 @@ TEST_CASE("a fault meets its method as often as it was told to, and an exact one
     CHECK_FALSE(faults.meet({"whatever"}).has_value());
 }
 
-TEST_CASE("a fault that makes no sense is refused by the name of its member", "[simnode][fault]") {
+TEST_CASE("the error for an invalid fault names the key", "[simnode][fault]") {
     CHECK(fault_from("[]").error() == "the fault is no object");
     CHECK(fault_from(R"({"kind":"flood"})").error() == "no kind of fault: flood");
     CHECK(fault_from(R"({"kind":"nonsense","status":7})").error() == "no such HTTP status");

@@ -10,8 +10,8 @@ namespace conductor::simnode::test {
 
 namespace {
 
-SurfaceHabits habits() {
-    SurfaceHabits as_conductor;
+SurfaceTraits traits() {
+    SurfaceTraits as_conductor;
     as_conductor.cors = true;
     as_conductor.body_limit = std::size_t{64} << 20U;
     return as_conductor;
@@ -19,7 +19,7 @@ SurfaceHabits habits() {
 
 }  // namespace
 
-ConductorDouble::ConductorDouble(Role role) : surface_{net_, 0, habits()} {
+ConductorDouble::ConductorDouble(Role role) : surface_{net_, 0, traits()} {
     surface_.methods.add<>("conductor_leader", rpc::Access::read, [role]() -> rpc::Answer {
         return std::string{role == Role::leader ? "true" : "false"};
     });

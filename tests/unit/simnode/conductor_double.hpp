@@ -1,5 +1,5 @@
-// A conductor as far as op-node can see: says whether it leads, and keeps what is committed. On a port and a
-// thread of its own. Members may be called from the test's thread.
+// A fake conductor with the methods that op-node calls: it reports leadership and records commits. It has its
+// own port and thread. The test's thread may call all member functions.
 #pragma once
 
 #include <boost/asio/executor_work_guard.hpp>
@@ -29,9 +29,9 @@ public:
     void refuse_commits(const std::string& text);
     void set_fault(const Fault& fault);
     void clear_faults();
-    /// What was accepted, in order, repetitions left out.
+    /// The accepted blocks in order, without repetitions.
     [[nodiscard]] std::vector<payload::Envelope> committed();
-    /// What was refused by refuse_commits(), every attempt.
+    /// Every attempt that failed because of refuse_commits().
     [[nodiscard]] std::vector<payload::Envelope> refused();
     [[nodiscard]] std::uint64_t calls(const std::string& method);
 

@@ -1,6 +1,6 @@
-// What op-node and op-geth really answered, asked of simnode: the same bytes go in, and what comes out has the
-// same status, header fields and body. Hashes, heights and times belong to a run: where an answer holds them it
-// is compared by the shape of its JSON. And what simnode asks of its conductor, against what op-node asked.
+// Replays recorded requests to op-node and op-geth against simnode, and compares status, header fields and
+// body. Hashes, heights and times differ between runs, so responses with them are compared by their JSON shape.
+// Also compares simnode's calls to its conductor with those of op-node.
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
@@ -43,7 +43,7 @@ std::string file(const std::string& name) {
     return *unpacked;
 }
 
-/// Follows names into objects of a checked text.
+/// The value at this path of keys. `text` is valid JSON.
 json::RawValue at(std::string_view text, const std::vector<std::string>& path) {
     auto value = *json::first_value(text);
     for (const auto& name : path) {
@@ -73,7 +73,7 @@ std::vector<Header> headers_at(std::string_view line, const std::vector<std::str
     return headers;
 }
 
-/// A value without what belongs to one run; lists and peers are known by their first.
+/// The JSON shape of a value. The first element stands for a list or a map of peers.
 std::string shape(const json::RawValue& value) {
     std::string out;
     switch (value.kind) {
@@ -189,7 +189,7 @@ HttpAnswer replay(const Pair& nodes, std::string_view line) {
     return asked_again(consensus ? node.cl_port() : node.el_port(), line, replayed_body(nodes, line));
 }
 
-/// What a fork or a network says of itself, and simnode's words for it.
+/// Texts that are specific to a fork or network, each with simnode's equivalent.
 const std::vector<std::pair<std::string, std::string>> own_words{
     {",\"xlayer\":\"1.0\"", ""},
     {"\"protocol_versions_address\":\"0x0000000000000000000000000000000000000000\",", ""},
@@ -206,7 +206,7 @@ std::string expected_body(std::string_view line) {
     return body;
 }
 
-/// op-node hashes a payload of zeros; simnode's decoder is the conductor's, which wants data first.
+/// op-node hashes a payload of zeros. simnode uses the conductor's decoder, which rejects it earlier.
 bool admitted(const std::string& name) {
     return name == "postUnsafePayload: executionPayload empty";
 }
@@ -232,7 +232,7 @@ std::map<std::string, std::vector<std::string>> flows_of(const std::string& flav
     return flows;
 }
 
-/// A node of its own chain, in whatever state a flow finds it.
+/// A node with its own chain, which is put into the state that a flow needs.
 struct Lone {
     explicit Lone(SimnodeSetup setup) : node{std::move(setup)} {
         node.start();
@@ -241,20 +241,20 @@ struct Lone {
         by_hand(true);
         REQUIRE(eventually(time_limit, [&] { return node.head_number() >= 2; }));
     }
-    /// What an operator did there, whose calls no proxy has seen.
+    /// Repeats the operator's calls, which the recording proxy did not see.
     void by_hand(bool produces) {
         if (node.flag("active") == produces) return;
         if (!produces) REQUIRE(result_of(node.cl("admin_stopSequencer")).starts_with("\"0x"));
         if (produces)
             REQUIRE(result_of(node.cl("admin_startSequencer", "[\"" + node.head_hash() + "\"]")) == "null");
     }
-    /// One block behind what will be posted.
+    /// Moves the head to the parent of the block that will be posted.
     void fall_behind() {
         by_hand(false);
         posted = node.sim("sim_payload", "[" + std::to_string(node.head_number()) + "]");
         node.sim("sim_fork", "[1,0]");
     }
-    /// The recorded request, about this chain.
+    /// The recorded request, adapted to this chain.
     std::string body_of(const std::string& line) const {
         const auto body = text_at(line, {"request", "body"});
         const auto method = method_in(line);
@@ -268,7 +268,7 @@ struct Lone {
     std::string posted;
 };
 
-/// Whether the node produces when the flow begins: from the first thing that shows it.
+/// Whether the node sequences at the start of the flow, according to the first call that shows it.
 std::optional<bool> produces_at_first(const std::vector<std::string>& flow, const std::string& number) {
     for (const auto& line : flow) {
         if (!text_at(line, {"link"}).ends_with("-" + number)) continue;
@@ -317,8 +317,7 @@ std::set<Header> comparable_request(const std::vector<Header>& headers) {
 
 }  // namespace
 
-TEST_CASE("what was asked of op-node and op-geth is answered by simnode as they answered",
-          "[simnode][recorded]") {
+TEST_CASE("simnode responds to recorded requests like op-node and op-geth", "[simnode][recorded]") {
     const std::string flavour = GENERATE("okx", "base");
     Pair nodes;
     nodes.begin();
@@ -397,7 +396,7 @@ TEST_CASE("simnode asks its conductor as op-node does", "[simnode][recorded]") {
     asio::ip::tcp::acceptor acceptor{net, {asio::ip::address_v4::loopback(), 0}};
     const auto url = "http://127.0.0.1:" + std::to_string(acceptor.local_endpoint().port());
 
-    // The test itself is the conductor: it says yes to the first question and nothing to the second.
+    // The test acts as the conductor. It responds to the first call with true, and not at all to the second.
     const TempDir work{"simnode-asks"};
     const auto program = std::filesystem::canonical("/proc/self/exe").parent_path() / "simnode";
     SimnodeProcess node{{program,

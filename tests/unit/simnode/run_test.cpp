@@ -24,7 +24,7 @@ std::filesystem::path program() {
     return std::filesystem::canonical("/proc/self/exe").parent_path() / "simnode";
 }
 
-/// Fast blocks; started, and listening.
+/// A started simnode with a short block time.
 struct Running : SimnodeProcess {
     explicit Running(const TempDir& work, const std::string& id = "a", std::vector<std::string> more = {})
         : SimnodeProcess{{program(), work.path(), id, with_pace(std::move(more))}} {
@@ -64,7 +64,7 @@ Fault hanging(const std::string& method, std::chrono::milliseconds time) {
 
 }  // namespace
 
-TEST_CASE("each block is committed before it is anybody's head, in order and with its true hash",
+TEST_CASE("each block is committed in order and with a correct hash before it becomes a head",
           "[simnode][sequence]") {
     const TempDir work{"simnode-sequence"};
     const bool binary = GENERATE(false, true);
@@ -95,8 +95,7 @@ TEST_CASE("each block is committed before it is anybody's head, in order and wit
     CHECK((conductor.calls("conductor_commitUnsafePayload") == 0) == binary);
 }
 
-TEST_CASE("a block that its conductor refuses is nobody's head, and the same block is tried again",
-          "[simnode][sequence]") {
+TEST_CASE("a refused block does not become a head and is committed again", "[simnode][sequence]") {
     const TempDir work{"simnode-refused"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
     Running node{work, "a"};
@@ -121,8 +120,7 @@ TEST_CASE("a block that its conductor refuses is nobody's head, and the same blo
     CHECK(conductor.committed().front().hash == conductor.refused().front().hash);
 }
 
-TEST_CASE("a conductor that does not answer costs a commit its second, both tries included",
-          "[simnode][sequence]") {
+TEST_CASE("a commit to a silent conductor fails after 1 s for both attempts", "[simnode][sequence]") {
     const TempDir work{"simnode-hanging"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
     Running node{work};
@@ -138,7 +136,7 @@ TEST_CASE("a conductor that does not answer costs a commit its second, both trie
     CHECK(node.reaches(1));
 }
 
-TEST_CASE("without a conductor nothing starts, and once overridden nobody is asked", "[simnode][override]") {
+TEST_CASE("the sequencer starts without a conductor only after an override", "[simnode][override]") {
     const TempDir work{"simnode-override"};
     ConductorDouble conductor{ConductorDouble::Role::follower};
     Running node{work, "a", {"--conductor=http://127.0.0.1:1"}};
@@ -211,7 +209,7 @@ TEST_CASE("blocks of hundreds of kilobytes are committed and gossiped in either 
     CHECK(payload::check_block_hash(conductor.committed().front()).has_value());
 }
 
-TEST_CASE("a real conductord stores what simnode seals, in either form", "[simnode][conductord]") {
+TEST_CASE("a real conductord stores simnode's blocks from JSON and from SSZ", "[simnode][conductord]") {
     const TempDir work{"simnode-conductord"};
     const auto* const form = GENERATE("--binary-commit=false", "--binary-commit=true");
     ConductorDaemon conductor{{program().parent_path() / "conductord", work.path(), "seq-1", {}, {}}};
@@ -226,7 +224,7 @@ TEST_CASE("a real conductord stores what simnode seals, in either form", "[simno
     CHECK(conductor.stop() == 0);
 }
 
-TEST_CASE("a node that lags takes no gossip, and asks for what it missed afterwards", "[simnode][gossip]") {
+TEST_CASE("a lagging node ignores gossip and later fetches the missing blocks", "[simnode][gossip]") {
     const TempDir work{"simnode-lag"};
     Running node{work, "a"};
     Running peer{work, "b"};
@@ -239,11 +237,11 @@ TEST_CASE("a node that lags takes no gossip, and asks for what it missed afterwa
     CHECK(peer.head_number() == 0);
     CHECK(peer.count("gossip_ignored") >= 1);
 
-    SECTION("by itself") {
+    SECTION("with sync") {
         peer.sim("sim_lag", "[false]");
         CHECK(eventually(time_limit, [&] { return peer.head_number() + 1 >= node.head_number(); }));
     }
-    SECTION("unless it may not") {
+    SECTION("without sync") {
         peer.sim("sim_sync", "[false]");
         peer.sim("sim_lag", "[false]");
         REQUIRE(eventually(time_limit, [&] { return peer.count("queued") >= 2; }));
@@ -251,7 +249,7 @@ TEST_CASE("a node that lags takes no gossip, and asks for what it missed afterwa
     }
 }
 
-TEST_CASE("killed, it comes back on its ports with genesis and gets the chain from its peers",
+TEST_CASE("a killed node restarts on its ports with genesis and fetches the chain from its peers",
           "[simnode][process]") {
     const TempDir work{"simnode-kill"};
     Running node{work, "a"};
@@ -273,7 +271,7 @@ TEST_CASE("killed, it comes back on its ports with genesis and gets the chain fr
     CHECK(node.process().wait(5s) == 0);
 }
 
-TEST_CASE("faults spoil answers as told, whether or not the call is obeyed", "[simnode][fault]") {
+TEST_CASE("a fault changes the response, with or without executing the call", "[simnode][fault]") {
     const TempDir work{"simnode-faults"};
     Running node{work};
     node.override_leader();
@@ -296,7 +294,7 @@ TEST_CASE("faults spoil answers as told, whether or not the call is obeyed", "[s
     node.sim("sim_fault", R"(["cl",{"method":"admin_startSequencer","kind":"hang","ms":20000,"effect":true}])");
     HttpClient impatient{"127.0.0.1", node.cl_port(), 200ms};
     CHECK(rpc_call(impatient, "admin_startSequencer", "[\"" + node.head_hash() + "\"]").empty());
-    CHECK(node.flag("active"));  // obeyed, though nobody was told
+    CHECK(node.flag("active"));  // the call was executed despite the fault
     node.sim("sim_stopSequencing");
     node.sim("sim_refuseStart", R"(["no prestate, cannot determine if sequencer start at 0x00 is safe"])");
     CHECK(has(node.sequence(), "no prestate"));
@@ -308,7 +306,7 @@ TEST_CASE("faults spoil answers as told, whether or not the call is obeyed", "[s
     CHECK(has(node.control("sim_fault", R"(["cl",{"kind":"flood"}])"), "no kind of fault: flood"));
 }
 
-TEST_CASE("a closed listener refuses, and is found on its port again", "[simnode][fault]") {
+TEST_CASE("a closed port refuses connections and can be reopened", "[simnode][fault]") {
     const TempDir work{"simnode-listener"};
     Running node{work};
     node.sim("sim_listener", R"(["cl",false])");
@@ -319,7 +317,7 @@ TEST_CASE("a closed listener refuses, and is found on its port again", "[simnode
     CHECK(result_of(node.cl("admin_sequencerActive")) == "false");
 }
 
-TEST_CASE("it lies about age, peers, conductor and state when told to", "[simnode][lie]") {
+TEST_CASE("the reported age, peer count, conductor flag and state root can be falsified", "[simnode][lie]") {
     const TempDir work{"simnode-lies"};
     Running node{work, "a", {"--genesis-time=1700000000"}};
     node.sim("sim_skew", "[60,0]");
@@ -339,7 +337,7 @@ TEST_CASE("it lies about age, peers, conductor and state when told to", "[simnod
     CHECK(result_of(node.cl("admin_conductorEnabled")) == "true");
 }
 
-TEST_CASE("stalled, it stays active and seals nothing", "[simnode][fault]") {
+TEST_CASE("a stalled node stays active and seals no blocks", "[simnode][fault]") {
     const TempDir work{"simnode-stall"};
     Running node{work};
     node.override_leader();
@@ -352,7 +350,8 @@ TEST_CASE("stalled, it stays active and seals nothing", "[simnode][fault]") {
     CHECK(node.reaches(1));
 }
 
-TEST_CASE("a posted payload is answered at once and the head by insert-delay later", "[simnode][post]") {
+TEST_CASE("a posted payload is acknowledged at once and becomes the head after the insert delay",
+          "[simnode][post]") {
     const TempDir work{"simnode-post"};
     Running source{work, "a"};
     Running node{work, "b"};
@@ -370,7 +369,7 @@ TEST_CASE("a posted payload is answered at once and the head by insert-delay lat
     CHECK(has(node.cl("admin_startSequencer", "[\"" + hash + "\"]"), "block hash does not match: head 0x"));
     REQUIRE(node.reaches(2));
 
-    // Block by block, what op-geth tells is enough to build the payload again.
+    // op-geth's responses are enough to rebuild each payload.
     const auto raw = node.el("eth_getRawTransactionByBlockHashAndIndex", "[\"" + hash + "\",\"0x0\"]");
     CHECK(has(first, result_of(raw)));
     CHECK(result_of(node.el("eth_getRawTransactionByBlockHashAndIndex", "[\"" + hash + "\",\"0x1\"]")) ==
@@ -379,7 +378,7 @@ TEST_CASE("a posted payload is answered at once and the head by insert-delay lat
     CHECK(result_of(node.el("eth_blockNumber")) == R"("0x2")");
 }
 
-TEST_CASE("a fork leaves the node on blocks that nobody committed", "[simnode][fork]") {
+TEST_CASE("a fork leaves the node on uncommitted blocks", "[simnode][fork]") {
     const TempDir work{"simnode-fork"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
     Running node{work};
@@ -397,7 +396,7 @@ TEST_CASE("a fork leaves the node on blocks that nobody committed", "[simnode][f
     CHECK_FALSE(committed.contains(node.head_hash()));
 }
 
-TEST_CASE("a flag that makes no sense is refused by its name, and a taken port is told", "[simnode][flags]") {
+TEST_CASE("an invalid flag and a taken port are reported", "[simnode][flags]") {
     const TempDir work{"simnode-flags"};
     const auto refused = [&](const std::vector<std::string>& arguments, int code, const std::string& text) {
         DaemonProcess process{{program(), arguments, {}, work.path() / "refused.log"}};
