@@ -56,6 +56,16 @@ std::vector<Command> inspect_commands() {
          "The members keep these events in memory. Times are in UTC.",
          {{"--last", Value::number, "N", "Number of events.", Count::optional, "50"}}},
         {"networks", show_networks, "List the networks of the cluster file"},
+        {"doctor", run_doctor, "Check ports, clocks, disks, settings and networks",
+         "Every member tests its connections to the others, its disk, its certificates, and the network of its "
+         "node and engine. Clocks, versions and settings are compared. Each problem comes with its fix. "
+         "Changes nothing."},
+        {"monitor",
+         run_monitor,
+         "Serve the state of all conductors to Prometheus",
+         "Replaces op-conductor-mon, with its configuration file and its metric names. Runs until it is "
+         "stopped.",
+         {{"FILE", Value::file, "", "The YAML file of op-conductor-mon.", Count::required}}},
     };
 }
 
