@@ -7,7 +7,7 @@ conductor_module(plugin
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 
 # The port to the network over our own client; apart, so that whoever only reads plugins needs no Asio.
-conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http)
+conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
 
 # What a network's name stands for, asked of the providers; apart likewise.
 conductor_module(plugin_networks SOURCES network_lookup.cpp profile_text.cpp LINK conductor_plugin conductor_asio)

@@ -3,6 +3,8 @@
 // are held by shared_ptr until the last such call has returned.
 #pragma once
 
+#include <conductor/plugin.h>
+
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -67,7 +69,14 @@ struct HttpReply {
 };
 
 struct HttpError {
-    enum class Kind : std::uint8_t { timed_out, cancelled, unreachable, too_large, no_endpoint };
+    /// Each value is the status that the plugin receives.
+    enum class Kind : std::int8_t {
+        timed_out = CONDUCTOR_TIMED_OUT,
+        cancelled = CONDUCTOR_CANCELLED,
+        unreachable = CONDUCTOR_UNREACHABLE,
+        too_large = CONDUCTOR_TRUNCATED,
+        no_endpoint = CONDUCTOR_BAD_CONFIG,
+    };
     Kind kind{Kind::unreachable};
     std::string text;  ///< for a person, without credentials
 };

@@ -108,10 +108,7 @@ struct ServiceTables {
         const std::string* found = nullptr;
         const auto status = value(host, key, index, &found);
         if (status != CONDUCTOR_OK) return status;
-        return put(to, *found) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
-    }
-    static bool put(const conductor_sink& to, std::string_view text) {
-        return to.append == nullptr || to.append(to.self, as_slice(text)) == 1;
+        return write_to(to, *found) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
     }
 
     static void gauge(const conductor_host* host, const char* name, conductor_text label, double value) noexcept
@@ -136,7 +133,7 @@ struct ServiceTables {
         return SteadyTime{std::chrono::nanoseconds{static_cast<std::int64_t>(bounded)}};
     }
     static conductor_status finish(RpcReply& reply, const conductor_sink& to) {
-        if (put(to, reply.text) || reply.status < 0) return reply.status;
+        if (write_to(to, reply.text) || reply.status < 0) return reply.status;
         return CONDUCTOR_TRUNCATED;
     }
     static conductor_status json(const conductor_host* host, const conductor_call* call,
@@ -160,7 +157,7 @@ struct ServiceTables {
             answers.take(answers.self, static_cast<std::uint32_t>(index), status, as_slice(text));
         };
         const auto reply = mine.rpc_.batch(as_view(endpoint), {asks, count}, deadline_of(call), fd, take);
-        if (reply.status < 0) (void)put(error, reply.text);
+        if (reply.status < 0) write_to(error, reply.text);
         return reply.status;
     } catch (...) {
         return CONDUCTOR_INTERNAL;
@@ -177,7 +174,7 @@ struct ServiceTables {
         return CONDUCTOR_INTERNAL;
     }
     static conductor_status unnamed(const conductor_sink& to) {
-        (void)put(to, R"({"code":0,"message":"no endpoint option of this instance holds that name","http":0})");
+        write_to(to, R"({"code":0,"message":"no endpoint option of this instance holds that name","http":0})");
         return CONDUCTOR_BAD_CONFIG;
     }
     static conductor_status select(const conductor_host*, conductor_text json, conductor_text pointer,

@@ -24,6 +24,10 @@ inline constexpr std::size_t payload_bound = 32 * 1024 * 1024;
 [[nodiscard]] inline std::string_view as_view(conductor_text text) noexcept {
     return text.data == nullptr ? std::string_view{} : std::string_view{text.data, text.size};
 }
+/// False if the sink truncated the text.
+inline bool write_to(const conductor_sink& sink, std::string_view text) {
+    return sink.append == nullptr || sink.append(sink.self, as_slice(text)) == 1;
+}
 
 /// The host's side of a sink: keeps at most `bound` bytes, cuts between characters, remembers that it cut. Its
 /// address is in the sink, so it does not move.

@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 #include <cstring>
 
-#include "core/plugin/json_select.hpp"
 #include "core/plugin/text.hpp"
+#include "tests/unit/plugin/json_slice.hpp"
 
 using namespace conductor::plugin;
 
@@ -65,7 +65,7 @@ TEST_CASE("the last of equal names counts", "[plugin][select]") {
 TEST_CASE("strings arrive unescaped", "[plugin][select]") {
     CHECK(select(document, "/a/b~1c/7/m~0n").text == "\u00fc\n\U0001f600");
     CHECK(select(R"("\ud800")", "").text == "\xef\xbf\xbd");
-    CHECK(select(R"("\ud800\u0041")", "").text == "\xef\xbf\xbd");
+    CHECK(select(R"("\ud800\u0041")", "").text == "\xef\xbf\xbd\x41");
 }
 
 TEST_CASE("no such place is an answer, not an error", "[plugin][select]") {
@@ -118,5 +118,5 @@ TEST_CASE("a slice found once can be searched again", "[plugin][select]") {
 
 TEST_CASE("quoting and reading a string give it back", "[plugin][select]") {
     const std::string text = "a\"b\\c\n\x01 ü";
-    CHECK(select(json_quoted(text), "").text == text);
+    CHECK(select(conductor::json::quote(text), "").text == text);
 }

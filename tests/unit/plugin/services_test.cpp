@@ -131,7 +131,7 @@ TEST_CASE("what is no JSON-RPC is a remote error in the host's words", "[plugin]
     for (const auto* body : {"<html>", "", "{}", "[]", R"({"jsonrpc":"2.0")"}) {
         served.answers(200, body);
         CHECK(served.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
-        CHECK(served.json("node", "m").text.find("the answer is no JSON-RPC") != std::string::npos);
+        CHECK(served.json("node", "m").text.find("the response is not JSON-RPC") != std::string::npos);
     }
 }
 

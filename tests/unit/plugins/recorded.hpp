@@ -3,8 +3,8 @@
 
 #include <fstream>
 
-#include "core/plugin/json_select.hpp"
 #include "tests/support/checkout.hpp"
+#include "tests/unit/plugin/json_slice.hpp"
 #include "tests/unit/plugin/world.hpp"
 
 namespace conductor::plugin::test {
@@ -52,7 +52,7 @@ public:
     }
     void error(const std::string& method, int code, const std::string& message) {
         says(method, HttpReply{200, R"({"jsonrpc":"2.0","id":1,"error":{"code":)" + std::to_string(code) +
-                                        R"(,"message":)" + json_quoted(message) + "}}"});
+                                        R"(,"message":)" + conductor::json::quote(message) + "}}"});
     }
     void fails(const std::string& method, HttpError error) {
         answers_[method].push_back(Answer{std::move(error)});
