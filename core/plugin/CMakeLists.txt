@@ -1,7 +1,7 @@
 conductor_module(plugin
   SOURCES crash.cpp crash_report.cpp descriptor.cpp health_check.cpp instance.cpp json_select.cpp leader_transfer.cpp
-    library.cpp network_profile.cpp note.cpp options.cpp process_guard.cpp raw_options.cpp registry.cpp rpc_client.cpp
-    sequencer_driver.cpp services.cpp text.cpp timer_thread.cpp trust.cpp units.cpp worker.cpp
+    library.cpp network_profile.cpp note.cpp options.cpp process_guard.cpp registry.cpp rpc_client.cpp
+    sequencer_driver.cpp services.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
   LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
 # Without it Boost.DLL wants Boost.Filesystem.
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)

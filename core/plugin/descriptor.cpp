@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -23,17 +24,6 @@ std::string or_empty(const char* text) {
     return text == nullptr ? std::string{} : std::string{text};
 }
 
-std::vector<std::string> split(const char* text) {
-    std::vector<std::string> parts;
-    std::string_view rest = text == nullptr ? std::string_view{} : text;
-    while (!rest.empty()) {
-        const auto part = rest.substr(0, rest.find('|'));
-        parts.emplace_back(part);
-        rest.remove_prefix(std::min(rest.size(), part.size() + 1));
-    }
-    return parts;
-}
-
 Result<OptionSpec, ErrorText> read_option(const conductor_option& table) {
     OptionSpec spec;
     spec.key = or_empty(table.key);
@@ -45,7 +35,8 @@ Result<OptionSpec, ErrorText> read_option(const conductor_option& table) {
         return ErrorText{"option \"" + spec.key + "\" has flags that need a younger ABI"};
     spec.summary = or_empty(table.summary);
     if (table.fallback != nullptr) spec.fallback = table.fallback;
-    spec.choices = split(table.choices);
+    for (const auto choice : text::split(table.choices == nullptr ? "" : table.choices, '|'))
+        spec.choices.emplace_back(choice);
     spec.min = table.min;
     spec.max = table.max;
     spec.type = static_cast<OptionType>(table.type);

@@ -19,44 +19,50 @@ struct Answer {
     }
 };
 
-Finding failed(const CallError& error) {
-    Finding out;
-    out.probe_failed = true;
-    out.skipped = error.outcome == CallOutcome::busy;
-    out.detail = error.text;
+static_assert(static_cast<int>(control::CheckStatus::degraded) == CONDUCTOR_DEGRADED);
+static_assert(static_cast<int>(control::CheckStatus::unhealthy) == CONDUCTOR_UNHEALTHY);
+static_assert(static_cast<int>(control::FaultClass::node_down) == CONDUCTOR_NODE_DOWN);
+static_assert(static_cast<int>(control::FaultClass::builder_down) == CONDUCTOR_BUILDER_DOWN);
+
+control::Finding failed_probe(std::string detail) {
+    control::Finding out;
+    out.detail = std::move(detail);
     return out;
 }
 
-Finding read(const Answer& answer, const Descriptor& descriptor, const std::vector<std::string>& secrets) {
-    const auto& said = answer.finding;
-    if (said.verdict > CONDUCTOR_DEGRADED)
-        return failed(
-            {CallOutcome::finished, CONDUCTOR_INTERNAL, "malformed: verdict " + std::to_string(said.verdict)});
-    Finding out;
-    out.verdict = static_cast<CheckOutcome>(said.verdict);
-    out.fault_class = said.fault_class <= CONDUCTOR_BUILDER_DOWN ? static_cast<FaultClass>(said.fault_class)
-                                                                 : FaultClass::hard;
-    out.since_unix_ns = said.since_unix_ns;
+control::Finding finding_of(const Answer& answer, const Descriptor& descriptor,
+                            const std::vector<std::string>& secrets) {
+    const auto& raw = answer.finding;
+    if (raw.verdict > CONDUCTOR_DEGRADED)
+        return failed_probe("malformed: verdict " + std::to_string(raw.verdict));
+    control::Finding out;
+    out.status = static_cast<control::CheckStatus>(raw.verdict);
+    if (raw.fault_class <= CONDUCTOR_BUILDER_DOWN)
+        out.fault = static_cast<control::FaultClass>(raw.fault_class);
+    out.since_unix = std::chrono::nanoseconds{raw.since_unix_ns};
     out.detail = mended(answer.detail.text(), secrets);
-    if (out.verdict != CheckOutcome::healthy)
+    if (out.status != control::CheckStatus::healthy)
         out.reason = answer.reason.cut() ? "other" : descriptor.reason_or_other(answer.reason.text());
     return out;
 }
 
 }  // namespace
 
-void HealthCheck::judge(Instance::Limit limit, std::function<void(Finding)> done) {
+void HealthCheck::judge(Duration limit, std::function<void(std::optional<control::Finding>)> done) {
+    if (held_) return done(std::nullopt);
     // Both live as long as the job that calls back.
     const auto& descriptor = instance_.descriptor();
     const auto& secrets = instance_.secrets();
-    instance_.call<conductor_health_check, Answer>(
+    instance_.call<conductor_health_check>(
         "judge", limit, std::make_shared<Answer>(),
         [](const conductor_health_check& table, void* self, const conductor_call& call, Answer& answer) {
             return table.judge(self, &call, &answer.finding);
         },
-        [&descriptor, &secrets, done = std::move(done)](const Answer& answer, conductor_status,
-                                                        const CallError* error) {
-            done(error != nullptr ? failed(*error) : read(answer, descriptor, secrets));
+        [&](const Answer& answer, conductor_status) { return finding_of(answer, descriptor, secrets); },
+        [done = std::move(done)](Result<control::Finding, CallError> finding) {
+            if (finding) return done(std::move(*finding));
+            if (finding.error().outcome == CallOutcome::busy) return done(std::nullopt);
+            done(failed_probe(finding.error().text));
         });
 }
 

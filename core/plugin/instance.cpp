@@ -11,10 +11,6 @@
 namespace conductor::plugin {
 namespace {
 
-void say(const conductor_call& call, std::string_view why) {
-    (void)call.error.append(call.error.self, as_slice(why));
-}
-
 // Everything that is called without a further look must be there. What ends beyond `size` was never written.
 bool whole(std::string_view kind, const void* table) {
     if (table == nullptr) return false;
@@ -66,20 +62,19 @@ conductor_status create_and_start(Instance::Life& life, const conductor_call& ca
     if (status < 0) return status;
     if (made == nullptr || !CONDUCTOR_HAS(conductor_plugin, made, extension) || made->destroy == nullptr ||
         made->start == nullptr || made->stop == nullptr || made->extension == nullptr) {
-        say(call, "create gave a table that is empty or too short");
+        write_to(call.error, "create returned a table that is empty or too short");
         return CONDUCTOR_INTERNAL;  // whether it can be destroyed is not known either
     }
     life.instance = made;
     const auto* table = made->extension(made->self, descriptor.kind.c_str());
     if (!whole(descriptor.kind, table)) {
-        say(call, "its table of " + descriptor.kind + " is missing, too short or has empty members");
+        write_to(call.error, "its table of " + descriptor.kind + " is missing, too short or has empty members");
         destroy(life);
         return CONDUCTOR_INTERNAL;
     }
     const auto started = made->start(made->self, &call);
     if (started < 0) {
-        made->stop(made->self,
-                   &call);  // it may have begun a part of it: nothing is destroyed that was not stopped
+        made->stop(made->self, &call);  // a failed start may have started a part of the plugin
         destroy(life);
         return started;
     }

@@ -80,13 +80,11 @@ public:
         ~Life();
     };
 
-    /// `work(table, self, call, value)` runs on the worker; `done(value, error)` through Post, with `error`
-    /// null if the call was answered in time with a status of success, which `value` then goes with. Both only
-    /// borrow.
-    template <class Table, class Value>
-    void call(const char* what, Limit limit, std::shared_ptr<Value> value,
-              std::function<conductor_status(const Table&, void*, const conductor_call&, Value&)> work,
-              std::function<void(Value&, conductor_status, const CallError*)> done);
+    /// Runs `work(table, self, call, *value)` on the worker thread. If it succeeds in time, `done` gets
+    /// `read(*value, status)`, otherwise a CallError. `read` and `done` run on the core thread.
+    template <class Table, class Value, class Work, class Read, class Done>
+    void call(const char* what, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
+              Done done);
 
 private:
     template <class Work, class Done>
@@ -139,18 +137,18 @@ void Instance::submit(const char* what, Limit limit, Work work, Done done) {
         std::make_shared<CallJob<Work, Done>>(what, limit, life_, std::move(work), std::move(done)));
 }
 
-template <class Table, class Value>
-void Instance::call(const char* what, Limit limit, std::shared_ptr<Value> value,
-                    std::function<conductor_status(const Table&, void*, const conductor_call&, Value&)> work,
-                    std::function<void(Value&, conductor_status, const CallError*)> done) {
+template <class Table, class Value, class Work, class Read, class Done>
+void Instance::call(const char* what, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
+                    Done done) {
     submit(
         what, limit,
         [value, work = std::move(work)](Life& life, const conductor_call& call) -> conductor_status {
             if (life.table == nullptr) return CONDUCTOR_INTERNAL;
             return work(*static_cast<const Table*>(life.table), life.instance->self, call, *value);
         },
-        [value, done = std::move(done)](conductor_status status, const CallError* error) {
-            done(*value, status, error);
+        [value, read, done = std::move(done)](conductor_status status, const CallError* error) {
+            if (error != nullptr) return done(*error);
+            done(read(*value, status));
         });
 }
 

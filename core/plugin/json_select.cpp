@@ -108,6 +108,7 @@ conductor_status json_select(conductor_text json, conductor_text pointer, conduc
     conductor_json missing{};
     missing.size = out->size;
     missing.text = out->text;
+    static_assert(offsetof(conductor_json, text) + sizeof missing.text == sizeof missing, "check out->size");
     *out = missing;
 
     const auto path = parse_pointer(as_view(pointer));

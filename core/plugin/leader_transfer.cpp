@@ -10,6 +10,18 @@ namespace {
 
 using TransferTable = conductor_leader_transfer;
 
+static_assert(static_cast<int>(peer_status::Tristate::no) == CONDUCTOR_NO);
+static_assert(static_cast<int>(peer_status::Tristate::yes) == CONDUCTOR_YES);
+static_assert(static_cast<int>(control::Cause::policy) == CONDUCTOR_CAUSE_POLICY);
+
+std::uint32_t abi_health(peer_status::Health health) {
+    if (health == peer_status::Health::healthy) return CONDUCTOR_HEALTHY;
+    if (health == peer_status::Health::degraded) return CONDUCTOR_DEGRADED;
+    if (health == peer_status::Health::stalled) return CONDUCTOR_STALLED;
+    if (health == peer_status::Health::unhealthy) return CONDUCTOR_UNHEALTHY;
+    return CONDUCTOR_UNKNOWN;
+}
+
 std::uint64_t age_ns(const std::optional<std::chrono::nanoseconds>& age) {
     return age ? static_cast<std::uint64_t>(std::max<std::int64_t>(0, age->count())) : CONDUCTOR_NEVER;
 }
@@ -23,7 +35,7 @@ struct Ranking {
             row.id = as_slice(member.id.text());
             row.address = as_slice(member.address);
             row.voter = member.voter ? 1 : 0;
-            row.health = static_cast<std::uint32_t>(member.health);
+            row.health = abi_health(member.health);
             row.paused = static_cast<std::uint32_t>(member.paused);
             row.overridden = static_cast<std::uint32_t>(member.overridden);
             row.ready = static_cast<std::uint32_t>(member.ready);
@@ -68,17 +80,17 @@ struct Ranking {
 }  // namespace
 
 void LeaderTransfer::rank(TransferRequest request, Instance::Limit limit, Done done) {
-    instance_.call<TransferTable, Ranking>(
+    instance_.call<TransferTable>(
         "rank", limit, std::make_shared<Ranking>(std::move(request)),
         [](const TransferTable& table, void* self, const conductor_call& call, Ranking& ranking) {
             return table.rank(self, &call, &ranking.table);
         },
-        [done = std::move(done)](const Ranking& ranking, conductor_status, const CallError* error) {
-            if (error != nullptr) return done(*error);
+        [](const Ranking& ranking, conductor_status) {
             std::vector<ServerId> ids;
             for (const auto index : ranking.order) ids.push_back(ranking.request.members[index].id);
-            done(std::move(ids));
-        });
+            return ids;
+        },
+        std::move(done));
 }
 
 }  // namespace conductor::plugin

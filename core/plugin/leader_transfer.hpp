@@ -9,30 +9,20 @@
 #include <vector>
 
 #include "core/base/ordinal.hpp"
+#include "core/control/action.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::plugin {
 
-enum class MemberHealth : std::uint8_t {
-    unknown = CONDUCTOR_UNKNOWN,
-    healthy = CONDUCTOR_HEALTHY,
-    unhealthy = CONDUCTOR_UNHEALTHY,
-    degraded = CONDUCTOR_DEGRADED,
-    stalled = CONDUCTOR_STALLED,
-};
-enum class Tristate : std::uint8_t { unknown = CONDUCTOR_UNKNOWN, no = CONDUCTOR_NO, yes = CONDUCTOR_YES };
-enum class Cause : std::uint8_t {
-    unhealthy = CONDUCTOR_CAUSE_UNHEALTHY,
-    shutdown = CONDUCTOR_CAUSE_SHUTDOWN,
-    operator_asked = CONDUCTOR_CAUSE_OPERATOR,
-    policy = CONDUCTOR_CAUSE_POLICY,
-};
+using control::Cause;
+using peer_status::Health;
+using peer_status::Tristate;
 
 struct TransferMember {
     ServerId id;
     std::string address;
     bool voter{false};
-    MemberHealth health{MemberHealth::unknown};
+    Health health{Health::unknown};
     Tristate paused{Tristate::unknown};
     Tristate overridden{Tristate::unknown};
     Tristate ready{Tristate::unknown};

@@ -116,9 +116,8 @@ Result<std::unique_ptr<Provider>, ErrorText> open_provider(const Registry& regis
     return provider;
 }
 
-std::vector<RawOption> files_in(std::string directory) {
-    return {{"directory", {}, false, {{std::move(directory), {}}}},
-            {"shipped", {}, false, {{std::string{}, {}}}}};
+std::vector<config::TomlEntry> files_in(std::string directory) {
+    return {{"directory", {}, {{}, std::move(directory)}}, {"shipped", {}, {{}, std::string{}}}};
 }
 
 /// What a message calls the text: an operator looks for his file.

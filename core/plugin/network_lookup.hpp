@@ -13,7 +13,7 @@ namespace conductor::plugin {
 
 struct NetworkProvider {
     std::string id;
-    std::vector<RawOption> options;
+    std::vector<config::TomlEntry> options;
 };
 /// Files of the operator first, then those that packages have brought, then what is compiled in.
 [[nodiscard]] std::vector<NetworkProvider> network_providers();

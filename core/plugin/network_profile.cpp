@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -9,54 +10,44 @@ namespace {
 
 using ProfileTable = conductor_network_profile;
 
-struct Text {
-    std::string name;
-    BoundedText text{profile_bound};
-};
-
 CallError too_long() {
-    return {CallOutcome::finished, CONDUCTOR_TRUNCATED, "the answer is above 256 KiB"};
+    return {CallOutcome::finished, CONDUCTOR_TRUNCATED, "the result is above 256 KiB"};
 }
 
 }  // namespace
 
 void NetworkProfile::list(Instance::Limit limit, Done<std::vector<std::string>> done) {
-    instance_.call<ProfileTable, Text>(
-        "list", limit, std::make_shared<Text>(),
-        [](const ProfileTable& table, void* self, const conductor_call& call, Text& out) {
-            return table.list(self, &call, out.text.sink());
+    instance_.call<ProfileTable>(
+        "list", limit, std::make_shared<BoundedText>(profile_bound),
+        [](const ProfileTable& table, void* self, const conductor_call& call, BoundedText& out) {
+            return table.list(self, &call, out.sink());
         },
-        [done = std::move(done)](const Text& out, conductor_status, const CallError* error) {
-            if (error != nullptr) return done(*error);
-            if (out.text.cut()) return done(too_long());
+        [](const BoundedText& out, conductor_status) -> Result<std::vector<std::string>, CallError> {
+            if (out.cut()) return too_long();
             std::vector<std::string> names;
-            std::string_view rest = out.text.text();
-            while (!rest.empty()) {
-                const auto line = rest.substr(0, rest.find('\n'));
+            for (const auto line : text::split(out.text(), '\n'))
                 if (!line.empty()) names.push_back(mended(line));
-                rest.remove_prefix(std::min(rest.size(), line.size() + 1));
-            }
-            done(std::move(names));
-        });
+            return names;
+        },
+        std::move(done));
 }
 
 void NetworkProfile::resolve(std::string name, Instance::Limit limit, Done<std::optional<std::string>> done) {
-    auto value = std::make_shared<Text>();
-    value->name = std::move(name);
-    instance_.call<ProfileTable, Text>(
-        "resolve", limit, std::move(value),
-        [](const ProfileTable& table, void* self, const conductor_call& call, Text& out) {
-            return table.resolve(self, &call, as_slice(out.name), out.text.sink());
+    using Resolved = Result<std::optional<std::string>, CallError>;
+    instance_.call<ProfileTable>(
+        "resolve", limit, std::make_shared<BoundedText>(profile_bound),
+        [name = std::move(name)](const ProfileTable& table, void* self, const conductor_call& call,
+                                 BoundedText& out) {
+            return table.resolve(self, &call, as_slice(name), out.sink());
         },
-        [done = std::move(done)](Text& out, conductor_status, const CallError* error) {
-            if (error != nullptr) {
-                const bool not_mine =
-                    error->outcome == CallOutcome::finished && error->status == CONDUCTOR_NOT_FOUND;
-                if (not_mine) return done(std::optional<std::string>{});
-                return done(*error);
-            }
-            if (out.text.cut()) return done(too_long());
-            done(std::optional<std::string>{out.text.take()});
+        [](BoundedText& out, conductor_status) -> Resolved {
+            if (out.cut()) return too_long();
+            return std::optional{out.take()};
+        },
+        [done = std::move(done)](Resolved profile) {
+            if (!profile && profile.error().status == CONDUCTOR_NOT_FOUND)
+                return done(std::optional<std::string>{});
+            done(std::move(profile));
         });
 }
 

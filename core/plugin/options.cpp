@@ -7,28 +7,32 @@
 #include <fstream>
 #include <optional>
 
+#include "core/base/go_duration.hpp"
+#include "core/base/text.hpp"
+#include "core/config/go_values.hpp"
 #include "core/plugin/text.hpp"
-#include "core/plugin/units.hpp"
 
 namespace conductor::plugin {
 namespace {
 
+using config::TomlEntry;
+using config::TomlNode;
+using Converted = Result<OptionValue, ErrorText>;
+
 constexpr std::size_t secret_limit = 64 * 1024;
 
-// The value as a message quotes it.
-std::string shown(const RawValue& raw) {
-    struct Show {
-        std::string operator()(bool b) const { return b ? "true" : "false"; }
-        std::string operator()(std::int64_t i) const { return std::to_string(i); }
-        std::string operator()(double d) const {
-            char digits[32];
-            const auto end = std::to_chars(digits, digits + sizeof digits, d).ptr;
-            return {digits, end};
-        }
-        std::string operator()(const std::string& s) const { return '"' + mended(s) + '"'; }
-        std::string operator()(const SecretSource&) const { return "a secret"; }
-    };
-    return std::visit(Show{}, raw.value);
+/// An error that quotes the value.
+ErrorText bad_value(const TomlNode& node, const std::string& problem) {
+    std::string shown;
+    if (const auto* flag = node.as<bool>()) shown = *flag ? "true" : "false";
+    if (const auto* integer = node.as<std::int64_t>()) shown = std::to_string(*integer);
+    if (const auto* string = node.as<std::string>()) shown = '"' + mended(*string) + '"';
+    if (const auto* real = node.as<double>()) {
+        char digits[32];
+        shown.assign(digits, std::to_chars(digits, digits + sizeof digits, *real).ptr);
+    }
+    if (shown.empty()) return {std::string{node.kind()} + " is not a valid option value"};
+    return {shown + " " + problem};
 }
 
 std::string in_unit(std::int64_t value, OptionType type) {
@@ -38,224 +42,169 @@ std::string in_unit(std::int64_t value, OptionType type) {
     return std::to_string(value) + "ns";
 }
 
-class Checker {
-public:
-    Checker(const std::string& subject, const Descriptor& descriptor, const std::vector<std::string>& endpoints)
-        : subject_{subject}, descriptor_{descriptor}, endpoints_{endpoints} {}
+template <class T>
+bool within_bounds(const OptionSpec& spec, T value) {
+    return spec.min > spec.max || (static_cast<T>(spec.min) <= value && value <= static_cast<T>(spec.max));
+}
 
-    void complain(const Place& place, const std::string& what) {
-        complaints_.push_back(to_prefix(place) + subject_ + ": " + what);
+template <class T>
+Converted in_range(const OptionSpec& spec, const TomlNode& node, T value) {
+    if (within_bounds(spec, value)) return OptionValue{value};
+    return bad_value(node, "is out of range; it must lie between " + in_unit(spec.min, spec.type) + " and " +
+                               in_unit(spec.max, spec.type));
+}
+
+/// Checks the length of `value`. An error quotes `shown`, so that it never contains a secret.
+Converted of_valid_length(const OptionSpec& spec, const std::string& value, const std::string& shown) {
+    if (within_bounds(spec, std::ssize(value))) return OptionValue{value};
+    return ErrorText{shown + " has " + std::to_string(value.size()) + " bytes; it must have " +
+                     std::to_string(spec.min) + " to " + std::to_string(spec.max)};
+}
+
+/// The entry of `{ file = "…" }` or `{ env = "…" }`; null for any other value.
+const TomlEntry* secret_source(const TomlNode& node) {
+    const auto* table = node.as<config::TomlTable>();
+    if (table == nullptr || table->entries.size() != 1) return nullptr;
+    const auto& entry = table->entries.front();
+    return entry.node.as<std::string>() != nullptr && (entry.key == "file" || entry.key == "env") ? &entry
+                                                                                                  : nullptr;
+}
+
+Converted read_secret(const OptionSpec& spec, const TomlEntry& source) {
+    const auto& name = std::get<std::string>(source.node.content);
+    std::string secret;
+    if (source.key == "env") {
+        const char* found = std::getenv(name.c_str());
+        if (found == nullptr) return ErrorText{"the variable " + name + " is not set"};
+        secret = found;
+    } else {
+        std::ifstream in{name, std::ios::binary};
+        secret.resize(secret_limit + 1);
+        in.read(secret.data(), std::ssize(secret));
+        secret.resize(static_cast<std::size_t>(in.gcount()));
+        if (in.bad() || (secret.empty() && !in.eof()) || secret.size() > secret_limit)
+            return ErrorText{name + " cannot be read, or is longer than 64 KiB"};
+        while (secret.ends_with('\n') || secret.ends_with('\r')) secret.pop_back();
     }
+    if (secret.empty()) return ErrorText{name + " is empty"};
+    return of_valid_length(spec, secret, name);
+}
 
-    void option(const RawOption& raw) {
-        const auto* spec = descriptor_.option(raw.key);
-        if (spec == nullptr) return unknown(raw);
-        if (spec->list != raw.is_list)
-            return complain(raw.place, spec->list ? raw.key + ": takes a list; write [ … ]"
-                                                  : raw.key + ": takes one value, not a list");
-        if (spec->required && raw.values.empty())
-            return complain(raw.place,
-                            raw.key + ": is required, so its list holds one value at least: " + spec->summary);
-        auto& taken = out_.values[raw.key];
-        for (const auto& value : raw.values)
-            if (auto good = one(*spec, value)) taken.push_back(std::move(*good));
+Converted convert_text(const OptionSpec& spec, const TomlNode& node,
+                       const std::vector<std::string>& endpoints) {
+    const auto* string = node.as<std::string>();
+    if (string == nullptr) return bad_value(node, "is not text; write it in quotes");
+    if (spec.type == OptionType::string) return of_valid_length(spec, *string, '"' + mended(*string) + '"');
+    const bool choice = spec.type == OptionType::choice;
+    const auto& names = choice ? spec.choices : endpoints;
+    if (std::ranges::find(names, *string) != names.end()) return OptionValue{*string};
+    return bad_value(node, (choice ? "is not a valid choice;" : "is not an endpoint;") +
+                               did_you_mean(*string, names) + " choose from: " + text::join(names));
+}
+
+Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vector<std::string>& endpoints) {
+    if (const auto* source = secret_source(node))
+        return spec.secret ? read_secret(spec, *source) : ErrorText{"is not a secret; write the value itself"};
+    if (spec.secret)
+        return ErrorText{R"(a secret must not be written here; use { file = "…" } or { env = "…" })"};
+
+    const auto* integer = node.as<std::int64_t>();
+    const auto* string = node.as<std::string>();
+    switch (spec.type) {
+        case OptionType::boolean:
+            if (const auto* flag = node.as<bool>()) return OptionValue{std::int64_t{*flag ? 1 : 0}};
+            return bad_value(node, "is neither true nor false");
+        case OptionType::integer:
+            if (integer != nullptr) return in_range(spec, node, *integer);
+            return bad_value(node, "is not a whole number");
+        case OptionType::real:
+            if (integer != nullptr) return in_range(spec, node, static_cast<double>(*integer));
+            if (const auto* real = node.as<double>())
+                return std::isfinite(*real) ? in_range(spec, node, *real) : bad_value(node, "is not finite");
+            return bad_value(node, "is not a number");
+        case OptionType::duration:
+            if (string != nullptr)
+                if (const auto time = parse_go_duration(*string)) return in_range(spec, node, time->count());
+            return bad_value(node, "is not a duration; write a number with ms, s, m or h, such as \"5s\"");
+        case OptionType::bytes:
+            if (integer != nullptr) return in_range(spec, node, *integer);
+            if (string != nullptr && string->ends_with('B'))
+                if (const auto size = config::parse_size(*string); size && *size <= INT64_MAX)
+                    return in_range(spec, node, static_cast<std::int64_t>(*size));
+            return bad_value(node, "is not a size; write a number with B, KiB, MiB, GiB or TiB");
+        default:
+            return convert_text(spec, node, endpoints);
     }
+}
 
-    void absent(const OptionSpec& spec, const Place& place) {
-        if (spec.fallback && !spec.secret) {
-            // As it would stand in the file; numbers and booleans have no quotes there.
-            auto good = one(spec, RawValue{literal(spec), place});
-            if (good) out_.values[spec.key].push_back(std::move(*good));
-        } else if (spec.required) {
-            complain(place, "option \"" + spec.key + "\" is required: " + spec.summary);
-        }
-    }
-
-    Result<OptionValues, std::vector<std::string>> result() {
-        if (!complaints_.empty()) return std::move(complaints_);
-        return std::move(out_);
-    }
-
-private:
-    void unknown(const RawOption& raw) {
-        std::vector<std::string> keys;
-        for (const auto& spec : descriptor_.options) keys.push_back(spec.key);
-        complain(raw.place, "unknown option \"" + mended(raw.key) + "\";" + did_you_mean(raw.key, keys) +
-                                (keys.empty() ? " it takes none" : " it accepts: " + joined(keys)));
-    }
-
-    static decltype(RawValue::value) literal(const OptionSpec& spec) {
-        const auto& text = *spec.fallback;
-        const char* end = text.data() + text.size();
-        if (spec.type == OptionType::boolean && (text == "true" || text == "false")) return text == "true";
-        if (spec.type == OptionType::integer || spec.type == OptionType::bytes) {
-            std::int64_t whole = 0;
-            if (const auto read = std::from_chars(text.data(), end, whole);
-                read.ec == std::errc{} && read.ptr == end)
-                return whole;
-        }
-        if (spec.type == OptionType::real) {
-            double real = 0;
-            if (const auto read = std::from_chars(text.data(), end, real);
-                read.ec == std::errc{} && read.ptr == end)
-                return real;
-        }
-        return text;
-    }
-
-    std::optional<OptionValue> one(const OptionSpec& spec, const RawValue& raw) {
-        const auto* source = std::get_if<SecretSource>(&raw.value);
-        if (spec.secret) {
-            if (source != nullptr) return secret(spec, *source, raw.place);
-            complain(raw.place,
-                     spec.key + ": a secret is not written here; use { file = \"…\" } or { env = \"…\" }");
-            return std::nullopt;
-        }
-        if (source != nullptr) {
-            complain(raw.place, spec.key + ": is no secret; write the value itself");
-            return std::nullopt;
-        }
-        switch (spec.type) {
-            case OptionType::boolean:
-                if (const auto* b = std::get_if<bool>(&raw.value)) return std::int64_t{*b ? 1 : 0};
-                return wrong(spec, raw, "is neither true nor false");
-            case OptionType::integer:
-                if (const auto* i = std::get_if<std::int64_t>(&raw.value)) return in_range(spec, raw, *i);
-                return wrong(spec, raw, "is not a whole number");
-            case OptionType::real:
-                if (const auto* d = std::get_if<double>(&raw.value)) return real_in_range(spec, raw, *d);
-                if (const auto* i = std::get_if<std::int64_t>(&raw.value))
-                    return real_in_range(spec, raw, static_cast<double>(*i));
-                return wrong(spec, raw, "is not a number");
-            case OptionType::duration:
-                if (const auto* s = std::get_if<std::string>(&raw.value))
-                    if (const auto ns = duration_ns(*s)) return in_range(spec, raw, *ns);
-                return wrong(spec, raw, "is not a duration; write a number with ms, s, m or h, such as \"5s\"");
-            case OptionType::bytes:
-                if (const auto* i = std::get_if<std::int64_t>(&raw.value)) return in_range(spec, raw, *i);
-                if (const auto* s = std::get_if<std::string>(&raw.value))
-                    if (const auto bytes = size_bytes(*s)) return in_range(spec, raw, *bytes);
-                return wrong(spec, raw, "is not a size; write a number with B, KiB, MiB, GiB or TiB");
-            case OptionType::string:
-                return string(spec, raw);
-            case OptionType::choice:
-                return one_of(spec, raw, spec.choices, "is none of its choices;", "choose from: ");
-            case OptionType::endpoint:
-                return one_of(spec, raw, endpoints_, "is no endpoint;", "there are: ");
-        }
-        return std::nullopt;
-    }
-
-    std::optional<OptionValue> wrong(const OptionSpec& spec, const RawValue& raw, const std::string& why) {
-        complain(raw.place, spec.key + ": " + shown(raw) + " " + why);
-        return std::nullopt;
-    }
-
-    std::optional<OptionValue> in_range(const OptionSpec& spec, const RawValue& raw, std::int64_t value) {
-        if (spec.min > spec.max || (spec.min <= value && value <= spec.max)) return value;
-        return wrong(spec, raw,
-                     "is out of range; it must lie between " + in_unit(spec.min, spec.type) + " and " +
-                         in_unit(spec.max, spec.type));
-    }
-
-    std::optional<OptionValue> real_in_range(const OptionSpec& spec, const RawValue& raw, double value) {
-        if (!std::isfinite(value)) return wrong(spec, raw, "is no finite number");
-        if (spec.min > spec.max ||
-            (static_cast<double>(spec.min) <= value && value <= static_cast<double>(spec.max)))
-            return value;
-        return wrong(spec, raw,
-                     "is out of range; it must lie between " + std::to_string(spec.min) + " and " +
-                         std::to_string(spec.max));
-    }
-
-    std::optional<OptionValue> string(const OptionSpec& spec, const RawValue& raw) {
-        const auto* text = std::get_if<std::string>(&raw.value);
-        if (text == nullptr) return wrong(spec, raw, "is not text; write it in quotes");
-        const auto size = static_cast<std::int64_t>(text->size());
-        if (spec.min > spec.max || (spec.min <= size && size <= spec.max)) return *text;
-        return wrong(spec, raw,
-                     "has " + std::to_string(size) + " bytes; it must have " + std::to_string(spec.min) +
-                         " to " + std::to_string(spec.max));
-    }
-
-    std::optional<OptionValue> one_of(const OptionSpec& spec, const RawValue& raw,
-                                      const std::vector<std::string>& names, const std::string& why,
-                                      const std::string& list) {
-        const auto* text = std::get_if<std::string>(&raw.value);
-        if (text == nullptr) return wrong(spec, raw, "is not text; write it in quotes");
-        if (std::ranges::find(names, *text) != names.end()) return *text;
-        return wrong(spec, raw, why + did_you_mean(*text, names) + " " + list + joined(names));
-    }
-
-    std::optional<OptionValue> secret(const OptionSpec& spec, const SecretSource& source, const Place& place) {
-        std::string text;
-        if (source.kind == SecretSource::Kind::environment) {
-            const char* found = std::getenv(source.where.c_str());
-            if (found == nullptr) {
-                complain(place, spec.key + ": the variable " + source.where + " is not set");
-                return std::nullopt;
-            }
-            text = found;
-        } else {
-            std::ifstream in{source.where, std::ios::binary};
-            text.resize(secret_limit + 1);
-            in.read(text.data(), static_cast<std::streamsize>(text.size()));
-            text.resize(static_cast<std::size_t>(in.gcount()));
-            if (in.bad() || (text.empty() && !in.eof()) || text.size() > secret_limit) {
-                complain(place, spec.key + ": " + source.where + " cannot be read, or is longer than 64 KiB");
-                return std::nullopt;
-            }
-            while (!text.empty() && (text.back() == '\n' || text.back() == '\r')) text.pop_back();
-        }
-        if (text.empty()) {
-            complain(place, spec.key + ": " + source.where + " is empty");
-            return std::nullopt;
-        }
-        const auto size = static_cast<std::int64_t>(text.size());
-        if (spec.min <= spec.max && (size < spec.min || size > spec.max)) {
-            complain(place, spec.key + ": " + source.where + " holds " + std::to_string(size) +
-                                " bytes; it must have " + std::to_string(spec.min) + " to " +
-                                std::to_string(spec.max));
-            return std::nullopt;
-        }
-        out_.secrets.push_back(text);
-        return text;
-    }
-
-    const std::string& subject_;
-    const Descriptor& descriptor_;
-    const std::vector<std::string>& endpoints_;
-    OptionValues out_;
-    std::vector<std::string> complaints_;
-};
+std::string unknown_option(const Descriptor& descriptor, const std::string& key) {
+    std::vector<std::string> keys(descriptor.options.size());
+    std::ranges::transform(descriptor.options, keys.begin(), &OptionSpec::key);
+    return "unknown option \"" + mended(key) + "\";" + did_you_mean(key, keys) +
+           (keys.empty() ? " it takes none" : " it accepts: " + text::join(keys));
+}
 
 }  // namespace
 
 std::string to_prefix(const Place& place) {
     if (place.file.empty()) return {};
-    if (place.line == 0) return place.file + ": ";
-    return place.file + ":" + std::to_string(place.line) + ":" + std::to_string(place.column) + ": ";
+    return (place.line == 0 ? place.file : config::to_string(place)) + ": ";
+}
+
+TomlNode option_from_text(const OptionSpec& spec, const std::string& text) {
+    if (spec.secret) return {{}, config::TomlTable{{{"file", {}, {{}, text}}}}};
+    if (spec.type == OptionType::boolean && (text == "true" || text == "false")) return {{}, text == "true"};
+    if (spec.type == OptionType::integer || spec.type == OptionType::bytes)
+        if (const auto integer = text::to_integer<std::int64_t>(text)) return {{}, *integer};
+    double real = 0;
+    const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), real);
+    if (spec.type == OptionType::real && error == std::errc{} && *end == '\0') return {{}, real};
+    return {{}, text};
 }
 
 Result<OptionValues, std::vector<std::string>> check_options(const std::string& subject, const Place& place,
                                                              const Descriptor& descriptor,
-                                                             const std::vector<RawOption>& raw,
+                                                             const std::vector<TomlEntry>& given,
                                                              const std::vector<std::string>& endpoints) {
-    Checker checker{subject, descriptor, endpoints};
-    for (const auto& option : raw) {
-        if (std::ranges::count(raw, option.key, &RawOption::key) > 1)
-            checker.complain(option.place, option.key + ": is set twice");
-        checker.option(option);
-    }
-    for (const auto& spec : descriptor.options)
-        if (std::ranges::find(raw, spec.key, &RawOption::key) == raw.end()) checker.absent(spec, place);
-    return checker.result();
-}
+    OptionValues out;
+    std::vector<std::string> problems;
+    const auto report = [&](const Place& where, const std::string& problem) {
+        problems.push_back(to_prefix(where) + subject + ": " + problem);
+    };
+    const auto add = [&](const OptionSpec& spec, const TomlNode& node, const Place& where) {
+        auto value = convert(spec, node, endpoints);
+        if (!value) return report(where, spec.key + ": " + value.error().text);
+        if (spec.secret) out.secrets.push_back(std::get<std::string>(*value));
+        out.values[spec.key].push_back(std::move(*value));
+    };
 
-bool is_instance_name(std::string_view name) noexcept {
-    return !name.empty() && name.size() <= 63 && std::ranges::all_of(name, [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-    });
+    for (const auto& [key, key_place, node] : given) {
+        if (std::ranges::count(given, key, &TomlEntry::key) > 1) report(key_place, key + ": is set twice");
+        const auto* spec = descriptor.option(key);
+        const auto* list = node.as<config::TomlArray>();
+        if (spec == nullptr) {
+            report(key_place, unknown_option(descriptor, key));
+        } else if (spec->list != (list != nullptr)) {
+            report(key_place,
+                   key + (spec->list ? ": takes a list; write [ … ]" : ": takes one value, not a list"));
+        } else if (list == nullptr) {
+            add(*spec, node, node.place);
+        } else if (spec->required && list->empty()) {
+            report(key_place, key + ": is required and needs at least one value: " + spec->summary);
+        } else {
+            for (const auto& element : *list) add(*spec, element, element.place);
+        }
+    }
+    for (const auto& spec : descriptor.options) {
+        if (std::ranges::find(given, spec.key, &TomlEntry::key) != given.end()) continue;
+        if (spec.fallback && !spec.secret) {
+            add(spec, option_from_text(spec, *spec.fallback), place);
+        } else if (spec.required) {
+            report(place, "option \"" + spec.key + "\" is required: " + spec.summary);
+        }
+    }
+    if (!problems.empty()) return problems;
+    return out;
 }
 
 }  // namespace conductor::plugin

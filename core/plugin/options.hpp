@@ -9,34 +9,17 @@
 #include <vector>
 
 #include "core/base/result.hpp"
+#include "core/config/toml.hpp"
 #include "core/plugin/descriptor.hpp"
 
 namespace conductor::plugin {
 
-/// Where something stands. An empty file, or line 0: not known.
-struct Place {
-    std::string file;
-    std::uint32_t line{0};
-    std::uint32_t column{0};
-};
+using config::Place;
 /// `file:line:column: ` as far as it is known.
 [[nodiscard]] std::string to_prefix(const Place& place);
 
-struct SecretSource {
-    enum class Kind : std::uint8_t { file, environment };
-    Kind kind{Kind::file};
-    std::string where;  ///< path, or name of the variable
-};
-struct RawValue {
-    std::variant<bool, std::int64_t, double, std::string, SecretSource> value;
-    Place place;
-};
-struct RawOption {
-    std::string key;
-    Place place;          ///< of the key
-    bool is_list{false};  ///< written as an array
-    std::vector<RawValue> values;
-};
+/// The TOML value for an option that is given as text, such as a default. For a secret the text is a file name.
+[[nodiscard]] config::TomlNode option_from_text(const OptionSpec& spec, const std::string& text);
 
 /// Integers, booleans, durations (ns) and sizes (bytes); reals; strings, choices and names of endpoints.
 using OptionValue = std::variant<std::int64_t, double, std::string>;
@@ -49,9 +32,6 @@ struct OptionValues {
 ///   errors  every problem, one sentence each, with its place in front
 [[nodiscard]] Result<OptionValues, std::vector<std::string>> check_options(
     const std::string& subject, const Place& place, const Descriptor& descriptor,
-    const std::vector<RawOption>& raw, const std::vector<std::string>& endpoints);
-
-/// Whether `name` can name an instance: [a-z0-9-], 1 to 63 bytes.
-[[nodiscard]] bool is_instance_name(std::string_view name) noexcept;
+    const std::vector<config::TomlEntry>& given, const std::vector<std::string>& endpoints);
 
 }  // namespace conductor::plugin

@@ -13,11 +13,12 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/log_line.hpp"
 #include "core/base/result.hpp"
 
 namespace conductor::plugin {
 
-enum class LogLevel : std::uint8_t { debug = 1, info, warn, error };
+using LogLevel = logging::Level;
 using LogPair = std::pair<std::string, std::string>;
 
 class PluginLog {

@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/near_name.hpp"
 #include "core/config/go_values.hpp"
 #include "core/config/options.hpp"
+#include "core/config/tables.hpp"
 #include "core/config/toml.hpp"
 
 namespace conductor::plugin {
@@ -26,11 +26,6 @@ const Names& numbers() {
 const Names& texts() {
     static const Names names{"name", "display_name", "superchain", "data_availability", "genesis_l2_hash"};
     return names;
-}
-
-std::string meant(std::string_view wrong, const Names& names) {
-    const auto near = near_name(wrong, names);
-    return near ? "; did you mean \"" + *near + "\"?" : std::string{};
 }
 
 ErrorText at(const config::Place& place, const std::string& what) {
@@ -85,7 +80,7 @@ Result<void, ErrorText> check_fact(const Leaf& leaf) {
     if (number || std::ranges::count(texts(), leaf.name) != 0) return {};
     Names known = numbers();
     known.insert(known.end(), texts().begin(), texts().end());
-    if (const auto hint = meant(leaf.name, known); !hint.empty())
+    if (const auto hint = config::suggestion(leaf.name, known); !hint.empty())
         return at(leaf.entry->key_place, "there is no fact \"" + leaf.name + "\"" + hint);
     return {};
 }
@@ -95,7 +90,8 @@ Result<void, ErrorText> check_policy(const Leaf& leaf) {
     if (option == nullptr) {
         Names names;
         for (const auto& one : config::options()) names.emplace_back(one.name);
-        return at(leaf.entry->key_place, "there is no option \"" + leaf.name + "\"" + meant(leaf.name, names));
+        return at(leaf.entry->key_place,
+                  "there is no option \"" + leaf.name + "\"" + config::suggestion(leaf.name, names));
     }
     const auto value = config::parse_value(*option, leaf.text);
     if (!value) return at(leaf.entry->node.place, leaf.name + ": " + value.error().reason);

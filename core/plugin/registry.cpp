@@ -4,6 +4,7 @@
 #include <span>
 #include <system_error>
 
+#include "core/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -29,7 +30,7 @@ std::string passed_over(const std::vector<std::string>& why) {
     if (why.empty()) return {};
     const std::span<const std::string> all{why};
     const auto shown = std::min(all.size(), passed_over_limit);
-    std::string out = "; passed over: " + joined(all.first(shown));
+    std::string out = "; passed over: " + text::join(all.first(shown));
     if (shown < all.size()) out += ", and " + std::to_string(all.size() - shown) + " more";
     return out;
 }
@@ -71,7 +72,7 @@ std::vector<Installed> Registry::installed() const {
 }
 
 Result<Admitted, ErrorText> Registry::admit(const Request& request) const {
-    const auto found = find(request);
+    const auto found = vet(request);
     if (!found) return found.error();
     return map(request, *found);
 }
@@ -82,7 +83,7 @@ Result<Admitted, ErrorText> Registry::map(const Request& request, const Installe
     return admitted;
 }
 
-Result<Installed, ErrorText> Registry::find(const Request& request) const {
+Result<Installed, ErrorText> Registry::vet(const Request& request) const {
     const auto all = installed();
     const auto found = std::ranges::find(all, request.id, [](const Installed& one) { return one.note.id; });
     if (found == all.end()) {
@@ -99,7 +100,7 @@ Result<Installed, ErrorText> Registry::find(const Request& request) const {
         }
         return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
                          " is not installed;" + did_you_mean(request.id, ids) +
-                         " searched: " + joined(searched) + passed_over(unread)};
+                         " searched: " + text::join(searched) + passed_over(unread)};
     }
     if (const auto good = vet_file(request, *found); !good)
         return ErrorText{to_prefix(request.place) + refused(*found, good.error().text).text};

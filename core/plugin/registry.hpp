@@ -59,7 +59,7 @@ public:
     /// errors  one sentence for the operator, with the request's place in front
     [[nodiscard]] Result<Admitted, ErrorText> admit(const Request& request) const;
     /// All that admit() looks at before it maps the library; maps nothing.
-    [[nodiscard]] Result<Installed, ErrorText> vet(const Request& request) const { return find(request); }
+    [[nodiscard]] Result<Installed, ErrorText> vet(const Request& request) const;
     /// The rest of admit(), for what vet() has found.
     [[nodiscard]] static Result<Admitted, ErrorText> map(const Request& request, const Installed& found);
 
@@ -68,7 +68,6 @@ private:
         std::filesystem::path path;
         bool bundled{false};
     };
-    [[nodiscard]] Result<Installed, ErrorText> find(const Request& request) const;
     [[nodiscard]] Result<void, ErrorText> vet_file(const Request& request, const Installed& found) const;
     [[nodiscard]] static Result<Admitted, ErrorText> admit_file(const Installed& found);
     [[nodiscard]] bool allowed(std::string_view id) const;

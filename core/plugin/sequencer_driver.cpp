@@ -25,130 +25,97 @@ Result<Block, CallError> to_block(const conductor_block& from) {
     return block;
 }
 
-Change to_change(conductor_status status) {
-    return status == CONDUCTOR_ALREADY ? Change::already : Change::done;
+control::Done done_of(conductor_status status, const BlockHash& head = {}) {
+    return {status == CONDUCTOR_ALREADY, head == BlockHash{} ? std::nullopt : std::optional{head}};
 }
 
-struct Start {
-    std::optional<BlockHash> head;
-};
-struct Envelope {
-    explicit Envelope(std::string json) : text{std::move(json)} {}
-    std::string text;
-};
-struct Payload {
-    BlockNumber number;
-    BoundedText text{payload_bound};
-};
+/// For a function of the table whose only parameter is its output.
+template <class Function>
+auto query(Function DriverTable::* function) {
+    return [function](const DriverTable& table, void* self, const conductor_call& call, auto& out) {
+        return (table.*function)(self, &call, &out);
+    };
+}
+
+bool is_true(std::int32_t value, conductor_status) {
+    return value != 0;
+}
 
 }  // namespace
 
-template <class Value, class Out>
-void SequencerDriver::ask(
-    const char* what, Limit limit, std::shared_ptr<Value> value,
-    std::function<conductor_status(const conductor_sequencer_driver&, void*, const conductor_call&, Value&)>
-        work,
-    std::function<Result<Out, CallError>(Value&, conductor_status)> read, Done<Out> done) {
-    instance_.call<DriverTable, Value>(what, limit, std::move(value), std::move(work),
-                                       [read = std::move(read), done = std::move(done)](
-                                           Value& got, conductor_status status, const CallError* error) {
-                                           if (error != nullptr) return done(*error);
-                                           done(read(got, status));
-                                       });
-}
-
-void SequencerDriver::start(std::optional<BlockHash> head, Limit limit, Done<Change> done) {
-    ask<Start, Change>(
-        "start_sequencer", limit, std::make_shared<Start>(Start{head}),
-        [](const DriverTable& table, void* self, const conductor_call& call, Start& ask) -> conductor_status {
-            if (!ask.head && (table.flags & CONDUCTOR_NEEDS_NO_HEAD) == 0) {
-                (void)call.error.append(call.error.self, as_slice("the driver needs the hash to build on"));
+void SequencerDriver::start(std::optional<BlockHash> head, Limit limit, Done<control::Done> done) {
+    instance_.call<DriverTable>(
+        "start_sequencer", limit, std::make_shared<std::optional<BlockHash>>(head),
+        [](const DriverTable& table, void* self, const conductor_call& call, auto& hash) -> conductor_status {
+            if (!hash && (table.flags & CONDUCTOR_NEEDS_NO_HEAD) == 0) {
+                write_to(call.error, "the driver needs the hash to build on");
                 return CONDUCTOR_BAD_CONFIG;
             }
-            return table.start_sequencer(self, &call, ask.head ? ask.head->bytes.data() : nullptr);
+            return table.start_sequencer(self, &call, hash ? hash->bytes.data() : nullptr);
         },
-        [](Start&, conductor_status status) { return to_change(status); }, std::move(done));
+        [](const auto&, conductor_status status) { return done_of(status); }, std::move(done));
 }
 
-void SequencerDriver::stop(Limit limit, Done<Stopped> done) {
-    ask<BlockHash, Stopped>(
+void SequencerDriver::stop(Limit limit, Done<control::Done> done) {
+    instance_.call<DriverTable>(
         "stop_sequencer", limit, std::make_shared<BlockHash>(),
         [](const DriverTable& table, void* self, const conductor_call& call, BlockHash& head) {
             return table.stop_sequencer(self, &call, head.bytes.data());
         },
-        [](const BlockHash& head, conductor_status status) {
-            Stopped stopped{to_change(status), std::nullopt};
-            if (head != BlockHash{}) stopped.head = head;
-            return stopped;
-        },
-        std::move(done));
+        [](const BlockHash& head, conductor_status status) { return done_of(status, head); }, std::move(done));
 }
 
 void SequencerDriver::active(Limit limit, Done<bool> done) {
-    ask<std::int32_t, bool>(
-        "active", limit, std::make_shared<std::int32_t>(0),
-        [](const DriverTable& table, void* self, const conductor_call& call, std::int32_t& out) {
-            return table.active(self, &call, &out);
-        },
-        [](const std::int32_t& out, conductor_status) { return out != 0; }, std::move(done));
+    instance_.call<DriverTable>("active", limit, std::make_shared<std::int32_t>(), query(&DriverTable::active),
+                                &is_true, std::move(done));
 }
 
 void SequencerDriver::conductor_enabled(Limit limit, Done<bool> done) {
-    ask<std::int32_t, bool>(
-        "conductor_enabled", limit, std::make_shared<std::int32_t>(0),
-        [](const DriverTable& table, void* self, const conductor_call& call, std::int32_t& out) {
-            return table.conductor_enabled(self, &call, &out);
-        },
-        [](const std::int32_t& out, conductor_status) { return out != 0; }, std::move(done));
+    instance_.call<DriverTable>("conductor_enabled", limit, std::make_shared<std::int32_t>(),
+                                query(&DriverTable::conductor_enabled), &is_true, std::move(done));
 }
 
 void SequencerDriver::unsafe_head(Limit limit, Done<Block> done) {
-    ask<conductor_block, Block>(
-        "unsafe_head", limit, std::make_shared<conductor_block>(),
-        [](const DriverTable& table, void* self, const conductor_call& call, conductor_block& out) {
-            return table.unsafe_head(self, &call, &out);
-        },
+    instance_.call<DriverTable>(
+        "unsafe_head", limit, std::make_shared<conductor_block>(), query(&DriverTable::unsafe_head),
         [](const conductor_block& out, conductor_status) { return to_block(out); }, std::move(done));
 }
 
 void SequencerDriver::block_at(BlockNumber number, Limit limit, Done<Block> done) {
-    ask<conductor_block, Block>(
+    instance_.call<DriverTable>(
         "block_at", limit, std::make_shared<conductor_block>(),
         [number](const DriverTable& table, void* self, const conductor_call& call, conductor_block& out) {
             return table.block_at(self, &call, number.value(), &out);
         },
         [number](const conductor_block& out, conductor_status) -> Result<Block, CallError> {
-            if (out.number != number.value())
-                return malformed("block " + std::to_string(out.number) + " for the one of height " +
-                                 std::to_string(number.value()));
-            return to_block(out);
+            if (out.number == number.value()) return to_block(out);
+            return malformed("block " + std::to_string(out.number) + " instead of block " +
+                             std::to_string(number.value()));
         },
         std::move(done));
 }
 
-void SequencerDriver::post_payload(std::string json_envelope, Limit limit, Done<Change> done) {
-    ask<Envelope, Change>(
-        "post_payload", limit, std::make_shared<Envelope>(std::move(json_envelope)),
-        [](const DriverTable& table, void* self, const conductor_call& call, Envelope& envelope) {
-            return table.post_payload(self, &call, as_slice(envelope.text));
+void SequencerDriver::post_payload(std::string json_envelope, Limit limit, Done<control::Done> done) {
+    instance_.call<DriverTable>(
+        "post_payload", limit, std::make_shared<std::string>(std::move(json_envelope)),
+        [](const DriverTable& table, void* self, const conductor_call& call, const std::string& envelope) {
+            return table.post_payload(self, &call, as_slice(envelope));
         },
-        [](Envelope&, conductor_status status) { return to_change(status); }, std::move(done));
+        [](const auto&, conductor_status status) { return done_of(status); }, std::move(done));
 }
 
 void SequencerDriver::payload_at(BlockNumber number, Limit limit, Done<std::string> done) {
-    ask<Payload, std::string>(
-        "payload_at", limit, std::make_shared<Payload>(),
+    instance_.call<DriverTable>(
+        "payload_at", limit, std::make_shared<BoundedText>(payload_bound),
         [number](const DriverTable& table, void* self, const conductor_call& call,
-                 Payload& out) -> conductor_status {
+                 BoundedText& out) -> conductor_status {
             if (!CONDUCTOR_HAS(DriverTable, &table, payload_at) || table.payload_at == nullptr)
                 return CONDUCTOR_UNSUPPORTED;
-            return table.payload_at(self, &call, number.value(), out.text.sink());
+            return table.payload_at(self, &call, number.value(), out.sink());
         },
-        [](Payload& out, conductor_status) -> Result<std::string, CallError> {
-            // The driver may not have noticed that we cut: half a payload is none.
-            if (out.text.cut())
-                return CallError{CallOutcome::finished, CONDUCTOR_TRUNCATED, "the payload is above 32 MiB"};
-            return out.text.take();
+        [](BoundedText& out, conductor_status) -> Result<std::string, CallError> {
+            if (!out.cut()) return out.take();  // a driver may report success although the sink truncated
+            return CallError{CallOutcome::finished, CONDUCTOR_TRUNCATED, "the payload is above 32 MiB"};
         },
         std::move(done));
 }

@@ -14,6 +14,8 @@
 
 namespace conductor::plugin {
 namespace {
+static_assert(static_cast<int>(LogLevel::debug) == CONDUCTOR_LOG_DEBUG);
+static_assert(static_cast<int>(LogLevel::error) == CONDUCTOR_LOG_ERROR);
 
 constexpr std::uint32_t pairs_limit = 32;
 
@@ -89,16 +91,9 @@ struct ServiceTables {
         *out = std::get_if<T>(&(*values)[index]);
         return *out == nullptr ? CONDUCTOR_BAD_CONFIG : CONDUCTOR_OK;
     }
-    static conductor_status integer(const conductor_host* host, const char* key, std::uint32_t index,
-                                    std::int64_t* out) {
-        const std::int64_t* found = nullptr;
-        const auto status = value(host, key, index, &found);
-        if (status == CONDUCTOR_OK) *out = *found;
-        return status;
-    }
-    static conductor_status real(const conductor_host* host, const char* key, std::uint32_t index,
-                                 double* out) {
-        const double* found = nullptr;
+    template <class T>
+    static conductor_status number(const conductor_host* host, const char* key, std::uint32_t index, T* out) {
+        const T* found = nullptr;
         const auto status = value(host, key, index, &found);
         if (status == CONDUCTOR_OK) *out = *found;
         return status;
@@ -126,56 +121,48 @@ struct ServiceTables {
     } catch (...) {
     }
 
-    // A plugin's own thread has no call: the endpoint's own timeout holds, and the beginning of stop cancels.
-    static SteadyTime deadline_of(const conductor_call* call) {
-        if (call == nullptr) return SteadyTime::max();
-        const auto bounded = std::min<std::uint64_t>(call->deadline_ns, INT64_MAX);
-        return SteadyTime{std::chrono::nanoseconds{static_cast<std::int64_t>(bounded)}};
-    }
-    static conductor_status finish(RpcReply& reply, const conductor_sink& to) {
-        if (write_to(to, reply.text) || reply.status < 0) return reply.status;
-        return CONDUCTOR_TRUNCATED;
-    }
-    static conductor_status json(const conductor_host* host, const conductor_call* call,
-                                 conductor_text endpoint, conductor_text method, conductor_text params,
-                                 conductor_sink result) noexcept try {
+    /// Runs `send(client, deadline, cancel_fd)` if an option of the instance names the endpoint. A request from
+    /// a plugin's own thread has no `call`: it has the endpoint's timeout, and stopping the instance cancels
+    /// it.
+    template <class Send>
+    static conductor_status request(const conductor_host* host, const conductor_call* call,
+                                    conductor_text endpoint, const conductor_sink& to, Send send) noexcept try {
         auto& mine = of(host);
-        if (!mine.names_endpoint(as_view(endpoint))) return unnamed(result);
-        const int fd = call == nullptr ? mine.stop_fd_ : call->cancel_fd;
-        auto reply = mine.rpc_.json(as_view(endpoint), as_view(method), as_view(params), deadline_of(call), fd);
-        return finish(reply, result);
+        if (!mine.names_endpoint(as_view(endpoint))) {
+            write_to(to, R"({"code":0,"message":"no option of this instance names that endpoint","http":0})");
+            return CONDUCTOR_BAD_CONFIG;
+        }
+        auto deadline = SteadyTime::max();
+        if (call != nullptr && call->deadline_ns < INT64_MAX)
+            deadline = SteadyTime{std::chrono::nanoseconds{call->deadline_ns}};
+        const RpcReply reply = send(mine.rpc_, deadline, call == nullptr ? mine.stop_fd_ : call->cancel_fd);
+        return write_to(to, reply.text) || reply.status < 0 ? reply.status : CONDUCTOR_TRUNCATED;
     } catch (...) {
         return CONDUCTOR_INTERNAL;
+    }
+
+    static conductor_status json(const conductor_host* host, const conductor_call* call,
+                                 conductor_text endpoint, conductor_text method, conductor_text params,
+                                 conductor_sink result) {
+        return request(host, call, endpoint, result, [&](RpcClient& client, SteadyTime deadline, int fd) {
+            return client.json(as_view(endpoint), as_view(method), as_view(params), deadline, fd);
+        });
     }
     static conductor_status batch(const conductor_host* host, const conductor_call* call,
                                   conductor_text endpoint, const conductor_ask* asks, std::uint32_t count,
-                                  conductor_answers answers, conductor_sink error) noexcept try {
-        auto& mine = of(host);
-        if (!mine.names_endpoint(as_view(endpoint))) return unnamed(error);
-        const int fd = call == nullptr ? mine.stop_fd_ : call->cancel_fd;
+                                  conductor_answers answers, conductor_sink error) {
         const auto take = [&](std::size_t index, conductor_status status, std::string_view text) {
             answers.take(answers.self, static_cast<std::uint32_t>(index), status, as_slice(text));
         };
-        const auto reply = mine.rpc_.batch(as_view(endpoint), {asks, count}, deadline_of(call), fd, take);
-        if (reply.status < 0) write_to(error, reply.text);
-        return reply.status;
-    } catch (...) {
-        return CONDUCTOR_INTERNAL;
+        return request(host, call, endpoint, error, [&](RpcClient& client, SteadyTime deadline, int fd) {
+            return client.batch(as_view(endpoint), {asks, count}, deadline, fd, take);
+        });
     }
     static conductor_status get(const conductor_host* host, const conductor_call* call, conductor_text endpoint,
-                                conductor_text path, std::int32_t* http_status, conductor_sink body) noexcept
-        try {
-        auto& mine = of(host);
-        if (!mine.names_endpoint(as_view(endpoint))) return unnamed(body);
-        const int fd = call == nullptr ? mine.stop_fd_ : call->cancel_fd;
-        auto reply = mine.rpc_.get(as_view(endpoint), as_view(path), deadline_of(call), fd, *http_status);
-        return finish(reply, body);
-    } catch (...) {
-        return CONDUCTOR_INTERNAL;
-    }
-    static conductor_status unnamed(const conductor_sink& to) {
-        write_to(to, R"({"code":0,"message":"no endpoint option of this instance holds that name","http":0})");
-        return CONDUCTOR_BAD_CONFIG;
+                                conductor_text path, std::int32_t* http_status, conductor_sink body) {
+        return request(host, call, endpoint, body, [&](RpcClient& client, SteadyTime deadline, int fd) {
+            return client.get(as_view(endpoint), as_view(path), deadline, fd, *http_status);
+        });
     }
     static conductor_status select(const conductor_host*, conductor_text json, conductor_text pointer,
                                    conductor_json* out) {
@@ -184,7 +171,8 @@ struct ServiceTables {
 
     static constexpr conductor_log log{sizeof(conductor_log), 0, &write};
     static constexpr conductor_clock clock{sizeof(conductor_clock), 0, &monotonic_ns, &unix_ns};
-    static constexpr conductor_config config{sizeof(conductor_config), 0, &count_of, &integer, &real, &string};
+    static constexpr conductor_config config{sizeof(conductor_config), 0,      &count_of, &number<std::int64_t>,
+                                             &number<double>,          &string};
     static constexpr conductor_metrics metrics{sizeof(conductor_metrics), 0, &gauge, &count};
     static constexpr conductor_rpc rpc{sizeof(conductor_rpc), 0, &json, &get, &select};
     static constexpr conductor_rpc_batch rpc_batch{sizeof(conductor_rpc_batch), 0, &batch};

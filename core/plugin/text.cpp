@@ -6,6 +6,7 @@
 
 #include "core/base/go_text.hpp"
 #include "core/base/near_name.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -97,12 +98,7 @@ std::string did_you_mean(std::string_view wrong, std::span<const std::string> na
 }
 
 std::string joined(std::span<const std::string> names) {
-    std::string out;
-    for (const auto& name : names) {
-        if (!out.empty()) out += ", ";
-        out += name;
-    }
-    return out;
+    return text::join(names);
 }
 
 }  // namespace conductor::plugin

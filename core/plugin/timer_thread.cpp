@@ -4,13 +4,19 @@
 
 namespace conductor::plugin {
 
-TimerThread::TimerThread() {
-    sigset_t all;
+std::thread start_thread(std::function<void()> work) {
+    sigset_t blocked;
     sigset_t before;
-    ::sigfillset(&all);
-    ::pthread_sigmask(SIG_SETMASK, &all, &before);  // signals are the main thread's business
-    thread_ = std::thread{[this] { run(); }};
+    ::sigfillset(&blocked);
+    for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigdelset(&blocked, fault);
+    ::pthread_sigmask(SIG_SETMASK, &blocked, &before);
+    std::thread thread{std::move(work)};
     ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+    return thread;
+}
+
+TimerThread::TimerThread() {
+    thread_ = start_thread([this] { run(); });
 }
 
 TimerThread::~TimerThread() {

@@ -11,6 +11,9 @@
 
 namespace conductor::plugin {
 
+/// Starts a thread that blocks all signals except its own faults. The main thread handles the others.
+[[nodiscard]] std::thread start_thread(std::function<void()> work);
+
 class TimerThread {
 public:
     using Time = std::chrono::steady_clock::time_point;

@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <condition_variable>
-#include <csignal>
 #include <mutex>
 #include <utility>
 #include <vector>
@@ -147,26 +146,10 @@ struct WorkerState {
     }
 };
 
-namespace {
-
-// Signals are the main thread's business; faults of this thread still reach it.
-std::thread start_worker(const std::shared_ptr<WorkerState>& state) {
-    sigset_t all;
-    sigset_t before;
-    ::sigfillset(&all);
-    for (const int fault : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigdelset(&all, fault);
-    ::pthread_sigmask(SIG_SETMASK, &all, &before);
-    std::thread thread{[state] { WorkerState::work(state); }};
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
-    return thread;
-}
-
-}  // namespace
-
 PluginWorker::PluginWorker(std::shared_ptr<TimerThread> timer, Post post, CrashLabel label, WorkerLimits limits)
     : timer_{std::move(timer)},
       state_{std::make_shared<WorkerState>(std::move(post), std::move(label), limits)},
-      worker_{start_worker(state_)} {}
+      worker_{start_thread([state = state_] { WorkerState::work(state); })} {}
 
 PluginWorker::~PluginWorker() {
     std::unique_lock lock{state_->mutex};

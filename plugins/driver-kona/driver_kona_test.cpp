@@ -31,7 +31,7 @@ TEST_CASE("kona is started without a hash, once its engine stands on the wanted 
     kona.engine_is_at(filled(7));
     const auto started = kona.start(filled(7));
     REQUIRE(started.has_value());
-    CHECK(*started == Change::done);
+    CHECK_FALSE(started->already);
     CHECK(kona.nodes.asked() == std::vector<std::string>{"node admin_sequencerActive -",
                                                          "execution eth_getBlockByNumber [\"latest\",false]",
                                                          start_call});
@@ -53,10 +53,10 @@ TEST_CASE("a kona that runs is not started again, whatever its head", "[plugins]
     kona.nodes.result("admin_sequencerActive", "true");
     const auto with_head = kona.start(filled(7));
     REQUIRE(with_head.has_value());
-    CHECK(*with_head == Change::already);
+    CHECK(with_head->already);
     const auto without = kona.start(std::nullopt);
     REQUIRE(without.has_value());
-    CHECK(*without == Change::already);
+    CHECK(without->already);
     CHECK_FALSE(kona.was_asked(start_call));
 }
 
@@ -66,7 +66,7 @@ TEST_CASE("without a head kona is started on its own: an operator's wish", "[plu
     kona.nodes.result("admin_startSequencer", "null");
     const auto started = kona.start(std::nullopt);
     REQUIRE(started.has_value());
-    CHECK(*started == Change::done);
+    CHECK_FALSE(started->already);
     CHECK(kona.was_asked(start_call));
 }
 
@@ -86,7 +86,7 @@ TEST_CASE("an error to a stop that has worked is no error", "[plugins][driver-ko
     kona.nodes.result("admin_sequencerActive", "true");
     const auto stopped = kona.stop();
     REQUIRE(stopped.has_value());
-    CHECK(stopped->change == Change::done);
+    CHECK_FALSE(stopped->already);
     CHECK_FALSE(stopped->head.has_value());
 
     const auto runs_on = kona.stop();

@@ -57,12 +57,12 @@ TEST_CASE("start hands over the hash and reads what op-node has answered", "[plu
     const auto flavour = GENERATE("base", "okx");
     Driven driven;
     driven.nodes.says("admin_startSequencer", recorded(flavour, "start with the head's hash"));
-    CHECK(*driven.start(filled(0x11)) == Change::done);
+    CHECK_FALSE(driven.start(filled(0x11))->already);
     CHECK(driven.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
 
     Driven running;
     running.nodes.says("admin_startSequencer", recorded(flavour, "start when running"));
-    CHECK(*running.start(filled(0x11)) == Change::already);
+    CHECK(running.start(filled(0x11))->already);
 }
 
 TEST_CASE("a start that op-node refuses may be tried again, with op-node's own words",
@@ -116,7 +116,7 @@ TEST_CASE("auto mode starts a node without parameters only on the very head", "[
     const auto head = driven.unsafe_head();
     REQUIRE(head);
 
-    CHECK(*driven.start(head->hash) == Change::done);
+    CHECK_FALSE(driven.start(head->hash)->already);
     CHECK(driven.nodes.asked().back() == "node admin_startSequencer -");
     const auto error = refused(driven.start(filled(0x22)));
     CHECK(error.status == CONDUCTOR_REMOTE_ERROR);
@@ -134,7 +134,7 @@ TEST_CASE("hash-param mode never starts without the hash, parameterless mode nev
 
     Driven bare{"parameterless"};
     bare.nodes.result("admin_sequencerActive", "true");
-    CHECK(*bare.start(filled(1)) == Change::already);
+    CHECK(bare.start(filled(1))->already);
     CHECK(bare.nodes.asked() == std::vector<std::string>{"node admin_sequencerActive -"});
 }
 
@@ -145,18 +145,18 @@ TEST_CASE("stop tells the head, and a sequencer that does not run is a success",
     driven.nodes.says("admin_stopSequencer", answer);
     const auto stopped = driven.stop();
     REQUIRE(stopped);
-    CHECK(stopped->change == Change::done);
+    CHECK_FALSE(stopped->already);
     REQUIRE(stopped->head);
     CHECK(hex_of(*stopped->head) == string_at(answer.reply.body, "/result"));
 
     Driven idle;
     idle.nodes.says("admin_stopSequencer", recorded(flavour, "stop when stopped"));
-    CHECK(idle.stop()->change == Change::already);
+    CHECK(idle.stop()->already);
     CHECK_FALSE(idle.stop()->head);
 
     Driven mute;
     mute.nodes.result("admin_stopSequencer", "null");
-    CHECK(mute.stop()->change == Change::done);
+    CHECK_FALSE(mute.stop()->already);
     CHECK_FALSE(mute.stop()->head);
 }
 
@@ -219,7 +219,7 @@ TEST_CASE("a payload that op-node takes is done, one that can never be taken is 
     Driven driven;
     driven.nodes.says("admin_postUnsafePayload", known);
     const std::string envelope{*json_slice(known.params, "/0")};
-    CHECK(*driven.post(envelope) == Change::done);
+    CHECK_FALSE(driven.post(envelope)->already);
     CHECK(driven.nodes.asked().back() == "node admin_postUnsafePayload [" + envelope + "]");
 
     const auto status = [&](const HttpReply& reply) {

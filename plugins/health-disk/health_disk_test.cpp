@@ -7,19 +7,17 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-RawOption paths(const std::vector<std::string>& all) {
-    RawOption option{"paths", {}, true, {}};
-    for (const auto& path : all) option.values.push_back({path, {}});
-    return option;
+TomlEntry paths(const std::vector<std::string>& all) {
+    return raw_list("paths", all);
 }
-RawOption inodes(std::int64_t count) {
-    return {"min_inodes", {}, false, {{count, {}}}};
+TomlEntry inodes(std::int64_t count) {
+    return raw("min_inodes", count);
 }
 
 struct Disk {
     World world;
     std::unique_ptr<Instance> instance;
-    explicit Disk(std::vector<RawOption> options)
+    explicit Disk(std::vector<TomlEntry> options)
         : instance{world.make("health-disk", "io.conductord.disk", std::move(options))} {
         REQUIRE(world.open(*instance));
     }
@@ -31,14 +29,14 @@ struct Disk {
 
 TEST_CASE("a file system with room is healthy, one without is not", "[plugins][health-disk]") {
     Disk roomy{{paths({"/"}), raw("min_free", "1B")}};
-    CHECK(roomy.judge().verdict == CheckOutcome::healthy);
+    CHECK(roomy.judge().status == CheckStatus::healthy);
     CHECK(roomy.world.metrics->gauges.at("free_bytes//") ==
           Approx(static_cast<double>(std::filesystem::space("/").available)).epsilon(0.1));
 
     Disk full{{paths({"/"}), raw("min_free", "4000TiB")}};
     const auto finding = full.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::hard);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "disk.low");
     CHECK(finding.detail.find(" bytes left at /, want 4398046511104000") != std::string::npos);
 }
@@ -46,13 +44,13 @@ TEST_CASE("a file system with room is healthy, one without is not", "[plugins][h
 TEST_CASE("below the warning a disk is degraded", "[plugins][health-disk]") {
     Disk disk{{paths({"/"}), raw("min_free", "1B"), raw("warn_free", "4000TiB")}};
     const auto finding = disk.judge();
-    CHECK(finding.verdict == CheckOutcome::degraded);
+    CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "disk.warn");
 }
 
 TEST_CASE("a disk without inodes is as full as one without space", "[plugins][health-disk]") {
     Disk disk{{paths({"/"}), raw("min_free", "1B"), inodes(INT64_MAX)}};
-    if (disk.world.judge(*disk.instance).verdict == CheckOutcome::healthy) {
+    if (disk.world.judge(*disk.instance).status == CheckStatus::healthy) {
         WARN("the file system at / counts no inodes");
         return;
     }
@@ -62,10 +60,10 @@ TEST_CASE("a disk without inodes is as full as one without space", "[plugins][he
 TEST_CASE("the worst of several paths speaks, and unreadable is not unhealthy", "[plugins][health-disk]") {
     Disk lost{{paths({"/", "/nowhere/at/all"}), raw("min_free", "1B")}};
     auto finding = lost.judge();
-    CHECK(finding.verdict == CheckOutcome::unknown);
+    CHECK(finding.status == CheckStatus::unknown);
     CHECK(finding.detail == "/nowhere/at/all: No such file or directory");
     Disk worse{{paths({"/nowhere/at/all", "/"}), raw("min_free", "4000TiB")}};
     finding = worse.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
+    CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.reason == "disk.low");
 }

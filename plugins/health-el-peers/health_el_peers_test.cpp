@@ -11,8 +11,8 @@ struct ElCheck {
     std::unique_ptr<Instance> instance;
 
     explicit ElCheck(const std::string& api, std::int64_t min = 2)
-        : instance{world.make("health-el-peers", "io.conductord.el-peers",
-                              {raw("api", api), {"min", {}, false, {{min, {}}}}})} {
+        : instance{
+              world.make("health-el-peers", "io.conductord.el-peers", {raw("api", api), raw("min", min)})} {
         REQUIRE(world.open(*instance));
     }
     ~ElCheck() { world.close(*instance); }
@@ -28,13 +28,13 @@ std::string three_peers() {
 TEST_CASE("net counts by net_peerCount, admin by the length of admin_peers", "[plugins][health-el-peers]") {
     ElCheck net{"net", 25};
     net.nodes.result("net_peerCount", R"("0x19")");
-    CHECK(net.judge().verdict == CheckOutcome::healthy);
+    CHECK(net.judge().status == CheckStatus::healthy);
     CHECK(net.nodes.asked() == std::vector<std::string>{"execution net_peerCount -"});
     CHECK(net.world.metrics->gauges.at("connected_peers/") == 25);
 
     ElCheck admin{"admin", 3};
     admin.nodes.result("admin_peers", three_peers());
-    CHECK(admin.judge().verdict == CheckOutcome::healthy);
+    CHECK(admin.judge().status == CheckStatus::healthy);
     CHECK(admin.nodes.asked() == std::vector<std::string>{"execution admin_peers -"});
 }
 
@@ -42,7 +42,7 @@ TEST_CASE("what op-geth answered is read", "[plugins][health-el-peers]") {
     const std::string flavour = GENERATE("base", "okx");
     ElCheck check{"net", 2};
     check.nodes.says("net_peerCount", recorded(flavour, "net_peerCount"));
-    CHECK(check.judge().verdict == CheckOutcome::healthy);
+    CHECK(check.judge().status == CheckStatus::healthy);
     CHECK(check.world.metrics->gauges.at("connected_peers/") == 2);
 }
 
@@ -53,8 +53,8 @@ TEST_CASE("peers of the execution layer below the minimum are unhealthy, in op-c
     check.nodes.result("net_peerCount", R"("0x3")");
     check.nodes.result("admin_peers", three_peers());
     const auto finding = check.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::hard);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "el.peers.few");
     CHECK(finding.detail == "3 connected, want 4");
     const auto& line = check.world.log->lines.back();
@@ -66,9 +66,9 @@ TEST_CASE("an execution layer that does not answer, or has no such method, is un
           "[plugins][health-el-peers]") {
     ElCheck check{"admin"};
     auto finding = check.judge();  // nothing listens
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
+    CHECK(finding.status == CheckStatus::unhealthy);
     // Not NODE_DOWN: in Go it does not keep a node from its start attempt either.
-    CHECK(finding.fault_class == FaultClass::hard);
+    CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "el.down");
     CHECK(finding.detail == "connect: connection refused");
 
@@ -82,9 +82,9 @@ TEST_CASE("a list that is too long, or no list, is a fault of the probe", "[plug
     ElCheck check{"admin"};
     check.nodes.fails("admin_peers", {HttpError::Kind::too_large, "answer above 4 MiB"});
     check.nodes.result("admin_peers", R"({"a":1,"b":2,"c":3})");
-    CHECK(check.judge().probe_failed);
-    CHECK(check.judge().probe_failed);
+    CHECK(probe_failed(check.judge()));
+    CHECK(probe_failed(check.judge()));
     ElCheck net{"net"};
     net.nodes.result("net_peerCount", R"("many")");
-    CHECK(net.judge().probe_failed);
+    CHECK(probe_failed(net.judge()));
 }

@@ -10,10 +10,8 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-RawOption words(const std::string& key, const std::vector<std::string>& all) {
-    RawOption option{key, {}, true, {}};
-    for (const auto& word : all) option.values.push_back({word, {}});
-    return option;
+TomlEntry words(const std::string& key, const std::vector<std::string>& all) {
+    return raw_list(key, all);
 }
 
 struct Program {
@@ -22,7 +20,7 @@ struct Program {
     fs::path file;
     std::unique_ptr<Instance> instance;
 
-    explicit Program(const std::string& script, std::vector<RawOption> more = {},
+    explicit Program(const std::string& script, std::vector<TomlEntry> more = {},
                      std::vector<std::string> words_after = {})
         : file{directory.write("check", "#!/bin/sh\n" + script)} {
         ::chmod(file.c_str(), 0755);
@@ -46,34 +44,34 @@ bool ended_soon(pid_t pid) {
 }  // namespace
 
 TEST_CASE("exit codes 0 to 3 are the four verdicts, the output is the detail", "[plugins][health-exec]") {
-    CHECK(Program{"echo fine; exit 0"}.judge().verdict == CheckOutcome::healthy);
+    CHECK(Program{"echo fine; exit 0"}.judge().status == CheckStatus::healthy);
     auto finding = Program{"echo slow >&2; exit 1"}.judge();
-    CHECK(finding.verdict == CheckOutcome::degraded);
+    CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "exec.degraded");
     CHECK(finding.detail == "slow");
     finding = Program{"echo broken; exit 2"}.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::hard);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "exec.unhealthy");
     CHECK(finding.detail == "broken");
     finding = Program{"exit 3"}.judge();
-    CHECK(finding.verdict == CheckOutcome::unknown);
+    CHECK(finding.status == CheckStatus::unknown);
     CHECK(finding.reason == "exec.unknown");
-    CHECK_FALSE(finding.probe_failed);
+    CHECK_FALSE(probe_failed(finding));
 }
 
 TEST_CASE("any other code, a signal and a program that is not there are faults of the probe",
           "[plugins][health-exec]") {
     auto finding = Program{"echo usage; exit 64"}.judge();
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail.find("exited with 64, 0 to 3 mean something: usage") != std::string::npos);
     finding = Program{"kill -9 $$"}.judge();
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail.find("was ended by signal 9") != std::string::npos);
     Program gone{"exit 0"};
     fs::remove(gone.file);
     finding = gone.judge();
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail == gone.file.string() + ": No such file or directory");
 }
 
@@ -93,7 +91,7 @@ TEST_CASE("a program that hangs is killed in time, with everything that it has s
     const auto note = directory.path() / "pid";
     Program hangs{"sleep 300 & echo $! > " + note.string() + "; wait"};
     const auto finding = hangs.judge(500ms);
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail.find("did not end in time and was killed") != std::string::npos);
     CHECK_FALSE(hangs.instance->out_of_service());
     CHECK(hangs.instance->abandoned() == 0);
@@ -118,15 +116,15 @@ TEST_CASE("a program that a stranger could have written does not run", "[plugins
     Program program{"exit 0"};
     ::chmod(program.file.c_str(), 0777);
     auto finding = program.judge();
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail.find("mend it with: chmod go-w ") != std::string::npos);
     ::chmod(program.file.c_str(), 0755);
-    CHECK(program.judge().verdict == CheckOutcome::healthy);
+    CHECK(program.judge().status == CheckStatus::healthy);
     const auto folder = fs::path{program.file}.parent_path();
     ::chmod(folder.c_str(), 0777);
     CHECK(program.judge().detail.find("a directory above the program that others") != std::string::npos);
     ::chmod(folder.c_str(), 01777);  // sticky: what lies there stays
-    CHECK(program.judge().verdict == CheckOutcome::healthy);
+    CHECK(program.judge().status == CheckStatus::healthy);
     ::chmod(folder.c_str(), 0700);
     if (::geteuid() != 0) return;
     REQUIRE(::chown(program.file.c_str(), 12345, 0) == 0);

@@ -5,22 +5,20 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-RawOption code_list(const std::string& key, std::vector<std::int64_t> codes) {
-    RawOption option{key, {}, true, {}};
-    for (const auto code : codes) option.values.push_back({code, {}});
-    return option;
+TomlEntry code_list(const std::string& key, std::vector<std::int64_t> codes) {
+    return raw_list(key, codes);
 }
 
 struct Page {
     World world;
     Nodes nodes{world};
     std::unique_ptr<Instance> instance;
-    explicit Page(std::vector<RawOption> options)
+    explicit Page(std::vector<TomlEntry> options)
         : instance{world.make("health-http", "io.conductord.http", with_endpoint(std::move(options)))} {
         REQUIRE(world.open(*instance));
     }
     ~Page() { world.close(*instance); }
-    static std::vector<RawOption> with_endpoint(std::vector<RawOption> options) {
+    static std::vector<TomlEntry> with_endpoint(std::vector<TomlEntry> options) {
         options.push_back(raw("endpoint", "node"));
         return options;
     }
@@ -35,10 +33,10 @@ TEST_CASE("a page is healthy with 200, unhealthy with another status and without
     CHECK(page.judge().reason == "http.down");
     page.nodes.page("/healthz", {200, "fine"});
     page.nodes.page("/healthz", {503, "not fine"});
-    CHECK(page.judge().verdict == CheckOutcome::healthy);
+    CHECK(page.judge().status == CheckStatus::healthy);
     const auto finding = page.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::hard);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "http.status");
     CHECK(finding.detail == "status 503");
     CHECK(page.world.metrics->gauges.at("status/") == 503);
@@ -48,9 +46,9 @@ TEST_CASE("a page is healthy with 200, unhealthy with another status and without
 TEST_CASE("the configuration says which status is good and which is amber", "[plugins][health-http]") {
     Page page{{code_list("healthy", {200, 204}), code_list("degraded", {206})}};
     for (const auto status : {204, 206, 201}) page.nodes.page("", {status, ""});
-    CHECK(page.judge().verdict == CheckOutcome::healthy);
+    CHECK(page.judge().status == CheckStatus::healthy);
     const auto finding = page.judge();
-    CHECK(finding.verdict == CheckOutcome::degraded);
+    CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "http.degraded");
     CHECK(page.judge().reason == "http.status");
 }
@@ -59,7 +57,7 @@ TEST_CASE("a good status without the wanted text is unhealthy", "[plugins][healt
     Page page{{raw("contains", "\"synced\":true")}};
     page.nodes.page("", {200, R"({"synced":true})"});
     page.nodes.page("", {200, R"({"synced":false})"});
-    CHECK(page.judge().verdict == CheckOutcome::healthy);
+    CHECK(page.judge().status == CheckStatus::healthy);
     CHECK(page.judge().reason == "http.body");
 }
 
@@ -67,7 +65,7 @@ TEST_CASE("a page too long to be read is a fault of the probe, a path to nowhere
           "[plugins][health-http]") {
     Page page{{}};
     page.nodes.fails("GET ", {HttpError::Kind::too_large, "answer above 4 MiB"});
-    CHECK(page.judge().probe_failed);
+    CHECK(probe_failed(page.judge()));
 
     World world;
     auto bad = world.make("health-http", "io.conductord.http", Page::with_endpoint({raw("path", "healthz")}));

@@ -11,12 +11,12 @@ struct Boost {
     Nodes nodes{world};
     std::unique_ptr<Instance> instance;
 
-    explicit Boost(const std::string& variant, std::vector<RawOption> more = {})
+    explicit Boost(const std::string& variant, std::vector<TomlEntry> more = {})
         : instance{world.make("health-rollup-boost", "io.conductord.rollup-boost", with(variant, more))} {
         REQUIRE(world.open(*instance));
     }
     ~Boost() { world.close(*instance); }
-    static std::vector<RawOption> with(const std::string& variant, std::vector<RawOption> options) {
+    static std::vector<TomlEntry> with(const std::string& variant, std::vector<TomlEntry> options) {
         options.push_back(raw("variant", variant));
         return options;
     }
@@ -34,8 +34,8 @@ std::string word(const std::string& health) {
 
 void check_unreachable(Boost& boost, const std::string& why) {
     const auto finding = boost.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::builder_unreachable);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::builder_unreachable);
     CHECK(finding.reason == "boost.unreachable");
     CHECK(finding.detail == why);
     CHECK(boost.said() == "health monitor failed to get rollup-boost status");
@@ -49,15 +49,15 @@ TEST_CASE("the standard variant reads the status code of /healthz", "[plugins][h
     boost.nodes.page("/healthz", {206, ""});
     boost.nodes.page("/healthz", {503, ""});
     boost.nodes.page("/healthz", {404, "no such page"});
-    CHECK(boost.judge().verdict == CheckOutcome::healthy);
+    CHECK(boost.judge().status == CheckStatus::healthy);
     auto finding = boost.judge();
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
-    CHECK(finding.fault_class == FaultClass::builder_partial);
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.fault == FaultClass::builder_partial);
     CHECK(finding.reason == "boost.partial");
     CHECK(boost.said() ==
           "Rollup boost is partial failure, builder is down but fallback execution client is up");
     finding = boost.judge();
-    CHECK(finding.fault_class == FaultClass::builder_down);
+    CHECK(finding.fault == FaultClass::builder_down);
     CHECK(finding.reason == "boost.down");
     CHECK(boost.said() == "Rollup boost total failure, both builder and fallback execution client are down");
     check_unreachable(boost, "unexpected status code: 404");
@@ -68,9 +68,9 @@ TEST_CASE("the next variant reads a word of the JSON behind its URL", "[plugins]
     Boost boost{"next"};
     for (const auto* health : {"Healthy", "PartialContent", "ServiceUnavailable"})
         boost.nodes.page("", {200, word(health)});
-    CHECK(boost.judge().verdict == CheckOutcome::healthy);
-    CHECK(boost.judge().fault_class == FaultClass::builder_partial);
-    CHECK(boost.judge().fault_class == FaultClass::builder_down);
+    CHECK(boost.judge().status == CheckStatus::healthy);
+    CHECK(boost.judge().fault == FaultClass::builder_partial);
+    CHECK(boost.judge().fault == FaultClass::builder_down);
     CHECK(boost.nodes.asked().front() == "execution GET ");
 }
 
@@ -95,21 +95,20 @@ TEST_CASE("rollup-boost that does not listen is unreachable", "[plugins][health-
 
 TEST_CASE("partial answers within the tolerance are degraded and no error, one more is",
           "[plugins][health-rollup-boost][4.6]") {
-    Boost boost{"standard",
-                {{"tolerance_limit", {}, false, {{std::int64_t{2}, {}}}}, raw("tolerance_interval", "10s")}};
+    Boost boost{"standard", {raw("tolerance_limit", std::int64_t{2}), raw("tolerance_interval", "10s")}};
     boost.nodes.page("/healthz", {206, ""});
     auto finding = boost.at(100);
-    CHECK(finding.verdict == CheckOutcome::degraded);
+    CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "boost.partial");
     CHECK(boost.said() == "Rollup boost partial unhealthiness failure tolerated");
     CHECK(boost.world.log->lines.back().level == LogLevel::debug);
     CHECK(boost.world.log->lines.back().pairs == std::vector<LogPair>{{"currentValue", "1"}, {"limit", "2"}});
-    CHECK(boost.at(109).verdict == CheckOutcome::degraded);
-    CHECK(boost.at(109).verdict == CheckOutcome::unhealthy);
+    CHECK(boost.at(109).status == CheckStatus::degraded);
+    CHECK(boost.at(109).status == CheckStatus::unhealthy);
     // The first is ten seconds old now, the second is not.
-    CHECK(boost.at(110).verdict == CheckOutcome::degraded);
-    CHECK(boost.at(111).verdict == CheckOutcome::unhealthy);
-    CHECK(boost.at(119).verdict == CheckOutcome::degraded);
+    CHECK(boost.at(110).status == CheckStatus::degraded);
+    CHECK(boost.at(111).status == CheckStatus::unhealthy);
+    CHECK(boost.at(119).status == CheckStatus::degraded);
 }
 
 TEST_CASE("a burst across the edge of a window passes once, not twice",

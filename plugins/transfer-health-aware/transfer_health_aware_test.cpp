@@ -7,8 +7,7 @@ using Names = std::vector<std::string>;
 
 namespace {
 
-TransferMember fit(const std::string& id, MemberHealth health = MemberHealth::healthy,
-                   std::uint64_t head = 100) {
+TransferMember fit(const std::string& id, Health health = Health::healthy, std::uint64_t head = 100) {
     auto member = voter(id);
     member.health = health;
     member.paused = Tristate::no;
@@ -20,7 +19,7 @@ TransferMember fit(const std::string& id, MemberHealth health = MemberHealth::he
 }
 
 struct HealthAware : Strategy {
-    explicit HealthAware(std::vector<RawOption> options = {})
+    explicit HealthAware(std::vector<TomlEntry> options = {})
         : Strategy{"transfer-health-aware", "io.conductord.health-aware", std::move(options)} {}
     /// Of a leader `a` at block 100 whose others are these.
     Names order(std::vector<TransferMember> others) {
@@ -34,9 +33,8 @@ struct HealthAware : Strategy {
 TEST_CASE("healthy members come first, then stalled, then degraded, and no others",
           "[plugins][transfer-health-aware][P-13][P-47]") {
     HealthAware strategy;
-    CHECK(strategy.order({fit("b", MemberHealth::degraded), fit("c", MemberHealth::unhealthy),
-                          fit("d", MemberHealth::stalled), fit("e", MemberHealth::healthy),
-                          fit("f", MemberHealth::unknown)}) == Names{"e", "d", "b"});
+    CHECK(strategy.order({fit("b", Health::degraded), fit("c", Health::unhealthy), fit("d", Health::stalled),
+                          fit("e", Health::healthy), fit("f", Health::unknown)}) == Names{"e", "d", "b"});
 }
 
 TEST_CASE("silence is no consent: who is unknown is not named, and nobody is when all are",
@@ -75,12 +73,12 @@ TEST_CASE("a member that did not take leadership lately comes last, until that i
     HealthAware strategy;
     auto failed = fit("b");
     failed.failure_age = 29s;
-    CHECK(strategy.order({failed, fit("c", MemberHealth::degraded)}) == Names{"c", "b"});
+    CHECK(strategy.order({failed, fit("c", Health::degraded)}) == Names{"c", "b"});
     failed.failure_age = 30s;
-    CHECK(strategy.order({failed, fit("c", MemberHealth::degraded)}) == Names{"b", "c"});
+    CHECK(strategy.order({failed, fit("c", Health::degraded)}) == Names{"b", "c"});
     HealthAware forgetful{{raw("failure_memory", "1s")}};
     failed.failure_age = 2s;
-    CHECK(forgetful.order({failed, fit("c", MemberHealth::degraded)}) == Names{"b", "c"});
+    CHECK(forgetful.order({failed, fit("c", Health::degraded)}) == Names{"b", "c"});
 }
 
 TEST_CASE("fewer blocks behind is better, too many is no candidate, an unknown head is last",
@@ -88,12 +86,11 @@ TEST_CASE("fewer blocks behind is better, too many is no candidate, an unknown h
     HealthAware strategy;
     auto headless = fit("b");
     headless.head.reset();
-    CHECK(strategy.order({headless, fit("c", MemberHealth::healthy, 98), fit("d", MemberHealth::healthy, 99),
-                          fit("e", MemberHealth::healthy, 67), fit("f", MemberHealth::healthy, 68)}) ==
+    CHECK(strategy.order({headless, fit("c", Health::healthy, 98), fit("d", Health::healthy, 99),
+                          fit("e", Health::healthy, 67), fit("f", Health::healthy, 68)}) ==
           Names{"d", "c", "f", "b"});
-    HealthAware strict{{{"max_lag", {}, false, {{std::int64_t{0}, {}}}}}};
-    CHECK(strict.order({fit("b", MemberHealth::stalled, 99), fit("c", MemberHealth::stalled, 100)}) ==
-          Names{"c"});
+    HealthAware strict{{raw("max_lag", std::int64_t{0})}};
+    CHECK(strict.order({fit("b", Health::stalled, 99), fit("c", Health::stalled, 100)}) == Names{"c"});
 }
 
 TEST_CASE("equals come by id, starting behind the leader", "[plugins][transfer-health-aware]") {

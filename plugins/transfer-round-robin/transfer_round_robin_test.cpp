@@ -25,7 +25,7 @@ TEST_CASE("each other voter is named once, by id as bytes, starting behind the l
 TEST_CASE("round-robin asks nobody how he is", "[plugins][transfer-round-robin]") {
     RoundRobin strategy;
     auto sick = voter("b");
-    sick.health = MemberHealth::unhealthy;
+    sick.health = Health::unhealthy;
     sick.paused = Tristate::yes;
     CHECK(strategy.ranked("a", {voter("a"), sick}, {}) == std::vector<std::string>{"b"});
 }

@@ -150,8 +150,8 @@ Row verdict(int rounds) {
         for (int i = 0; i < verdicts; ++i) {
             bool done = false;
             auto start = Clock::now();
-            check.judge(5s, [&](const plugin::Finding& found) {
-                done = found.verdict == plugin::CheckOutcome::healthy;
+            check.judge(5s, [&](const std::optional<control::Finding>& found) {
+                done = found && found->status == control::CheckStatus::healthy;
             });
             turn_until(done);
             judged.push_back(ms_since(start));

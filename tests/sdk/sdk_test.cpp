@@ -50,7 +50,7 @@ struct Example {
     World world;
     std::unique_ptr<Instance> instance;
 
-    Example(const std::string& library, const std::string& id, std::vector<RawOption> options)
+    Example(const std::string& library, const std::string& id, std::vector<TomlEntry> options)
         : instance{world.make(library, id, std::move(options))} {
         REQUIRE(world.open(*instance));
     }
@@ -130,16 +130,16 @@ TEST_CASE("a check of the README has at most 30 lines", "[sdk]") {
 
 TEST_CASE("the example checks judge", "[sdk]") {
     Example disk{"health-disk-space", "org.example.disk-space", {raw("path", "/"), raw("min_free", "1B")}};
-    CHECK(disk.world.judge(*disk.instance).verdict == CheckOutcome::healthy);
+    CHECK(disk.world.judge(*disk.instance).status == CheckStatus::healthy);
     CHECK(disk.world.metrics->gauges.at("free_bytes/") > 1);
     Example full{"health-disk-space", "org.example.disk-space", {raw("path", "/"), raw("min_free", "4000TiB")}};
     CHECK(full.world.judge(*full.instance).reason == "disk.low");
 
-    Example load{"health-load", "org.example.load", {{"max", {}, false, {{1e9, {}}}}}};
-    CHECK(load.world.judge(*load.instance).verdict == CheckOutcome::healthy);
-    Example busy{"health-load", "org.example.load", {{"max", {}, false, {{-1.0, {}}}}}};
+    Example load{"health-load", "org.example.load", {raw("max", 1e9)}};
+    CHECK(load.world.judge(*load.instance).status == CheckStatus::healthy);
+    Example busy{"health-load", "org.example.load", {raw("max", -1.0)}};
     const auto finding = busy.world.judge(*busy.instance);
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
+    CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.reason == "load.high");
     CHECK(finding.detail.ends_with("at most -1.00"));
 
@@ -157,13 +157,13 @@ TEST_CASE("the example driver, strategy and provider do their work", "[sdk]") {
     REQUIRE(head);
     CHECK(head->number == BlockNumber{0});
 
-    Example ranks{"transfer-preferred", "org.example.preferred", {{"order", {}, true, {{"c", {}}, {"b", {}}}}}};
+    Example ranks{"transfer-preferred", "org.example.preferred", {raw_list<std::string>("order", {"c", "b"})}};
     TransferRequest request{Cause::unhealthy, ServerId{"a"}, {}, {}};
     for (const auto* id : {"a", "b", "c", "d"}) {
         TransferMember member;
         member.id = ServerId{id};
         member.voter = true;
-        member.health = MemberHealth::healthy;
+        member.health = Health::healthy;
         member.paused = Tristate::no;
         request.members.push_back(member);
     }

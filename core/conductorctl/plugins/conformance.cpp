@@ -9,7 +9,7 @@ namespace {
 /// Checks the given options as the daemon does, and adds the defaults. The suite itself deals with required
 /// options that are missing.
 Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descriptor descriptor,
-                                                               const std::vector<plugin::RawOption>& given) {
+                                                               const std::vector<config::TomlEntry>& given) {
     std::vector<std::string> endpoints{"node", "execution"};
     for (auto& spec : descriptor.options) {
         spec.required = false;
@@ -24,7 +24,7 @@ Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descripto
 }  // namespace
 
 void run_conformance_suite(const plugin::Library& library, const plugin::Descriptor& descriptor,
-                           const std::vector<plugin::RawOption>& given, const RuleListener& report) {
+                           const std::vector<config::TomlEntry>& given, const RuleListener& report) {
     constexpr const char* taken = "its options are taken";
     report.begins(taken);
     const auto options = checked(descriptor, given);

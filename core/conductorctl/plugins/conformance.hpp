@@ -25,6 +25,6 @@ struct RuleListener {
 /// Checks the options `given`, which replace the plugin's defaults, then the rules of
 /// conductor/testing/rules.hpp.
 void run_conformance_suite(const plugin::Library& library, const plugin::Descriptor& descriptor,
-                           const std::vector<plugin::RawOption>& given, const RuleListener& report);
+                           const std::vector<config::TomlEntry>& given, const RuleListener& report);
 
 }  // namespace conductor::conductorctl

@@ -51,31 +51,10 @@ ValidationResult decoded(const std::string& written) {
     return out;
 }
 
-/// A value as the file would hold it: a number, true or false, else text; commas do not make a list.
-plugin::RawValue value_of(const plugin::OptionSpec& spec, const std::string& text) {
-    if (spec.type == plugin::OptionType::boolean && (text == "true" || text == "false"))
-        return {text == "true", {}};
-    const char* end = text.data() + text.size();
-    if (spec.type == plugin::OptionType::integer || spec.type == plugin::OptionType::bytes) {
-        std::int64_t number = 0;
-        if (const auto read = std::from_chars(text.data(), end, number);
-            read.ec == std::errc{} && read.ptr == end)
-            return {number, {}};
-    }
-    if (spec.type == plugin::OptionType::real) {
-        double number = 0;
-        if (const auto read = std::from_chars(text.data(), end, number);
-            read.ec == std::errc{} && read.ptr == end)
-            return {number, {}};
-    }
-    if (spec.secret) return {plugin::SecretSource{plugin::SecretSource::Kind::file, text}, {}};
-    return {text, {}};
-}
-
 /// What concerns another plugin of the library is left to that one; what concerns none is a mistake for each.
-std::vector<plugin::RawOption> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
+std::vector<config::TomlEntry> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
                                           const std::vector<std::string>& values) {
-    std::vector<plugin::RawOption> out;
+    std::vector<config::TomlEntry> out;
     for (const auto& one : values) {
         const auto equals = one.find('=');
         const auto key = one.substr(0, equals);
@@ -86,11 +65,14 @@ std::vector<plugin::RawOption> options_of(const plugin::Library& library, const 
         if (spec == nullptr && foreign) continue;
         const plugin::OptionSpec unknown;
         const auto& like = spec == nullptr ? unknown : *spec;
-        const auto before = std::ranges::find(out, key, &plugin::RawOption::key);
-        if (before != out.end() && like.list)
-            before->values.push_back(value_of(like, text));
+        const auto value = plugin::option_from_text(like, text);
+        const auto before = std::ranges::find(out, key, &config::TomlEntry::key);
+        if (!like.list)
+            out.push_back({key, {}, value});
+        else if (before == out.end())
+            out.push_back({key, {}, {{}, config::TomlArray{value}}});
         else
-            out.push_back({key, {}, like.list, {value_of(like, text)}});
+            std::get<config::TomlArray>(before->node.content).push_back(value);
     }
     return out;
 }

@@ -36,23 +36,6 @@ Failed failed(const raft_node::RequestError& error) {
     return {kind_of(error.why), error.text};
 }
 
-// The table's words stand in another order than the border's.
-plugin::MemberHealth health_of(peer_status::Health health) {
-    switch (health) {
-        case peer_status::Health::healthy:
-            return plugin::MemberHealth::healthy;
-        case peer_status::Health::degraded:
-            return plugin::MemberHealth::degraded;
-        case peer_status::Health::stalled:
-            return plugin::MemberHealth::stalled;
-        case peer_status::Health::unhealthy:
-            return plugin::MemberHealth::unhealthy;
-        case peer_status::Health::unknown:
-            break;
-    }
-    return plugin::MemberHealth::unknown;
-}
-
 std::optional<std::chrono::nanoseconds> failure_age(const control::RankTargets& ask, const ServerId& id) {
     for (const auto& failed : ask.failed)
         if (failed.id == id) return failed.age;
@@ -153,7 +136,7 @@ void GroupPort::rank(const control::RankTargets& ask, Duration limit, Done done)
 
 plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) const {
     plugin::TransferRequest request;
-    request.cause = static_cast<plugin::Cause>(ask.cause);
+    request.cause = ask.cause;
     request.own = self_;
     if (raft_node_ == nullptr) return request;
     if (const auto& head = raft_node_->head().head()) request.head = head->number;
@@ -164,11 +147,10 @@ plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) c
         member.address = server.address;
         member.voter = server.suffrage == consensus::Suffrage::voter;
         if (const auto* row = view.find(server.id)) {
-            const auto says = [](peer_status::Tristate word) { return static_cast<plugin::Tristate>(word); };
-            member.health = health_of(row->status.health);
-            member.paused = says(row->status.paused);
-            member.overridden = says(row->status.overridden);
-            member.ready = says(row->status.ready);
+            member.health = row->status.health;
+            member.paused = row->status.paused;
+            member.overridden = row->status.overridden;
+            member.ready = row->status.ready;
             if (row->status.head) member.head = row->status.head->number;
             member.heard_age = row->age;
         }
@@ -177,8 +159,5 @@ plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) c
     }
     return request;
 }
-static_assert(static_cast<int>(peer_status::Tristate::no) == CONDUCTOR_NO);
-static_assert(static_cast<int>(peer_status::Tristate::yes) == CONDUCTOR_YES);
-static_assert(static_cast<int>(control::Cause::policy) == CONDUCTOR_CAUSE_POLICY);
 
 }  // namespace conductor::daemon

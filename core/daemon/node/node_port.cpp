@@ -37,25 +37,19 @@ FailureKind kind_of(conductor_status status) {
     }
 }
 
-template <class T, class Good>
-Answer answer_of(const Result<T, plugin::CallError>& result, Good good) {
-    if (!result) return failure_of(result.error());
-    return good(*result);
+Answer active_of(const Result<bool, plugin::CallError>& active) {
+    if (!active) return failure_of(active.error());
+    return control::ActiveIs{*active};
 }
 
-Answer active_of(const Result<bool, plugin::CallError>& result) {
-    return answer_of(result, [](bool active) { return control::ActiveIs{active}; });
+Answer done_of(const Result<control::Done, plugin::CallError>& done) {
+    if (!done) return failure_of(done.error());
+    return *done;
 }
 
-Answer done_of(const Result<plugin::Change, plugin::CallError>& result) {
-    return answer_of(result, [](plugin::Change change) {
-        return control::Done{change == plugin::Change::already, std::nullopt};
-    });
-}
-
-Answer head_of(const Result<plugin::Block, plugin::CallError>& result) {
-    return answer_of(result,
-                     [](const plugin::Block& block) { return control::HeadIs{{block.number, block.hash}}; });
+Answer head_of(const Result<plugin::Block, plugin::CallError>& block) {
+    if (!block) return failure_of(block.error());
+    return control::HeadIs{{block->number, block->hash}};
 }
 
 // The payload of `block`, or what is wrong with what the node gave for it: its hash is computed, not believed.
@@ -153,23 +147,11 @@ struct NodePort::Perform {
         port.driver_.block_at(ask.number, limit, ending(&head_of));
     }
     void operator()(const control::PostPayload& ask) const { port.read_payload(ask.number); }
-    void operator()(const control::FetchPayload& ask) const {
-        port.driver_.payload_at(ask.block.number, limit,
-                                [self = std::weak_ptr{port.self_}, block = ask.block](auto json) {
-                                    if (const auto alive = self.lock())
-                                        (*alive)->fetched(std::move(json), block);
-                                });
-    }
+    void operator()(const control::FetchPayload& ask) const { port.fetch(ask.block); }
     void operator()(const control::StartSequencer& ask) const {
         port.driver_.start(ask.head, limit, ending(&done_of));
     }
-    void operator()(const control::StopSequencer&) const {
-        port.driver_.stop(limit, ending([](const auto& result) {
-                              return answer_of(result, [](const plugin::Stopped& stopped) {
-                                  return control::Done{stopped.change == plugin::Change::already, stopped.head};
-                              });
-                          }));
-    }
+    void operator()(const control::StopSequencer&) const { port.driver_.stop(limit, ending(&done_of)); }
     // The group's lane has these.
     void operator()(const control::ConfirmLead&) const { CONDUCTOR_CHECK(false); }
     void operator()(const control::CommitPayload&) const { CONDUCTOR_CHECK(false); }
@@ -193,11 +175,13 @@ void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newe
         return ended(control::Failed{
             FailureKind::refused,
             "the newest block of the execution layer is " + to_hex(newest->hash) + ", not " + to_hex(newest_)});
-    driver_.payload_at(
-        newest->number, left(),
-        [self = std::weak_ptr{self_}, block = peer_status::Head{newest->number, newest->hash}](auto json) {
-            if (const auto alive = self.lock()) (*alive)->fetched(std::move(json), block);
-        });
+    fetch({newest->number, newest->hash});
+}
+
+void NodePort::fetch(const peer_status::Head& block) {
+    driver_.payload_at(block.number, left(), [self = std::weak_ptr{self_}, block](auto json) {
+        if (const auto alive = self.lock()) (*alive)->fetched(std::move(json), block);
+    });
 }
 
 void NodePort::read_payload(BlockNumber number) {

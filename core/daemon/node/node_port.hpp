@@ -63,6 +63,7 @@ private:
     void read_payload(BlockNumber number);
     void post_payload(const Result<std::string, ErrorText>& json);
     void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest);
+    void fetch(const peer_status::Head& block);
     void fetched(Result<std::string, plugin::CallError> json, peer_status::Head block);
 
     Dependencies deps_;

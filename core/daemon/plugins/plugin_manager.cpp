@@ -98,7 +98,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
         const auto& wanted = check.request.instance;
         manager->plans_.push_back(plan_of(wanted, check.admitted, settings.health));
         if (check.admitted.bundled) gauges->know(wanted.name, check.admitted.descriptor->id);
-        manager->checks_.push_back(std::make_unique<HealthPort>(manager->add_slot(check)));
+        manager->checks_.push_back(std::make_unique<plugin::HealthCheck>(manager->add_slot(check)));
     }
     manager->driver_ = &manager->add_slot(*manager->plan_.driver);
     if (manager->plan_.transfer) manager->transfer_.emplace(manager->add_slot(*manager->plan_.transfer));

@@ -14,7 +14,7 @@
 #include "core/control/reload.hpp"
 #include "core/control/status_provider.hpp"
 #include "core/daemon/node/node_gauges.hpp"
-#include "core/daemon/plugins/health_port.hpp"
+#include "core/daemon/plugins/check_plan.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
 #include "core/metrics/metrics.hpp"
@@ -89,7 +89,7 @@ private:
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< on their way to a seat, or from one
     plugin::Instance* driver_{nullptr};
     std::optional<plugin::LeaderTransfer> transfer_;
-    std::vector<std::unique_ptr<HealthPort>> checks_;
+    std::vector<std::unique_ptr<plugin::HealthCheck>> checks_;
     std::vector<control::CheckPlan> plans_;
     bool closing_{false};
 };

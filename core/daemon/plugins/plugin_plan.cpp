@@ -8,7 +8,6 @@
 #include <thread>
 #include <utility>
 
-#include "core/plugin/raw_options.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -35,9 +34,8 @@ Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& set
         if (!endpoint.token_file.empty()) {
             const auto token = token_line(endpoint.token_file);
             if (token.empty())
-                problems.push_back(plugin::to_prefix(plugin::to_place(endpoint.place)) + "endpoint \"" +
-                                   endpoint.name + "\": token_file " + endpoint.token_file +
-                                   " cannot be read or is empty");
+                problems.push_back(plugin::to_prefix(endpoint.place) + "endpoint \"" + endpoint.name +
+                                   "\": token_file " + endpoint.token_file + " cannot be read or is empty");
             there.fields.emplace_back("Authorization", "Bearer " + token);
         }
         out[endpoint.name] = std::move(there);
@@ -58,17 +56,16 @@ plugin::RegistrySettings registry_settings(const config::PluginSettings& plugins
 
 plugin::Request lookup_of(const PluginRequest& request) {
     const auto& wanted = request.instance;
-    return {wanted.plugin, request.kind, request.subject, plugin::to_place(wanted.plugin_place),
+    return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
             wanted.sha256.value_or(std::string{})};
 }
 
-/// Judges one wish after the other and gathers everything that is wrong.
-class Judge {
+/// Resolves each requested plugin and collects all problems.
+class PlanBuilder {
 public:
-    explicit Judge(const config::Settings& settings) : registry_{registry_settings(settings.plugins)} {}
-    virtual ~Judge() = default;
-    Judge(const Judge&) = delete;
-    Judge& operator=(const Judge&) = delete;
+    /// `crashes` is set at the start, `known` at a reload.
+    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const KnownPlugins* known)
+        : registry_{registry_settings(settings.plugins)}, crashes_{crashes}, known_{known} {}
 
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
         auto requests = plugin_requests(settings);
@@ -77,37 +74,27 @@ public:
         if (!endpoints) return endpoints.error();
         for (const auto& [name, endpoint] : *endpoints) endpoints_.push_back(name);
         out_.endpoints = std::move(*endpoints);
-        begin(*requests);
+        if (known_ == nullptr) load_bundled(*requests);
         for (auto& request : requests->checks)
-            if (auto made = judged(std::move(request))) out_.checks.push_back(std::move(*made));
-        out_.driver = judged(std::move(requests->driver));
-        if (requests->transfer) out_.transfer = judged(std::move(*requests->transfer));
+            if (auto made = resolve_one(std::move(request))) out_.checks.push_back(std::move(*made));
+        out_.driver = resolve_one(std::move(requests->driver));
+        if (requests->transfer) out_.transfer = resolve_one(std::move(*requests->transfer));
         if (!problems_.empty()) return problems_;
         return std::move(out_);
     }
 
-protected:
-    /// Before any wish is judged.
-    virtual void begin(const PluginRequests&) {}
-    /// The library for it; none, and a problem more, where it is not to be had; none alone where it is left
-    /// out.
-    virtual std::optional<plugin::Admitted> library_of(const PluginRequest& request) = 0;
-
-    const plugin::Registry registry_;
-    PluginPlan out_;
-    Problems problems_;
-
 private:
-    std::optional<ResolvedPlugin> judged(PluginRequest request) {
+    std::optional<ResolvedPlugin> resolve_one(PluginRequest request) {
         if (!names_.insert(request.instance.name).second)
-            problems_.push_back(plugin::to_prefix(plugin::to_place(request.instance.place)) + request.subject +
+            problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
                                 ": the name is taken by another instance");
         const auto admitted = library_of(request);
         if (!admitted) return std::nullopt;
         ResolvedPlugin out{std::move(request), *admitted, {}};
         if (admitted->descriptor == nullptr) return out;
-        auto options = plugin::check_options(out.request.subject, plugin::to_place(out.request.instance.place),
-                                             *admitted->descriptor, out.request.options, endpoints_);
+        auto options =
+            plugin::check_options(out.request.subject, out.request.instance.place, *admitted->descriptor,
+                                  out.request.instance.options.entries, endpoints_);
         if (!options) {
             const auto wrong = options.error();  // a copy at each call: its ends must be those of one
             problems_.insert(problems_.end(), wrong.begin(), wrong.end());
@@ -117,18 +104,8 @@ private:
         return out;
     }
 
-    std::vector<std::string> endpoints_;
-    std::set<std::string> names_;  ///< logs and metrics tell instances of every kind apart by them
-};
-
-class StartJudge final : public Judge {
-public:
-    StartJudge(const config::Settings& settings, const plugin::CrashMarks& crashes)
-        : Judge{settings}, crashes_{crashes} {}
-
-private:
-    // What came with the program is mapped before the code of anybody else has run.
-    void begin(const PluginRequests& requests) override {
+    // Bundled libraries are loaded before any third-party code runs.
+    void load_bundled(const PluginRequests& requests) {
         std::vector<const PluginRequest*> all{&requests.driver};
         for (const auto& check : requests.checks) all.push_back(&check);
         if (requests.transfer) all.push_back(&*requests.transfer);
@@ -140,14 +117,22 @@ private:
         }
     }
 
-    std::optional<plugin::Admitted> library_of(const PluginRequest& request) override {
+    /// Empty if the plugin is left out, or if it cannot be loaded, which is recorded in `problems_`.
+    std::optional<plugin::Admitted> library_of(const PluginRequest& request) {
         if (hung_) return std::nullopt;
+        if (known_ != nullptr) {
+            const auto known = known_->find(request.instance.plugin);
+            if (known != known_->end() && known->second.descriptor->kind == request.kind) return known->second;
+        }
         const auto lookup = lookup_of(request);
         const auto found = registry_.vet(lookup);
-        // Before it is mapped: its constructors may be what brings us down.
-        if (found && !found->bundled && crashes_.excluded(request.instance.plugin)) {
-            leave_out(request);
-            return std::nullopt;
+        if (found && !found->bundled) {
+            if (known_ != nullptr) return plugin::Admitted{};  // a reload loads only bundled libraries
+            // Checked before loading, because the library's constructors may cause the crash.
+            if (crashes_->excluded(request.instance.plugin)) {
+                leave_out(request);
+                return std::nullopt;
+            }
         }
         auto admitted = found ? map(lookup, *found) : Result<plugin::Admitted, ErrorText>{found.error()};
         if (admitted) return *admitted;
@@ -175,8 +160,8 @@ private:
     // Refusing to start would leave the sequencer without any conductor for as long as the marks are fresh;
     // only without a driver there is nothing to conduct.
     void leave_out(const PluginRequest& request) {
-        const auto text = plugin::to_prefix(plugin::to_place(request.instance.plugin_place)) + request.subject +
-                          ": plugin \"" + request.instance.plugin +
+        const auto text = plugin::to_prefix(request.instance.plugin_place) + request.subject + ": plugin \"" +
+                          request.instance.plugin +
                           "\" brought the daemon down twice within ten minutes and is left out";
         if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) {
             problems_.push_back(text);
@@ -186,33 +171,14 @@ private:
         if (request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "gate") out_.gate_missing = true;
     }
 
-    const plugin::CrashMarks& crashes_;
+    const plugin::Registry registry_;
+    const plugin::CrashMarks* crashes_;
+    const KnownPlugins* known_;
+    PluginPlan out_;
+    Problems problems_;
+    std::vector<std::string> endpoints_;
+    std::set<std::string> names_;  ///< unique across kinds, because logs and metrics identify instances by name
     bool hung_{false};
-};
-
-class ReloadJudge final : public Judge {
-public:
-    ReloadJudge(const config::Settings& settings, const KnownPlugins& known) : Judge{settings}, known_{known} {}
-
-private:
-    std::optional<plugin::Admitted> library_of(const PluginRequest& request) override {
-        const auto known = known_.find(request.instance.plugin);
-        if (known != known_.end() && known->second.descriptor->kind == request.kind) return known->second;
-        const auto lookup = lookup_of(request);
-        const auto found = registry_.vet(lookup);
-        if (!found) {
-            problems_.push_back(found.error().text);
-            return std::nullopt;
-        }
-        // What comes with the program may be mapped as well: then its options are judged now, too.
-        if (!found->bundled) return plugin::Admitted{};
-        const auto admitted = plugin::Registry::map(lookup, *found);
-        if (admitted) return *admitted;
-        problems_.push_back(admitted.error().text);
-        return std::nullopt;
-    }
-
-    const KnownPlugins& known_;
 };
 
 bool same_instance(const config::PluginInstance& a, const config::PluginInstance& b) {
@@ -268,11 +234,11 @@ std::vector<const ResolvedPlugin*> PluginPlan::all() const {
 
 Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
                                              const plugin::CrashMarks& crashes) {
-    return StartJudge{settings, crashes}.plan(settings);
+    return PlanBuilder{settings, &crashes, nullptr}.plan(settings);
 }
 
 Result<PluginPlan, Problems> resolve_again(const config::Settings& settings, const KnownPlugins& known) {
-    return ReloadJudge{settings, known}.plan(settings);
+    return PlanBuilder{settings, nullptr, &known}.plan(settings);
 }
 
 Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is) {

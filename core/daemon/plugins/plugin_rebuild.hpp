@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "core/daemon/plugins/health_port.hpp"
+#include "core/plugin/health_check.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::daemon {
@@ -25,7 +25,7 @@ class Rebuild : public std::enable_shared_from_this<Rebuild> {
 public:
     struct Place {
         plugin::Instance& slot;
-        HealthPort* port;  ///< of a check; null for others
+        plugin::HealthCheck* port;  ///< of a check; null for others
         /// An instance that nobody has opened; it lives until `dismiss`.
         std::function<plugin::Instance&(const plugin::OptionValues&)> make;
         std::function<void(plugin::Instance&)> dismiss;

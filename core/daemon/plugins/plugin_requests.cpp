@@ -8,13 +8,11 @@
 #include <utility>
 
 #include "core/base/go_duration.hpp"
-#include "core/plugin/raw_options.hpp"
 
 namespace conductor::daemon {
 
 namespace {
 
-using plugin::RawOption;
 using ProblemList = std::vector<std::string>;
 
 constexpr const char* sync_id = "io.conductord.op-node-sync";
@@ -41,12 +39,12 @@ std::int64_t bounded(std::uint64_t count) {
 }
 
 template <class Value>
-RawOption option(std::string key, Value value) {
-    return {std::move(key), {}, false, {{std::move(value), {}}}};
+config::TomlEntry option(std::string key, Value value) {
+    return {std::move(key), {}, {{}, std::move(value)}};
 }
 
 /// What the flags say of a bundled plugin.
-std::vector<RawOption> flags_of(const std::string& id, const config::Settings& settings) {
+std::vector<config::TomlEntry> flags_of(const std::string& id, const config::Settings& settings) {
     const auto& health = settings.health;
     if (id == sync_id)
         return {option("unsafe_interval", go_duration(health.unsafe_interval)),
@@ -54,8 +52,8 @@ std::vector<RawOption> flags_of(const std::string& id, const config::Settings& s
                 option("safe_interval", go_duration(health.safe_interval))};
     if (id == peers_id) return {option("min", bounded(health.min_peer_count))};
     if (id == el_peers_id) {
-        std::vector<RawOption> options{option("execution", std::string{el_peers_endpoint}),
-                                       option("api", health.execution_p2p_api)};
+        std::vector<config::TomlEntry> options{option("execution", std::string{el_peers_endpoint}),
+                                               option("api", health.execution_p2p_api)};
         // 0 is what the flag says when nobody has set it; the plugin's own default is of more use then.
         if (health.execution_p2p_min_peers > 0)
             options.push_back(option("min", bounded(health.execution_p2p_min_peers)));
@@ -87,23 +85,11 @@ config::PluginInstance standard(const char* name, const char* id) {
 }
 
 PluginRequest request(config::PluginInstance instance, const char* kind, const std::string& table,
-                      const config::Settings& settings, ProblemList& problems) {
-    PluginRequest out;
-    out.kind = kind;
-    out.subject = table + " \"" + instance.name + '"';
-    if (auto options = plugin::raw_options(out.subject, instance.options)) {
-        out.options = std::move(*options);
-    } else {
-        const auto wrong = options.error();  // a copy at each call: its ends must be those of one
-        problems.insert(problems.end(), wrong.begin(), wrong.end());
-    }
-    for (auto& flag : flags_of(instance.plugin, settings)) {
-        const bool said =
-            std::ranges::any_of(out.options, [&](const auto& option) { return option.key == flag.key; });
-        if (!said) out.options.push_back(std::move(flag));
-    }
-    out.instance = std::move(instance);
-    return out;
+                      const config::Settings& settings) {
+    for (auto& flag : flags_of(instance.plugin, settings))
+        if (instance.options.find(flag.key) == nullptr) instance.options.entries.push_back(std::move(flag));
+    auto subject = table + " \"" + instance.name + '"';
+    return {std::move(instance), kind, std::move(subject)};
 }
 
 /// In Go's order (conductor.md 4.2); an instance of the file that has such a name or plugin stands instead of
@@ -148,22 +134,20 @@ std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settin
 }
 
 Result<PluginRequests, std::vector<std::string>> plugin_requests(const config::Settings& settings) {
-    ProblemList problems;
     PluginRequests out;
     const auto& plugins = settings.plugins;
     const auto checks = all_checks(settings);
     if (checks.size() > checks_limit)
-        return ProblemList{plugin::to_prefix(plugin::to_place(checks[checks_limit].place)) + "health \"" +
+        return ProblemList{plugin::to_prefix(checks[checks_limit].place) + "health \"" +
                            checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
                            " health checks are too many: at most " + std::to_string(checks_limit) +
                            " have room, each on a thread of its own"};
     for (const auto& instance : checks)
-        out.checks.push_back(request(instance, CONDUCTOR_HEALTH_CHECK, "health", settings, problems));
+        out.checks.push_back(request(instance, CONDUCTOR_HEALTH_CHECK, "health", settings));
     out.driver = request(plugins.driver.value_or(standard("op-node", driver_id)), CONDUCTOR_SEQUENCER_DRIVER,
-                         "driver", settings, problems);
+                         "driver", settings);
     if (auto transfer = strategy(settings))
-        out.transfer = request(std::move(*transfer), CONDUCTOR_LEADER_TRANSFER, "transfer", settings, problems);
-    if (!problems.empty()) return problems;
+        out.transfer = request(std::move(*transfer), CONDUCTOR_LEADER_TRANSFER, "transfer", settings);
     return out;
 }
 

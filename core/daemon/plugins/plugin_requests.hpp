@@ -20,7 +20,6 @@ struct PluginRequest {
     config::PluginInstance instance;
     std::string kind;
     std::string subject;  ///< as messages name it: `health "data-disk"`
-    std::vector<plugin::RawOption> options;
 };
 
 struct PluginRequests {

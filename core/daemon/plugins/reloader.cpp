@@ -1,7 +1,5 @@
 #include "core/daemon/plugins/reloader.hpp"
 
-#include <signal.h>
-
 #include <algorithm>
 #include <array>
 #include <boost/asio/post.hpp>
@@ -11,6 +9,7 @@
 #include <utility>
 
 #include "core/base/json_scan.hpp"
+#include "core/base/text.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -43,21 +42,15 @@ std::map<std::string, std::string> options_in(std::string_view effective) {
     return out;
 }
 
-std::string listed(const std::vector<std::string>& names) {
-    std::string out;
-    for (const auto& name : names) out += (out.empty() ? "" : ",") + name;
-    return out;
-}
-
 void say(const control::ReloadReport& report) {
     for (const auto& problem : report.problems)
         logging::error("reload refused, everything stays as it was",
                        {{"err", problem}, {"event", "reload_refused"}});
     if (!report.problems.empty()) return;
-    logging::info("configuration read again", {{"reloaded", listed(report.reloaded)},
-                                               {"kept", listed(report.kept)},
-                                               {"needs_restart", listed(report.needs_restart)},
-                                               {"options", listed(report.options)},
+    logging::info("configuration read again", {{"reloaded", text::join(report.reloaded, ",")},
+                                               {"kept", text::join(report.kept, ",")},
+                                               {"needs_restart", text::join(report.needs_restart, ",")},
+                                               {"options", text::join(report.options, ",")},
                                                {"event", "reloaded"}});
 }
 
@@ -103,11 +96,7 @@ void DaemonReloader::begin() {
     read_ = std::make_shared<Read>();
     read_->core = &deps_.core;
 
-    sigset_t all;
-    sigset_t before;
-    ::sigfillset(&all);
-    ::pthread_sigmask(SIG_SETMASK, &all, &before);  // signals are the main thread's business
-    thread_ = std::thread{
+    thread_ = plugin::start_thread(
         [read = read_, ask = deps_.read, was = deps_.effective, known = deps_.plugins.known(), self = this] {
             auto now = ask();
             if (now) {
@@ -117,8 +106,7 @@ void DaemonReloader::begin() {
                 read->order.emplace(now.error());
             }
             read->post([self, read] { self->judged(read); });
-        }};
-    ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
+        });
 }
 
 void DaemonReloader::judged(const std::shared_ptr<Read>& read) {

@@ -225,7 +225,7 @@ TEST_CASE("a signal handler that a plugin takes is put back, and the plugin name
         arm_process_guard([](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); });
         World world;
         const auto instance = world.sample("take-handler");
-        const bool healthy = world.judge(*instance).verdict == CheckOutcome::healthy;
+        const bool healthy = world.judge(*instance).status == CheckStatus::healthy;
         world.close(*instance);  // its worker looks when the answer has left
         if (healthy) ::raise(SIGTERM);
     });

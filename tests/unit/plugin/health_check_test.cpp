@@ -7,7 +7,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-Finding found(const std::string& mode, std::vector<RawOption> more = {}) {
+Finding found(const std::string& mode, std::vector<TomlEntry> more = {}) {
     World world;
     const auto instance = world.sample(mode, std::move(more));
     auto finding = world.judge(*instance);
@@ -15,7 +15,7 @@ Finding found(const std::string& mode, std::vector<RawOption> more = {}) {
     return finding;
 }
 
-CallError refused(const std::string& file, const std::string& id, std::vector<RawOption> options = {}) {
+CallError refused(const std::string& file, const std::string& id, std::vector<TomlEntry> options = {}) {
     World world;
     const auto instance = world.make(file, id, std::move(options));
     const auto opened = world.open(*instance);
@@ -28,16 +28,16 @@ CallError refused(const std::string& file, const std::string& id, std::vector<Ra
 
 TEST_CASE("verdict, class, reason and detail of a check arrive as it said them", "[plugin][health]") {
     const auto healthy = found("healthy");
-    CHECK(healthy.verdict == CheckOutcome::healthy);
+    CHECK(healthy.status == CheckStatus::healthy);
     CHECK(healthy.reason.empty());
-    CHECK_FALSE(healthy.probe_failed);
+    CHECK_FALSE(probe_failed(healthy));
 
     const auto unhealthy = found("unhealthy");
-    CHECK(unhealthy.verdict == CheckOutcome::unhealthy);
-    CHECK(unhealthy.fault_class == FaultClass::stale);
+    CHECK(unhealthy.status == CheckStatus::unhealthy);
+    CHECK(unhealthy.fault == FaultClass::stale);
     CHECK(unhealthy.reason == "sample.bad");
     CHECK(unhealthy.detail == "it is bad");
-    CHECK(found("degraded").verdict == CheckOutcome::degraded);
+    CHECK(found("degraded").status == CheckStatus::degraded);
 }
 
 TEST_CASE("a reason outside the declared set becomes other", "[plugin][health]") {
@@ -48,38 +48,38 @@ TEST_CASE("a reason outside the declared set becomes other", "[plugin][health]")
 TEST_CASE("detail is bounded and mended before anyone reads it", "[plugin][health]") {
     CHECK(found("malformed-utf8").detail == "a\xef\xbf\xbd\xef\xbf\xbd( z");
     CHECK(found("long").detail.size() == detail_bound);
-    CHECK(found("long").verdict == CheckOutcome::unhealthy);
+    CHECK(found("long").status == CheckStatus::unhealthy);
 }
 
 TEST_CASE("a secret that a check tells is struck out", "[plugin][health]") {
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2").string();
-    const RawOption token{"token", {}, false, {{SecretSource{SecretSource::Kind::file, file}, {}}}};
+    const auto token = raw("token", secret_from("file", file));
     CHECK(found("tell-secret", {token}).detail == "token is ***");
 }
 
 TEST_CASE("a verdict that does not exist is a fault of the probe, a class that does not exist is hard",
           "[plugin][health]") {
     const auto odd = found("odd-verdict");
-    CHECK(odd.verdict == CheckOutcome::unknown);
-    CHECK(odd.probe_failed);
+    CHECK(odd.status == CheckStatus::unknown);
+    CHECK(probe_failed(odd));
     CHECK(odd.detail == "malformed: verdict 9");
-    CHECK(found("odd-class").fault_class == FaultClass::hard);
-    CHECK(found("odd-class").verdict == CheckOutcome::unhealthy);
+    CHECK(found("odd-class").fault == FaultClass::hard);
+    CHECK(found("odd-class").status == CheckStatus::unhealthy);
 }
 
 TEST_CASE("whatever judge throws is a fault of the probe, and the host goes on", "[plugin][health]") {
     CHECK(found("throw").detail == "judge threw");
-    CHECK(found("throw").verdict == CheckOutcome::unknown);
+    CHECK(found("throw").status == CheckStatus::unknown);
     CHECK(found("throw-int").detail == "unknown exception");
 
     World world;
     const auto instance = world.make("throws-in-judge", raw_id("throws_in_judge"), {});
     REQUIRE(world.open(*instance));
     const auto finding = world.judge(*instance);
-    CHECK(finding.probe_failed);
+    CHECK(probe_failed(finding));
     CHECK(finding.detail == "an exception left the plugin");
-    CHECK(world.judge(*instance).probe_failed);
+    CHECK(probe_failed(world.judge(*instance)));
     world.close(*instance);
 }
 
@@ -91,12 +91,11 @@ TEST_CASE("a check that hangs is abandoned at its deadline while others go on", 
     const auto healthy = world.sample("healthy");
 
     const auto late = world.judge(*hanging, 200ms);
-    CHECK(late.probe_failed);
-    CHECK(late.verdict == CheckOutcome::unknown);
+    CHECK(probe_failed(late));
+    CHECK(late.status == CheckStatus::unknown);
     CHECK(late.detail == "no answer in time");
-    CHECK_FALSE(late.skipped);
-    CHECK(world.judge(*hanging, 200ms).skipped);
-    CHECK(world.judge(*healthy).verdict == CheckOutcome::healthy);
+    CHECK_FALSE(world.try_judge(*hanging, 200ms).has_value());
+    CHECK(world.judge(*healthy).status == CheckStatus::healthy);
 
     std::ofstream{release} << "";
     while (hanging->busy()) std::this_thread::sleep_for(1ms);
@@ -107,7 +106,7 @@ TEST_CASE("a check that hangs is abandoned at its deadline while others go on", 
 TEST_CASE("a check that polls its descriptor ends with its deadline", "[plugin][health]") {
     World world;
     const auto instance = world.sample("wait", {}, {.grace = 1s, .abandoned_in_row = 1});
-    CHECK(world.judge(*instance, 200ms).probe_failed);
+    CHECK(probe_failed(world.judge(*instance, 200ms)));
     while (instance->busy()) std::this_thread::sleep_for(1ms);
     CHECK(instance->abandoned() == 0);
     world.close(*instance);
@@ -150,16 +149,16 @@ TEST_CASE("an instance may be closed without having been opened, and calls after
     World world;
     const auto never = world.make("sample", "org.example.sample", {});
     world.close(*never);
-    CHECK(world.judge(*never).probe_failed);
+    CHECK(probe_failed(world.judge(*never)));
 }
 
 TEST_CASE("two instances of one library live side by side", "[plugin][health]") {
     World world;
     const auto a = world.sample("healthy");
     const auto b = world.sample("unhealthy");
-    CHECK(world.judge(*a).verdict == CheckOutcome::healthy);
-    CHECK(world.judge(*b).verdict == CheckOutcome::unhealthy);
-    CHECK(world.judge(*a).verdict == CheckOutcome::healthy);
+    CHECK(world.judge(*a).status == CheckStatus::healthy);
+    CHECK(world.judge(*b).status == CheckStatus::unhealthy);
+    CHECK(world.judge(*a).status == CheckStatus::healthy);
     world.close(*a);
     world.close(*b);
 }
@@ -169,13 +168,13 @@ TEST_CASE("an instance that is closed while it judges is cancelled, stopped and 
     World world;
     const auto instance = world.sample("wait");
     std::optional<Finding> found;
-    HealthCheck{*instance}.judge(60s, [&](Finding finding) { found = std::move(finding); });
+    HealthCheck{*instance}.judge(60s, [&](std::optional<Finding> finding) { found = std::move(finding); });
     std::optional<bool> ended;
     instance->close(5s, [&](bool good) { ended = good; });
     REQUIRE(world.core.run_until([&] { return ended.has_value(); }));
     CHECK(*ended);
     REQUIRE(found);
-    CHECK(found->probe_failed);
+    CHECK(probe_failed(*found));
 }
 
 TEST_CASE("an instance whose call never comes back is neither stopped nor destroyed, and says so",
@@ -184,7 +183,7 @@ TEST_CASE("an instance whose call never comes back is neither stopped nor destro
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto instance = world.sample("hang", {raw("release", release)}, {.grace = 5ms});
-    CHECK(world.judge(*instance, 200ms).probe_failed);
+    CHECK(probe_failed(world.judge(*instance, 200ms)));
     std::optional<bool> ended;
     instance->close(200ms, [&](bool good) { ended = good; });
     REQUIRE(world.core.run_until([&] { return ended.has_value(); }));
@@ -198,10 +197,10 @@ TEST_CASE("two instances of one name can change places between two calls", "[plu
     const auto seat = world.sample("healthy");
     const auto guest = world.sample("unhealthy");
     seat->swap(*guest);
-    CHECK(world.judge(*seat).verdict == CheckOutcome::unhealthy);
-    CHECK(world.judge(*guest).verdict == CheckOutcome::healthy);
+    CHECK(world.judge(*seat).status == CheckStatus::unhealthy);
+    CHECK(world.judge(*guest).status == CheckStatus::healthy);
     world.close(*guest);
-    CHECK(world.judge(*seat).verdict == CheckOutcome::unhealthy);
+    CHECK(world.judge(*seat).status == CheckStatus::unhealthy);
     world.close(*seat);
 }
 

@@ -51,8 +51,7 @@ BlockHash hash_of(std::uint8_t number) {
     return hash;
 }
 
-TransferMember member(const std::string& id, MemberHealth health = MemberHealth::healthy,
-                      Tristate paused = Tristate::no) {
+TransferMember member(const std::string& id, Health health = Health::healthy, Tristate paused = Tristate::no) {
     TransferMember out;
     out.id = ServerId{id};
     out.voter = true;
@@ -73,24 +72,25 @@ TEST_CASE("a driver in plain C starts, stops and says what it stands on", "[plug
     CHECK(head->parent == hash_of(9));
     CHECK(head->timestamp_s == 1'700'000'020);
 
-    CHECK(*chain.ask<Change>(&SequencerDriver::start, hash_of(10)) == Change::done);
-    CHECK(*chain.ask<Change>(&SequencerDriver::start, hash_of(10)) == Change::already);
+    CHECK_FALSE(chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
+    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
     CHECK(*chain.ask<bool>(&SequencerDriver::active));
-    const auto stopped = chain.ask<Stopped>(&SequencerDriver::stop);
+    const auto stopped = chain.ask<conductor::control::Done>(&SequencerDriver::stop);
     REQUIRE(stopped);
-    CHECK(stopped->change == Change::done);
+    CHECK_FALSE(stopped->already);
     CHECK(stopped->head == hash_of(10));
-    CHECK(chain.ask<Stopped>(&SequencerDriver::stop)->change == Change::already);
+    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::stop)->already);
     CHECK_FALSE(*chain.ask<bool>(&SequencerDriver::active));
 }
 
 TEST_CASE("what a driver refuses comes back with its status and words", "[plugin][driver]") {
     Chain chain;
-    const auto mismatch = chain.ask<Change>(&SequencerDriver::start, hash_of(9));
+    const auto mismatch = chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(9));
     REQUIRE_FALSE(mismatch);
     CHECK(mismatch.error().status == CONDUCTOR_REMOTE_ERROR);
     CHECK(mismatch.error().text == "block hash does not match");
-    CHECK(chain.ask<Change>(&SequencerDriver::start, std::nullopt).error().status == CONDUCTOR_BAD_CONFIG);
+    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::start, std::nullopt).error().status ==
+          CONDUCTOR_BAD_CONFIG);
     CHECK(chain.ask<bool>(&SequencerDriver::conductor_enabled).error().status == CONDUCTOR_UNSUPPORTED);
     CHECK(chain.ask<Block>(&SequencerDriver::block_at, BlockNumber{11}).error().status == CONDUCTOR_NOT_FOUND);
     CHECK(chain.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}).error().status ==
@@ -100,9 +100,10 @@ TEST_CASE("what a driver refuses comes back with its status and words", "[plugin
 TEST_CASE("a payload goes in and comes out again", "[plugin][driver]") {
     Chain chain;
     const std::string next = R"({"executionPayload":{"blockNumber":"0xb"}})";
-    CHECK(*chain.ask<Change>(&SequencerDriver::post_payload, next) == Change::done);
-    CHECK(*chain.ask<Change>(&SequencerDriver::post_payload, next) == Change::already);
-    CHECK(chain.ask<Change>(&SequencerDriver::post_payload, "{}").error().status == CONDUCTOR_REFUSED);
+    CHECK_FALSE(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
+    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
+    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, "{}").error().status ==
+          CONDUCTOR_REFUSED);
     CHECK(*chain.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}) == next);
     CHECK(chain.ask<Block>(&SequencerDriver::block_at, BlockNumber{11})->hash == hash_of(11));
 }
@@ -115,8 +116,8 @@ TEST_CASE("a strategy sees members sorted by id and ranks those it thinks fit", 
 
     TransferRequest request;
     request.own = ServerId{"c"};
-    request.members = {member("e", MemberHealth::unhealthy), member("a"), member("d", MemberHealth::unknown),
-                       member("c"), member("b", MemberHealth::healthy, Tristate::yes)};
+    request.members = {member("e", Health::unhealthy), member("a"), member("d", Health::unknown), member("c"),
+                       member("b", Health::healthy, Tristate::yes)};
     std::optional<Result<std::vector<ServerId>, CallError>> got;
     strategy.rank(request, 1s, [&](Result<std::vector<ServerId>, CallError> order) { got = std::move(order); });
     REQUIRE(world.core.run_until([&] { return got.has_value(); }));
@@ -209,7 +210,7 @@ TEST_CASE("a block that a driver has not filled in, or one of another height, is
     CHECK(ask([&](auto done) { driver.block_at(BlockNumber{0}, 5s, done); }) ==
           "malformed: a block without a hash");
     CHECK(ask([&](auto done) { driver.block_at(BlockNumber{3}, 5s, done); }) ==
-          "malformed: block 0 for the one of height 3");
+          "malformed: block 0 instead of block 3");
     world.close(*instance);
 }
 
@@ -217,8 +218,9 @@ TEST_CASE("a driver that needs a head is never asked to start without one", "[pl
     World world;
     const auto instance = world.make("hangs", "org.example.hanging-driver", {raw("release", "/")});
     REQUIRE(world.open(*instance));
-    std::optional<Result<Change, CallError>> got;
-    SequencerDriver{*instance}.start(std::nullopt, 5s, [&](Result<Change, CallError> done) { got = done; });
+    std::optional<Result<conductor::control::Done, CallError>> got;
+    SequencerDriver{*instance}.start(std::nullopt, 5s,
+                                     [&](Result<conductor::control::Done, CallError> done) { got = done; });
     REQUIRE(world.core.run_until([&] { return got.has_value(); }));
     REQUIRE_FALSE(*got);  // asked, it would have said that it is done
     CHECK(got->error().status == CONDUCTOR_BAD_CONFIG);

@@ -21,12 +21,12 @@ const Place whole{"conductord.toml", 10, 1};
 const Place spot{"conductord.toml", 12, 51};
 
 using Checked = conductor::Result<OptionValues, std::vector<std::string>>;
-Checked check(const std::vector<RawOption>& raw) {
+Checked check(const std::vector<TomlEntry>& raw) {
     return check_options("health \"data-disk\"", whole, sample(), raw, {"node", "execution"});
 }
 template <class T>
-RawOption option(const std::string& key, T value) {
-    return {key, {"conductord.toml", 12, 13}, false, {{std::move(value), spot}}};
+TomlEntry option(const std::string& key, T value) {
+    return {key, {"conductord.toml", 12, 13}, {spot, std::move(value)}};
 }
 template <class T>
 std::string complaint(const std::string& key, T value) {
@@ -55,7 +55,7 @@ TEST_CASE("what the configuration leaves out takes the declared fallback", "[plu
 }
 
 TEST_CASE("values of every type reach the instance in its unit", "[plugin][options]") {
-    const RawOption list{"paths", spot, true, {{std::string{"/a"}, spot}, {std::string{"/b"}, spot}}};
+    const auto list = raw_list<std::string>("paths", {"/a", "/b"});
     const auto checked =
         check({option("min", std::int64_t{7}), option("time_limit", std::string{"90s"}),
                option("min_free", std::int64_t{4096}), option("share", std::int64_t{2}), option("strict", true),
@@ -84,10 +84,11 @@ TEST_CASE("a wrong value is named with file, line, column, instance, option and 
     CHECK(complaint("strict", std::string{"yes"}).ends_with("strict: \"yes\" is neither true nor false"));
     CHECK(complaint("share", std::string{"half"}).ends_with("share: \"half\" is not a number"));
     CHECK(complaint("colour", std::string{"gren"})
-              .ends_with("colour: \"gren\" is none of its choices; did you mean \"green\"? choose from: red, "
+              .ends_with("colour: \"gren\" is not a valid choice; did you mean \"green\"? choose from: red, "
                          "green, blue"));
     CHECK(complaint("node", std::string{"nod"})
-              .ends_with("node: \"nod\" is no endpoint; did you mean \"node\"? there are: node, execution"));
+              .ends_with(
+                  "node: \"nod\" is not an endpoint; did you mean \"node\"? choose from: node, execution"));
     CHECK(complaint("mode", std::int64_t{1}).ends_with("mode: 1 is not text; write it in quotes"));
     CHECK(complaint("paths", std::string{"/a"}).ends_with("paths: takes a list; write [ … ]"));
 }
@@ -127,12 +128,11 @@ TEST_CASE("a list that is required holds something", "[plugin][options]") {
     spec.summary = "any path on each file system";
     spec.required = spec.list = true;
     descriptor.options.push_back(spec);
-    const RawOption nothing{"paths", spot, true, {}};
+    const TomlEntry nothing{"paths", spot, {spot, conductor::config::TomlArray{}}};
     const auto checked = check_options("health \"data-disk\"", whole, descriptor, {nothing}, {});
     REQUIRE_FALSE(checked);
     CHECK(checked.error().front() ==
-          "conductord.toml:12:51: health \"data-disk\": paths: is required, so its list holds one value at "
-          "least: "
+          "conductord.toml:12:51: health \"data-disk\": paths: is required and needs at least one value: "
           "any path on each file system");
 }
 
@@ -150,7 +150,7 @@ TEST_CASE("the bounds of an option hold for reals and secrets too, and no real i
     token.min = 8;
     token.max = 64;
     descriptor.options = {share, token};
-    const auto why = [&](const RawOption& raw) {
+    const auto why = [&](const TomlEntry& raw) {
         const auto checked = check_options("health \"x\"", whole, descriptor, {raw}, {});
         return checked ? std::string{"taken"} : checked.error().front();
     };
@@ -159,12 +159,12 @@ TEST_CASE("the bounds of an option hold for reals and secrets too, and no real i
     CHECK(why(option("share", 1.5)).ends_with("share: 1.5 is out of range; it must lie between 0 and 1"));
     CHECK(why(option("share", std::int64_t{-1})).ends_with("must lie between 0 and 1"));
     for (const double odd : {std::numeric_limits<double>::infinity(), std::nan("")})
-        CHECK(why(option("share", odd)).ends_with("is no finite number"));
+        CHECK(why(option("share", odd)).ends_with("is not finite"));
 
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2\n").string();
-    const auto said = why(option("token", SecretSource{SecretSource::Kind::file, file}));
-    CHECK(said.ends_with("token: " + file + " holds 7 bytes; it must have 8 to 64"));
+    const auto said = why(option("token", secret_from("file", file)));
+    CHECK(said.ends_with("token: " + file + " has 7 bytes; it must have 8 to 64"));
     CHECK(said.find("hunter2") == std::string::npos);
 }
 
@@ -173,23 +173,22 @@ TEST_CASE("a secret comes from a file or a variable, never from the configuratio
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2\n").string();
     ::setenv("CONDUCTOR_TEST_TOKEN", "from-environment", 1);
-    using Kind = SecretSource::Kind;
 
-    const auto from_file = check({option("token", SecretSource{Kind::file, file})});
+    const auto from_file = check({option("token", secret_from("file", file))});
     REQUIRE(from_file);
     CHECK(std::get<std::string>(from_file->values.at("token").at(0)) == "hunter2");
     CHECK(from_file->secrets == std::vector<std::string>{"hunter2"});
-    const auto from_variable =
-        check({option("token", SecretSource{Kind::environment, "CONDUCTOR_TEST_TOKEN"})});
+    const auto from_variable = check({option("token", secret_from("env", "CONDUCTOR_TEST_TOKEN"))});
     REQUIRE(from_variable);
     CHECK(from_variable->secrets == std::vector<std::string>{"from-environment"});
 
-    CHECK(complaint("token", std::string{"hunter2"}).find("a secret is not written here") != std::string::npos);
-    CHECK(complaint("token", std::string{"hunter2"}).find("hunter2") == std::string::npos);
-    CHECK(complaint("token", SecretSource{Kind::file, "/no/such"}).find("/no/such") != std::string::npos);
-    CHECK(complaint("token", SecretSource{Kind::environment, "CONDUCTOR_TEST_ABSENT"}).find("is not set") !=
+    CHECK(complaint("token", std::string{"hunter2"}).find("a secret must not be written here") !=
           std::string::npos);
-    CHECK(complaint("mode", SecretSource{Kind::file, file}).find("is no secret") != std::string::npos);
+    CHECK(complaint("token", std::string{"hunter2"}).find("hunter2") == std::string::npos);
+    CHECK(complaint("token", secret_from("file", "/no/such")).find("/no/such") != std::string::npos);
+    CHECK(complaint("token", secret_from("env", "CONDUCTOR_TEST_ABSENT")).find("is not set") !=
+          std::string::npos);
+    CHECK(complaint("mode", secret_from("file", file)).find("is not a secret") != std::string::npos);
 }
 
 TEST_CASE("a place is shown as far as it is known", "[plugin][options]") {
@@ -198,12 +197,40 @@ TEST_CASE("a place is shown as far as it is known", "[plugin][options]") {
     CHECK(to_prefix({}).empty());
 }
 
-TEST_CASE("an instance is named by small letters, digits and dashes", "[plugin][options]") {
-    CHECK(is_instance_name("data-disk-2"));
-    CHECK_FALSE(is_instance_name(""));
-    CHECK_FALSE(is_instance_name("Data"));
-    CHECK_FALSE(is_instance_name("a_b"));
-    CHECK_FALSE(is_instance_name(std::string(64, 'a')));
+TEST_CASE("options are read from a parsed file, and each error has its position", "[plugin][options]") {
+    const auto parsed = [](const char* toml) {
+        return check(conductor::config::parse_toml(toml, "c.toml")->entries);
+    };
+    ::setenv("CONDUCTOR_TEST_TOKEN", "from-environment", 1);
+    const auto good =
+        parsed("min = 2\nshare = 1.5\nstrict = true\nmode = 's'\ntoken = { env = 'CONDUCTOR_TEST_TOKEN' }");
+    REQUIRE(good);
+    CHECK(integer(*good, "min") == 2);
+    CHECK(good->secrets == std::vector<std::string>{"from-environment"});
+
+    const auto bad = parsed("mni = 1\nmin_free = '50 gigs'\nmin = { b = 1 }\npaths = [[1]]\nmode = 1979-05-27");
+    REQUIRE_FALSE(bad);
+    const auto errors = bad.error();
+    REQUIRE(errors.size() == 5);
+    CHECK(errors[0].starts_with("c.toml:1:1: health \"data-disk\": unknown option \"mni\"; did you mean"));
+    CHECK(errors[1].starts_with("c.toml:2:12: health \"data-disk\": min_free: \"50 gigs\" is not"));
+    for (std::size_t i = 2; i < 5; ++i) CHECK(errors[i].ends_with("is not a valid option value"));
+}
+
+TEST_CASE("durations have Go's syntax, and sizes need a binary unit", "[plugin][options]") {
+    const auto value = [](const char* key, const char* text) {
+        const auto checked = check({raw(key, text)});
+        return checked ? integer(*checked, key) : -1;
+    };
+    CHECK(value("time_limit", "1m30s") == 90'000'000'000);
+    CHECK(value("time_limit", "1.5s") == 1'500'000'000);
+    CHECK(value("time_limit", "0") == 0);
+    for (const auto* bad : {"", "5", "s", "5 s", "5x", "1e3s", "999999999h"})
+        CHECK(value("time_limit", bad) == -1);
+    CHECK(value("min_free", "4096 B") == 4096);
+    CHECK(value("min_free", "2TiB") == 2'199'023'255'552);
+    for (const auto* bad : {"", "50", "50 gigs", "50GB", "-1KiB", "9999999999TiB"})
+        CHECK(value("min_free", bad) == -1);
 }
 
 TEST_CASE("how often and how long a plugin runs is its wish within bounds, or the host's choice",

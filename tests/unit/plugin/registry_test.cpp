@@ -192,7 +192,7 @@ TEST_CASE("a library that is replaced on the disk while it is mapped works on, a
     REQUIRE(world.open(instance));
 
     fs::rename(installation.install(installation.bundled(), "memory"), file);  // quite another library
-    CHECK(world.judge(instance).verdict == CheckOutcome::healthy);
+    CHECK(world.judge(instance).status == CheckStatus::healthy);
     CHECK_FALSE(registry.admit(request("org.example.second")));
     fs::rename(installation.install(installation.bundled(), "sample"), file);
     const auto after = registry.admit(request("org.example.second"));

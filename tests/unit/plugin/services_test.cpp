@@ -255,7 +255,7 @@ TEST_CASE("a call of the plugin's own thread has no deadline and is cancelled by
 TEST_CASE("a chatty plugin floods neither log nor metrics", "[plugin][services]") {
     World world;
     const auto instance = world.sample("chatter");
-    CHECK(world.judge(*instance).verdict == CheckOutcome::healthy);
+    CHECK(world.judge(*instance).status == CheckStatus::healthy);
     world.close(*instance);
     CHECK(world.log->lines.size() == 50);
     CHECK(world.log->lines[0].instance == "test");
@@ -305,7 +305,7 @@ TEST_CASE("a plugin asks through the host and reads the answer with its selector
     };
     const auto instance = world.sample("ask");
     const auto finding = world.judge(*instance);
-    CHECK(finding.verdict == CheckOutcome::unhealthy);
+    CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.detail == "not now");
     CHECK(world.http->asked.front() == R"({"jsonrpc":"2.0","id":1,"method":"some_method","params":[1]})");
     world.close(*instance);

@@ -3,8 +3,6 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "core/plugin/units.hpp"
-
 using namespace conductor::plugin;
 
 namespace {
@@ -82,24 +80,4 @@ TEST_CASE("a near name is offered as a question", "[plugin][text]") {
     const std::vector<std::string> names{"path", "min_free"};
     CHECK(did_you_mean("minfree", names) == " did you mean \"min_free\"?");
     CHECK(did_you_mean("colour", names).empty());
-}
-
-TEST_CASE("durations are read as Go writes them", "[plugin][units]") {
-    CHECK(duration_ns("5s") == 5'000'000'000);
-    CHECK(duration_ns("1h30m") == 5'400'000'000'000);
-    CHECK(duration_ns("1.5s") == 1'500'000'000);
-    CHECK(duration_ns("300ms") == 300'000'000);
-    CHECK(duration_ns("-2m") == -120'000'000'000);
-    CHECK(duration_ns("0") == 0);
-    CHECK(duration_ns("2562047h47m16.854775807s") == INT64_MAX);
-    for (const auto* bad : {"", "5", "s", "5 s", "5x", "1e3s", "999999999h"})
-        CHECK(duration_ns(bad) == std::nullopt);
-}
-
-TEST_CASE("sizes carry a binary unit", "[plugin][units]") {
-    CHECK(size_bytes("50GiB") == 53'687'091'200);
-    CHECK(size_bytes("4096 B") == 4096);
-    CHECK(size_bytes("2TiB") == 2'199'023'255'552);
-    for (const auto* bad : {"", "50", "50 gigs", "50GB", "-1KiB", "9999999999TiB"})
-        CHECK(size_bytes(bad) == std::nullopt);
 }

@@ -36,6 +36,15 @@ namespace conductor::plugin::test {
 
 namespace fs = std::filesystem;
 using namespace std::chrono_literals;
+using config::TomlEntry;
+using control::CheckStatus;
+using control::FaultClass;
+using control::Finding;
+
+/// True if the check itself failed, as opposed to returning the verdict "unknown".
+inline bool probe_failed(const Finding& finding) {
+    return finding.status == CheckStatus::unknown && finding.reason.empty();
+}
 
 inline fs::path library(const std::string& name) {
     return fs::path{CONDUCTOR_TEST_PLUGINS} / (name + ".so");
@@ -159,8 +168,19 @@ private:
     fs::path path_;
 };
 
-inline RawOption raw(const std::string& key, std::string value) {
-    return {key, {}, false, {{std::move(value), {}}}};
+/// An option as it would come from the configuration file.
+inline TomlEntry raw(const std::string& key, decltype(config::TomlNode::content) value) {
+    return {key, {}, {{}, std::move(value)}};
+}
+template <class T>
+TomlEntry raw_list(const std::string& key, const std::vector<T>& values) {
+    config::TomlArray list;
+    for (const auto& value : values) list.push_back({{}, value});
+    return raw(key, std::move(list));
+}
+/// `source` is `file` or `env`.
+inline config::TomlTable secret_from(const std::string& source, const std::string& name) {
+    return {{raw(source, name)}};
 }
 
 /// The ports of one daemon, and its core thread.
@@ -186,7 +206,7 @@ struct World {
     }
 
     std::unique_ptr<Instance> make(const std::string& file, const std::string& id,
-                                   std::vector<RawOption> options, WorkerLimits limits = {}) {
+                                   std::vector<TomlEntry> options, WorkerLimits limits = {}) {
         const auto admitted = admit(file, id);
         auto values =
             check_options("health \"test\"", {}, *admitted.descriptor, options, {"node", "execution"});
@@ -207,7 +227,7 @@ struct World {
         REQUIRE(core.run_until([&] { return closed; }));
     }
     /// An open sample check in that mode.
-    std::unique_ptr<Instance> sample(const std::string& mode, std::vector<RawOption> more = {},
+    std::unique_ptr<Instance> sample(const std::string& mode, std::vector<TomlEntry> more = {},
                                      WorkerLimits limits = {}) {
         more.push_back(raw("mode", mode));
         auto instance = make("sample", "org.example.sample", std::move(more), limits);
@@ -215,11 +235,16 @@ struct World {
         if (!opened) FAIL(opened.error().text);
         return instance;
     }
+    /// Empty if the check was skipped.
+    std::optional<Finding> try_judge(Instance& instance, std::chrono::nanoseconds limit) {
+        std::vector<std::optional<Finding>> got;
+        HealthCheck{instance}.judge(limit,
+                                    [&](std::optional<Finding> finding) { got.push_back(std::move(finding)); });
+        REQUIRE(core.run_until([&] { return !got.empty(); }));
+        return got.front();
+    }
     Finding judge(Instance& instance, std::chrono::nanoseconds limit = 5s) {
-        std::optional<Finding> got;
-        HealthCheck{instance}.judge(limit, [&](Finding finding) { got = std::move(finding); });
-        REQUIRE(core.run_until([&] { return got.has_value(); }));
-        return *got;
+        return try_judge(instance, limit).value();
     }
 };
 

@@ -13,7 +13,7 @@ public:
     Nodes nodes{world};
     std::unique_ptr<Instance> instance;
 
-    Driving(const std::string& library, const std::string& id, std::vector<RawOption> options)
+    Driving(const std::string& library, const std::string& id, std::vector<TomlEntry> options)
         : instance{world.make(library, id, std::move(options))} {
         REQUIRE(world.open(*instance));
     }
@@ -31,11 +31,13 @@ public:
         REQUIRE(world.core.run_until([&] { return got.has_value(); }));
         return *got;
     }
-    Got<Change> start(std::optional<BlockHash> head) {
-        return wait<Change>([&](auto& driver, auto done) { driver.start(head, 5s, std::move(done)); });
+    Got<conductor::control::Done> start(std::optional<BlockHash> head) {
+        return wait<conductor::control::Done>(
+            [&](auto& driver, auto done) { driver.start(head, 5s, std::move(done)); });
     }
-    Got<Stopped> stop() {
-        return wait<Stopped>([](auto& driver, auto done) { driver.stop(5s, std::move(done)); });
+    Got<conductor::control::Done> stop() {
+        return wait<conductor::control::Done>(
+            [](auto& driver, auto done) { driver.stop(5s, std::move(done)); });
     }
     Got<bool> active() {
         return wait<bool>([](auto& driver, auto done) { driver.active(5s, std::move(done)); });
@@ -50,8 +52,8 @@ public:
         return wait<Block>(
             [&](auto& driver, auto done) { driver.block_at(BlockNumber{number}, 5s, std::move(done)); });
     }
-    Got<Change> post(const std::string& envelope) {
-        return wait<Change>(
+    Got<conductor::control::Done> post(const std::string& envelope) {
+        return wait<conductor::control::Done>(
             [&](auto& driver, auto done) { driver.post_payload(envelope, 5s, std::move(done)); });
     }
     Got<std::string> payload_at(std::uint64_t number) {

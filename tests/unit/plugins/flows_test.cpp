@@ -113,7 +113,7 @@ private:
         if (story.front().method == "admin_conductorEnabled") settings.active = ctl::Active::unknown;
         return settings;
     }
-    std::unique_ptr<Instance> health(const std::string& id, std::vector<conductor::plugin::RawOption> options) {
+    std::unique_ptr<Instance> health(const std::string& id, std::vector<conductor::config::TomlEntry> options) {
         auto check = driving_.world.make("health-op-node", id, std::move(options));
         REQUIRE(driving_.world.open(*check));
         return check;

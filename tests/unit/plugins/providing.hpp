@@ -8,7 +8,7 @@ namespace conductor::plugin::test {
 
 class Providing {
 public:
-    Providing(const std::string& library, const std::string& id, std::vector<RawOption> options = {})
+    Providing(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
         : instance_{world_.make(library, id, std::move(options))} {
         REQUIRE(world_.open(*instance_));
     }

@@ -16,7 +16,7 @@ inline TransferMember voter(const std::string& id) {
 
 class Strategy {
 public:
-    Strategy(const std::string& library, const std::string& id, std::vector<RawOption> options = {})
+    Strategy(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
         : instance_{world_.make(library, id, std::move(options))} {
         REQUIRE(world_.open(*instance_));
     }

@@ -1,5 +1,5 @@
 // A real check through the port of the control loop, and how its configuration becomes a plan.
-#include "core/daemon/plugins/health_port.hpp"
+#include "core/daemon/plugins/check_plan.hpp"
 
 #include "core/control/status_provider.hpp"
 #include "tests/unit/daemon/rig.hpp"
@@ -15,7 +15,7 @@ public:
     Checked() { REQUIRE(world_.open(*instance_)); }
     ~Checked() { world_.close(*instance_); }
     std::optional<control::Finding> judge(Duration limit = 5s) {
-        HealthPort port{*instance_};
+        plugin::HealthCheck port{*instance_};
         std::vector<std::optional<control::Finding>> got;
         port.judge(limit, [&](std::optional<control::Finding> found) { got.push_back(std::move(found)); });
         REQUIRE(world_.core.run_until([&] { return !got.empty(); }));

@@ -31,7 +31,7 @@ public:
         bool open = false;
         seat_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
         REQUIRE(until([&] { return open; }));
-        port_ = std::make_unique<HealthPort>(*seat_);
+        port_ = std::make_unique<plugin::HealthCheck>(*seat_);
     }
     ~Table() {
         std::size_t closed = 0;
@@ -43,9 +43,9 @@ public:
     Table& operator=(const Table&) = delete;
 
     plugin::OptionValues options(const std::string& mode) {
-        std::vector<plugin::RawOption> raw{{"mode", {}, false, {{mode, {}}}}};
+        std::vector raw{plugin::test::raw("mode", mode)};
         if (admitted_.descriptor->option("release") != nullptr)
-            raw.push_back({"release", {}, false, {{release.string(), {}}}});
+            raw.push_back(plugin::test::raw("release", release.string()));
         auto values = plugin::check_options("health \"x\"", {}, *admitted_.descriptor, raw, {"node"});
         REQUIRE(values);
         return *values;
@@ -105,7 +105,7 @@ private:
     plugin::WorkerLimits limits_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;
     std::unique_ptr<plugin::Instance> seat_;
-    std::unique_ptr<HealthPort> port_;
+    std::unique_ptr<plugin::HealthCheck> port_;
 };
 
 constexpr const char* sample = "org.example.sample";
@@ -144,7 +144,7 @@ TEST_CASE("a single one that can be made neither new nor old is a fault from the
 TEST_CASE("a call in flight ends with the old one, whose answer counts", "[daemon][reload]") {
     Table table{sample, "late"};
     std::optional<control::Finding> slow;
-    HealthPort port{table.slot()};
+    plugin::HealthCheck port{table.slot()};
     port.judge(5s, [&](std::optional<control::Finding> found) { slow = std::move(found); });
     CHECK(table.rebuild("late", "unhealthy").empty());
     REQUIRE(table.until([&] { return slow.has_value(); }));
@@ -174,7 +174,7 @@ TEST_CASE("an instance out of service stays so until a restart", "[daemon][reloa
 
 TEST_CASE("a check that is held does not look", "[daemon][health][reload]") {
     Table table{sample, "unhealthy"};
-    HealthPort port{table.slot()};
+    plugin::HealthCheck port{table.slot()};
     port.hold(true);
     bool skipped = false;
     port.judge(5s, [&](const auto& found) { skipped = !found.has_value(); });

@@ -39,9 +39,9 @@ std::vector<std::string> ids(const std::vector<PluginRequest>& requests) {
 
 /// The value of an option as the file would have it; empty: not said.
 std::string said(const PluginRequest& request, const std::string& key) {
-    for (const auto& option : request.options) {
+    for (const auto& option : request.instance.options.entries) {
         if (option.key != key) continue;
-        const auto& value = option.values.front().value;
+        const auto& value = option.node.content;
         if (const auto* number = std::get_if<std::int64_t>(&value)) return std::to_string(*number);
         if (const auto* flag = std::get_if<bool>(&value)) return *flag ? "true" : "false";
         return std::get<std::string>(value);

@@ -1,4 +1,4 @@
-#include "core/daemon/plugins/health_port.hpp"
+#include "core/daemon/plugins/check_plan.hpp"
 
 #include <algorithm>
 #include <limits>
@@ -9,16 +9,6 @@ namespace conductor::daemon {
 namespace {
 
 constexpr int intervals_a_verdict_is_held = 3;
-
-control::Finding finding_of(plugin::Finding found) {
-    return {static_cast<control::CheckStatus>(found.verdict),
-            static_cast<control::FaultClass>(found.fault_class), std::move(found.reason),
-            std::move(found.detail), std::chrono::nanoseconds{found.since_unix_ns}};
-}
-static_assert(static_cast<int>(control::CheckStatus::degraded) == CONDUCTOR_DEGRADED);
-static_assert(static_cast<int>(control::CheckStatus::unhealthy) == CONDUCTOR_UNHEALTHY);
-static_assert(static_cast<int>(control::FaultClass::node_down) == CONDUCTOR_NODE_DOWN);
-static_assert(static_cast<int>(control::FaultClass::builder_down) == CONDUCTOR_BUILDER_DOWN);
 
 control::OnUnknown on_unknown_of(const std::optional<std::string>& word) {
     if (word == "healthy") return control::OnUnknown::healthy;
@@ -32,14 +22,6 @@ std::uint32_t times(std::uint64_t count) {
 }
 
 }  // namespace
-
-void HealthPort::judge(Duration limit, std::function<void(std::optional<control::Finding>)> done) {
-    if (held_) return done(std::nullopt);
-    check_.judge(limit, [done = std::move(done)](plugin::Finding found) {
-        if (found.skipped) return done(std::nullopt);
-        done(finding_of(std::move(found)));
-    });
-}
 
 control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& admitted,
                            const config::HealthSettings& health) {

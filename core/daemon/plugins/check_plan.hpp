@@ -1,0 +1,16 @@
+// Derives the schedule and the thresholds of a health check from its `[[health]]` table. Pure.
+#pragma once
+
+#include "core/config/settings.hpp"
+#include "core/control/health_scheduler.hpp"
+#include "core/plugin/registry.hpp"
+
+namespace conductor::daemon {
+
+/// A value from the file takes precedence over the plugin's default, which takes precedence over `health`. A
+/// bundled check reports op-conductor's error texts without a reason, so that existing alerts still match.
+[[nodiscard]] control::CheckPlan plan_of(const config::PluginInstance& instance,
+                                         const plugin::Admitted& admitted,
+                                         const config::HealthSettings& health);
+
+}  // namespace conductor::daemon
