@@ -17,6 +17,13 @@ public:
 
     explicit Kona(conductor::Host host) : Driver{host} {}
 
+    void start(const conductor_call&) override {
+        host_.log(CONDUCTOR_LOG_WARN,
+                  "kona-node starts sequencing by itself unless KONA_NODE_SEQUENCER_STOPPED=true, never asks "
+                  "for the leader, and publishes a block even if its commit failed",
+                  {{"event", "kona_limitations"}});
+    }
+
     Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) override {
         if (head) return start_without_hash(call, *head);
         if (active(call)) return Outcome::already;

@@ -21,6 +21,13 @@ struct Kona : Driving {
 
 const std::string start_call = "node admin_startSequencer -";
 
+TEST_CASE("the kona driver warns about the node's limitations at its start", "[plugins][driver-kona]") {
+    const Kona kona;
+    REQUIRE(kona.world.log->lines.size() == 1);
+    CHECK(kona.world.log->lines[0].level == LogLevel::warn);
+    CHECK_THAT(kona.world.log->lines[0].message, Catch::Contains("KONA_NODE_SEQUENCER_STOPPED=true"));
+}
+
 }  // namespace
 
 TEST_CASE("kona is started without a hash, once its engine stands on the wanted block",

@@ -1,1 +1,3 @@
-conductor_add_plugin(driver-op-node SOURCES driver_op_node.cpp admin_driver.cpp envelope.cpp LINK conductor_flags)
+conductor_add_plugin(driver-op-node
+  SOURCES driver_op_node.cpp admin_driver.cpp envelope.cpp transaction_encoding.cpp transaction_source.cpp
+  LINK conductor_flags)

@@ -1,6 +1,9 @@
 #include "plugins/driver-op-node/admin_driver.hpp"
 
+#include <charconv>
+
 #include "plugins/driver-op-node/envelope.hpp"
+#include "plugins/driver-op-node/transaction_source.hpp"
 
 namespace admin {
 
@@ -18,16 +21,6 @@ int digit(char c) {
     if (c >= 'a' && c <= 'f') return c - 'a' + 10;
     if (c >= 'A' && c <= 'F') return c - 'A' + 10;
     return -1;
-}
-
-std::string quantity(std::uint64_t number) {
-    constexpr char digits[] = "0123456789abcdef";
-    std::string out;
-    do {
-        out.insert(out.begin(), digits[number & 15]);
-        number >>= 4;
-    } while (number != 0);
-    return "0x" + out;
 }
 
 conductor_block to_block(const conductor::Json& json) {
@@ -50,6 +43,15 @@ bool names_no_method(const Answer& answer) {
 
 bool says(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
+}
+
+std::string quantity(std::uint64_t number) {
+    char digits[16];
+    return "0x" + std::string{digits, std::to_chars(digits, digits + sizeof digits, number, 16).ptr};
+}
+
+Failure failure_at(const std::string& method, const std::string& endpoint, const Failure& cause) {
+    return {cause.status, method + " at endpoint \"" + endpoint + "\": " + cause.what()};
 }
 
 std::string to_hex(const Hash& hash) {
@@ -77,9 +79,15 @@ bool parse_hash(const std::string& text, std::uint8_t* out) {
     const auto why = answer.why();
     if (answer.status != CONDUCTOR_REMOTE_ERROR) throw Failure(answer.status, why);
     if (answer.code() == method_not_found && std::string_view{method}.substr(0, 6) == "admin_")
-        throw Failure(CONDUCTOR_BAD_CONFIG, why + "; enable rpc.enable-admin on the consensus node");
+        throw Failure(
+            CONDUCTOR_BAD_CONFIG,
+            why + "; enable rpc.enable-admin on the consensus node (kona-node also needs --mode sequencer)");
     if (says(why, "sequencer is not enabled"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why + "; enable sequencer.enabled on the consensus node");
+    if (answer.http() == 403 && says(why, "invalid host"))
+        throw Failure(CONDUCTOR_BAD_CONFIG, why +
+                                                "; add the host name of the endpoint's URL to --http.vhosts of "
+                                                "op-geth (--authrpc.vhosts for the engine port)");
     if (answer.http() == 401 || answer.http() == 403)
         throw Failure(CONDUCTOR_BAD_CONFIG, why + "; check the credentials of the endpoint");
     throw Failure(CONDUCTOR_REMOTE_ERROR, why);
@@ -119,7 +127,8 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
     if (answer.ok()) return Outcome::done;
     const auto why = answer.why();
     if (answer.http() == too_large)
-        throw Failure(CONDUCTOR_REFUSED, why + "; the payload is above the node's limit of 5 MiB");
+        throw Failure(CONDUCTOR_REFUSED,
+                      why + "; the payload is above the node's limit (op-node: 5 MiB, kona-node: 10 MiB)");
     if (says(why, "payload has bad block hash") || answer.code() == invalid_params)
         throw Failure(CONDUCTOR_REFUSED, why);
     fail(answer, "admin_postUnsafePayload");
@@ -127,8 +136,9 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
 
 std::string Driver::payload_at(const conductor_call& call, std::uint64_t number) {
     const auto found = existing_block(call, number);
-    const auto hash = found.string("/hash");
-    return envelope_of(found, transactions(call, hash, found.length("/transactions")));
+    auto endpoints = host_.strings("execution_fallback");
+    endpoints.insert(endpoints.begin(), execution_);
+    return envelope_of(found, fetch_transactions(host_, call, endpoints, found));
 }
 
 Outcome Driver::start_without_hash(const conductor_call& call, const Hash& head) {
@@ -152,10 +162,12 @@ Hash Driver::told_head(const Answer& answer) {
     return told;
 }
 
-Answer Driver::block(const conductor_call& call, const std::string& which) const {
+Answer Driver::block(const conductor_call& call, const std::string& which) const try {
     auto answer = host_.call(call, execution_, "eth_getBlockByNumber", "[\"" + which + "\",false]");
     if (!answer.ok()) fail(answer, "eth_getBlockByNumber");
     return answer;
+} catch (const Failure& failure) {
+    throw failure_at("eth_getBlockByNumber", execution_, failure);
 }
 
 Answer Driver::existing_block(const conductor_call& call, std::uint64_t number) const {
@@ -166,26 +178,6 @@ Answer Driver::existing_block(const conductor_call& call, std::uint64_t number) 
         throw Failure(CONDUCTOR_REMOTE_ERROR, "asked for block " + std::to_string(number) + ", got " +
                                                   std::to_string(answer.natural("/number")));
     return answer;
-}
-
-// By the block's hash: a reorganisation in between must not mix two blocks.
-std::vector<std::string> Driver::transactions(const conductor_call& call, const std::string& block_hash,
-                                              std::uint64_t count) const {
-    constexpr const char* method{"eth_getRawTransactionByBlockHashAndIndex"};
-    std::vector<std::string> params;
-    params.reserve(count);
-    for (std::uint64_t i = 0; i < count; ++i)
-        params.push_back("[\"" + block_hash + "\",\"" + quantity(i) + "\"]");
-    std::vector<std::string> raw;
-    raw.reserve(count);
-    for (const auto& answer : host_.call_each(call, execution_, method, params)) {
-        if (!answer.ok()) fail(answer, method);
-        raw.push_back(answer.string());
-        if (raw.back().size() < 4)
-            throw Failure(CONDUCTOR_REMOTE_ERROR,
-                          "transaction " + std::to_string(raw.size() - 1) + " is empty");
-    }
-    return raw;
 }
 
 }  // namespace admin

@@ -14,12 +14,21 @@ inline constexpr std::int64_t invalid_params = -32602;
 
 [[nodiscard]] bool says(const std::string& text, std::string_view part);
 [[nodiscard]] std::string to_hex(const conductor::Hash& hash);
+/// An Ethereum quantity such as `0x1f`.
+[[nodiscard]] std::string quantity(std::uint64_t number);
+/// `cause` with the method and the endpoint in front of its text.
+[[nodiscard]] conductor::Failure failure_at(const std::string& method, const std::string& endpoint,
+                                            const conductor::Failure& cause);
 /// `0x` and 64 digits; false, and `out` as it was perhaps in part, for anything else.
 [[nodiscard]] bool parse_hash(const std::string& text, std::uint8_t* out);
 /// What the host could not do is its own status; what the node said becomes REMOTE_ERROR or BAD_CONFIG.
 [[noreturn]] void fail(const conductor::Answer& answer, const char* method);
 
-inline constexpr std::array options{conductor::consensus_node, conductor::execution_layer};
+inline constexpr std::array options{
+    conductor::consensus_node, conductor::execution_layer,
+    conductor::list_of(
+        conductor::option_endpoint("execution_fallback", nullptr,
+                                   "further endpoints from which the transactions of a block can be read"))};
 
 class Driver : public conductor::SequencerDriver {
 public:
@@ -43,14 +52,11 @@ protected:
     /// From the answer of a stop that worked; zeros where the node does not tell.
     [[nodiscard]] static conductor::Hash told_head(const conductor::Answer& answer);
 
+    conductor::Host host_;
+
 private:
     [[nodiscard]] conductor::Answer block(const conductor_call& call, const std::string& which) const;
     [[nodiscard]] conductor::Answer existing_block(const conductor_call& call, std::uint64_t number) const;
-    [[nodiscard]] std::vector<std::string> transactions(const conductor_call& call,
-                                                        const std::string& block_hash,
-                                                        std::uint64_t count) const;
-
-    conductor::Host host_;
     std::string node_;
     std::string execution_;
 };

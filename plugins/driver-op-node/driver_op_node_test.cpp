@@ -85,7 +85,8 @@ TEST_CASE("what an operator must mend is said as such", "[plugins][driver-op-nod
     no_admin.nodes.says("admin_startSequencer", recorded("okx", "admin_foo"));
     no_admin.nodes.says("admin_sequencerActive", recorded("okx", "admin_foo"));
     CHECK(refused(no_admin.start(filled(1))).status == CONDUCTOR_BAD_CONFIG);
-    CHECK(refused(no_admin.active()).text.ends_with("enable rpc.enable-admin on the consensus node"));
+    CHECK_THAT(refused(no_admin.active()).text,
+               Catch::Contains("enable rpc.enable-admin") && Catch::Contains("--mode sequencer"));
 
     Driven not_enabled;
     not_enabled.nodes.error("admin_stopSequencer", -32000, "sequencer is not enabled");
@@ -95,6 +96,13 @@ TEST_CASE("what an operator must mend is said as such", "[plugins][driver-op-nod
     locked.nodes.says("admin_sequencerActive", HttpReply{401, "missing token"});
     CHECK(refused(locked.active()).status == CONDUCTOR_BAD_CONFIG);
     CHECK(refused(locked.start(std::nullopt)).status == CONDUCTOR_BAD_CONFIG);
+    CHECK_THAT(refused(locked.active()).text, Catch::Contains("credentials"));
+
+    Driven vhosts;
+    vhosts.nodes.says("eth_getBlockByNumber", HttpReply{403, "invalid host specified\n"});
+    CHECK_THAT(refused(vhosts.unsafe_head()).text,
+               Catch::StartsWith("eth_getBlockByNumber at endpoint \"execution\": HTTP status 403") &&
+                   Catch::Contains("--http.vhosts") && !Catch::Contains("credentials"));
 }
 
 TEST_CASE("a node that nobody answers for is unreachable, a late one timed out", "[plugins][driver-op-node]") {
@@ -321,17 +329,17 @@ TEST_CASE("an error of one call of a batch is the error of the payload, and a ba
     Full driven{3};
     driven.nodes.batch_says({200, R"([{"id":2,"result":"0x7e1000"},{"id":3,"error":{"code":-32000,)"
                                   R"("message":"missing trie node"}},{"id":4,"result":"0x7e1002"}])"});
-    CHECK(refused(driven.payload_at(1)).text == "missing trie node");
-    CHECK(driven.nodes.asked().size() == 2);
+    CHECK_THAT(refused(driven.payload_at(1)).text, Catch::Contains("missing trie node"));
+    CHECK(driven.nodes.asked().size() == 3);
+    CHECK(driven.nodes.asked().back() == R"(execution eth_getBlockByNumber ["0x1",true])");
 
-    const auto kind = GENERATE(HttpError::Kind::timed_out, HttpError::Kind::unreachable);
     Driven late;
     late.nodes.says(
         "eth_getBlockByNumber",
         HttpReply{200, R"({"result":{"number":"0x1","hash":"0x11","transactions":["0x1","0x2"]}})"});
-    late.nodes.fails(raw_transaction, {kind, "no answer"});
-    CHECK(refused(late.payload_at(1)).text == "no answer");
-    CHECK(late.nodes.asked().size() == 1);
+    late.nodes.fails(raw_transaction, {HttpError::Kind::timed_out, "no answer"});
+    CHECK_THAT(refused(late.payload_at(1)).text, Catch::Contains("no answer"));
+    CHECK(late.nodes.asked().size() == 2);  // the header and the full block
 }
 
 TEST_CASE("half a payload is none", "[plugins][driver-op-node]") {
@@ -342,5 +350,10 @@ TEST_CASE("half a payload is none", "[plugins][driver-op-node]") {
     driven.nodes.fails("eth_getRawTransactionByBlockHashAndIndex", {HttpError::Kind::timed_out, "late"});
     CHECK(refused(driven.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(refused(driven.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(refused(driven.payload_at(1)).status == CONDUCTOR_TIMED_OUT);
+    CHECK_THAT(refused(driven.payload_at(1)).text, Catch::Contains("\"execution\": late; "));
+}
+
+TEST_CASE("the head is read from a block with 100,000 transactions", "[plugins][driver-op-node]") {
+    Full driven{100'000};
+    CHECK(driven.unsafe_head()->number == BlockNumber{1});
 }

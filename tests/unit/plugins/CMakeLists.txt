@@ -2,7 +2,7 @@
 # its plugin.
 set(plugins ${PROJECT_SOURCE_DIR}/plugins)
 file(GLOB tests CONFIGURE_DEPENDS ${plugins}/*/*_test.cpp)
-conductor_test(plugins SOURCES ${tests} flows_test.cpp
-  LINK conductor_plugin conductor_control conductor_test_recordings)
+conductor_test(plugins SOURCES ${tests} flows_test.cpp ${PROJECT_SOURCE_DIR}/tests/unit/http/peer.cpp
+  LINK conductor_plugin conductor_plugin_http conductor_payload conductor_control conductor_test_recordings)
 target_compile_definitions(test_plugins PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCTOR_PLUGIN_OUTPUT_DIRECTORY}")
 add_dependencies(test_plugins ${CONDUCTOR_BUNDLED_PLUGINS})

@@ -256,10 +256,10 @@ private:
                 service->json(host_, &call, text(endpoint), asks.data(),
                               static_cast<std::uint32_t>(asks.size()), {&taker, &take_answer}, into(error));
             if (status >= 0) continue;
-            // Nobody there, or no time: asking one by one would find the same. Everything else is the batch's
-            // fault.
-            if (status == CONDUCTOR_UNREACHABLE || status == CONDUCTOR_TIMED_OUT ||
-                status == CONDUCTOR_CANCELLED || status == CONDUCTOR_BAD_CONFIG)
+            // Single requests would fail in the same way after these errors. UNREACHABLE is not one of them:
+            // rollup-boost closes the connection when it receives a batch.
+            if (status == CONDUCTOR_TIMED_OUT || status == CONDUCTOR_CANCELLED ||
+                status == CONDUCTOR_BAD_CONFIG)
                 got[first] = Answer{json(error), status};
             break;
         }
