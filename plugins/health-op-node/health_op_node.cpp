@@ -2,6 +2,7 @@
 // reachable and how old are its heads, and how many peers has it. Two ids, so that the configuration may put
 // another check between. Texts and keys of the log lines are op-conductor's: operators alert on them.
 #include <conductor/cpp/health_check.hpp>
+#include <optional>
 
 namespace {
 
@@ -17,6 +18,16 @@ struct Head {
 
 Head read_head(const conductor::Json& status, const std::string& which) {
     return {status.natural("/" + which + "/number"), status.natural("/" + which + "/timestamp")};
+}
+
+// A node reports an all-zero head before it is initialised, and briefly after a leadership transfer. The
+// genesis block also has number 0, but it has a hash.
+bool is_empty(const conductor::Json& status, const std::string& which) {
+    const auto head = read_head(status, which);
+    if (head.number != 0) return false;
+    const auto hash = "/" + which + "/hash";
+    if (status.kind(hash) != CONDUCTOR_JSON_STRING) return head.timestamp_s == 0;
+    return status.string(hash).find_first_not_of("0x") == std::string::npos;
 }
 
 // Unsigned whole seconds, as in Go: a head of the future has age 0.
@@ -42,8 +53,11 @@ public:
             "unsafe_interval", nullptr, 0, longest_ns, "unhealthy when the unsafe head is older"))),
         conductor::live(conductor::option_bool("safe_enabled", "false", "judge the safe head too")),
         conductor::live(conductor::option_duration("safe_interval", "20m", 0, longest_ns,
-                                                   "unhealthy when the safe head is older"))};
-    static constexpr std::array<const char*, 4> reasons{"node.down", "unsafe.old", "safe.old", nullptr};
+                                                   "unhealthy when the safe head is older")),
+        conductor::option_duration("empty_head_timeout", "5s", 0, longest_ns,
+                                   "how long the last result stays while the node reports an empty head")};
+    static constexpr std::array<const char*, 5> reasons{"node.down", "unsafe.old", "safe.old", "head.empty",
+                                                        nullptr};
     static constexpr std::array metrics{conductor::gauge("unsafe_head_number", "Number of the unsafe head"),
                                         conductor::gauge("unsafe_head_age_seconds", "Age of the unsafe head"),
                                         conductor::gauge("safe_head_age_seconds", "Age of the safe head")};
@@ -53,14 +67,25 @@ public:
           node_{host.string("node")},
           unsafe_interval_ns_{host.integer("unsafe_interval")},
           safe_interval_ns_{host.integer("safe_interval")},
+          empty_timeout_ns_{host.natural("empty_head_timeout")},
           judges_safe_{host.boolean("safe_enabled")} {}
 
     Finding judge(const conductor_call& call) override {
+        last_ = check(call);
+        return last_;
+    }
+
+private:
+    Finding check(const conductor_call& call) {
         const auto answer = host_.call(call, node_, "optimism_syncStatus");
         if (!answer.ok()) {
             host_.log(CONDUCTOR_LOG_ERROR, "health monitor failed to get sync status", {{"err", answer.why()}});
             return Finding::unhealthy("node.down", answer.why(), CONDUCTOR_NODE_DOWN);
         }
+        if (is_empty(answer, "unsafe_l2")) return empty_head("unsafe_l2");
+        const bool safe_empty = judges_safe_ && is_empty(answer, "safe_l2");
+        if (!safe_empty) empty_since_ns_.reset();
+
         const auto now_s = static_cast<std::uint64_t>(host_.unix_ns() / second_ns);
         const auto unsafe = read_head(answer, "unsafe_l2");
         const auto unsafe_age = age_s(unsafe, now_s);
@@ -76,6 +101,7 @@ public:
             return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_);
         }
         if (!judges_safe_) return Finding::healthy();
+        if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
         const auto safe_age = age_s(safe, now_s);
@@ -89,7 +115,15 @@ public:
         return stale("safe.old", "safe head", safe, safe_age, safe_interval_ns_);
     }
 
-private:
+    Finding empty_head(const std::string& which) {
+        const auto now = host_.monotonic_ns();
+        if (!empty_since_ns_) empty_since_ns_ = now;
+        if (now - *empty_since_ns_ < empty_timeout_ns_) return last_;
+        host_.log(CONDUCTOR_LOG_ERROR, "node keeps reporting an empty head",
+                  {{"head", which}, {"event", "head_empty"}});
+        return Finding::unhealthy("head.empty", which + " of optimism_syncStatus is empty", CONDUCTOR_STALE);
+    }
+
     static Finding stale(const char* reason, const std::string& what, const Head& head, std::uint64_t age,
                          std::int64_t interval_ns) {
         auto finding =
@@ -107,7 +141,10 @@ private:
     std::string node_;
     std::int64_t unsafe_interval_ns_;
     std::int64_t safe_interval_ns_;
+    std::uint64_t empty_timeout_ns_;
     bool judges_safe_;
+    std::optional<std::uint64_t> empty_since_ns_;
+    Finding last_{Finding::unknown("head.empty", "the node has not reported a head yet")};
 };
 
 /// Unhealthy when op-node has fewer than `min` connected peers, or does not answer.

@@ -87,13 +87,38 @@ TEST_CASE("the safe head is judged only where the configuration says so", "[plug
     CHECK(patient.at(patient.unsafe_s).status == CheckStatus::healthy);
 }
 
-TEST_CASE("an unsafe head that was never set is old", "[plugins][health-op-node]") {
-    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
-    check.nodes.result("optimism_syncStatus",
-                       R"({"unsafe_l2":{"number":0,"timestamp":0},"safe_l2":{"number":0,"timestamp":0}})");
+TEST_CASE("an empty head keeps the last result for 5 s and is stale afterwards", "[plugins][health-op-node]") {
+    const std::string young = R"({"number":7,"timestamp":1700000000})";
+    const std::string empty = GENERATE(R"({"number":0,"timestamp":0,"hash":"0x)" + std::string(64, '0') + "\"}",
+                                       R"({"number":0,"timestamp":0})");
+    const bool only_safe = GENERATE(false, true);
+    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s"), raw("safe_enabled", only_safe)}};
+    for (const auto* head : {&empty, &young, &empty, &empty, &young, &empty})
+        check.nodes.result(
+            "optimism_syncStatus",
+            conductor::json::Object{}.raw("unsafe_l2", only_safe ? young : *head).raw("safe_l2", *head).text());
+
+    CHECK(check.judge().status == CheckStatus::unknown);
+    for (int i = 0; i < 6; ++i) {  // each valid head restarts the 5 s
+        CHECK(check.judge().status == CheckStatus::healthy);
+        check.world.clock->monotonic += 4 * second;
+    }
+    CHECK(check.world.log->lines.empty());
+    CHECK(check.world.metrics->gauges.at("unsafe_head_number/") == 7);
+
     const auto finding = check.judge();
+    CHECK(finding.status == CheckStatus::unhealthy);
+    CHECK(finding.reason == "head.empty");
     CHECK(finding.fault == FaultClass::stale);
     CHECK(finding.since_unix.count() == 0);
+}
+
+TEST_CASE("an old genesis block is stale, and an empty head does not make it healthy",
+          "[plugins][health-op-node]") {
+    Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
+    check.nodes.result("optimism_syncStatus", R"({"unsafe_l2":{"number":0,"timestamp":0,"hash":"0x01"}})");
+    check.nodes.result("optimism_syncStatus", R"({"unsafe_l2":{"number":0,"timestamp":0,"hash":"0x00"}})");
+    for (int i = 0; i < 2; ++i) CHECK(check.judge().reason == "unsafe.old");
 }
 
 TEST_CASE("a node that does not answer, or answers with an error, is down", "[plugins][health-op-node]") {
