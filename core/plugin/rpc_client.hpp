@@ -16,8 +16,10 @@
 
 namespace conductor::plugin {
 
-inline constexpr std::size_t rpc_answer_bound = 4 * 1024 * 1024;
-inline constexpr std::size_t driver_answer_bound = 64 * 1024 * 1024;
+/// Enough for a block with 240,000 transaction hashes.
+inline constexpr std::size_t rpc_answer_bound = std::size_t{16} << 20U;
+/// A block with full transactions can be six times as large in JSON as in binary form.
+inline constexpr std::size_t driver_answer_bound = std::size_t{128} << 20U;
 
 struct RpcReply {
     conductor_status status{CONDUCTOR_OK};

@@ -10,8 +10,8 @@ namespace conductor::daemon {
 
 namespace {
 
-// A block without its transactions is a few KiB.
-constexpr std::size_t answer_limit = std::size_t{1} << 20U;
+// The response has 69 bytes for each transaction hash, so this is enough for 970,000 transactions.
+constexpr std::size_t answer_limit = std::size_t{64} << 20U;
 
 }  // namespace
 

@@ -2,9 +2,11 @@
 #include <catch2/catch.hpp>
 #include <optional>
 
+#include "core/base/json_write.hpp"
 #include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/node/execution_head.hpp"
 #include "core/daemon/part_options.hpp"
+#include "core/runtime/logging.hpp"
 #include "tests/unit/http/tls_server.hpp"
 
 using namespace conductor;
@@ -56,8 +58,11 @@ TEST_CASE("the authority of a node's endpoint counts for the proxy too, by defau
     CHECK(proxied_nodes(nodes.settings)->execution.trust != nullptr);
 }
 
-TEST_CASE("an execution layer behind TLS says its newest block", "[daemon][tls]") {
-    TlsNodes nodes{R"({"number":"0x7","hash":"0x)" + std::string(64, '1') + "\"}"};
+TEST_CASE("the head is read over TLS, also from a block with 100,000 transactions", "[daemon][tls]") {
+    const auto hash = "0x" + std::string(64, '1');
+    const std::vector<std::string> transactions(GENERATE(0U, 100'000U), hash);
+    TlsNodes nodes{
+        json::Object{}.add("number", "0x7").add("hash", hash).add("transactions", transactions).text()};
     ExecutionHead head{nodes.core, execution_node(nodes.settings), 5s};
     std::optional<peer_status::Head> told;
     head.ask([&](const auto& newest) { told = newest; });
