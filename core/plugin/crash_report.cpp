@@ -1,10 +1,13 @@
 #include "core/plugin/crash_report.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <charconv>
+#include <climits>
 #include <cstdint>
 #include <cstring>
 #include <ctime>
@@ -12,15 +15,21 @@
 namespace conductor::plugin {
 namespace {
 
-// Below the usual limit of 1024, far above what a few members, nodes and clients need.
-constexpr int high_place = 900;
+// Below the usual limit of 1024 descriptors, and far above the number that the daemon uses.
+constexpr int high_descriptor = 900;
 
-int mark_fd = -1;
 int line_fd = STDERR_FILENO;
+char mark_path[PATH_MAX];  // absolute; empty if crashes are not counted
 
-int moved_up(int fd) {
-    const int high = ::fcntl(fd, F_DUPFD_CLOEXEC, high_place);
-    return high < 0 ? fd : high;
+/// Creates the file and its directories if needed. Async-signal-safe.
+int open_mark_file() noexcept {
+    char directory[PATH_MAX] = {};
+    for (std::size_t i = 0; mark_path[i] != '\0'; ++i) {
+        if (i > 0 && mark_path[i] == '/') ::mkdir(directory, 0755);
+        directory[i] = mark_path[i];
+    }
+    ::close(STDIN_FILENO);  // frees a descriptor in case the plugin has leaked all others
+    return ::open(mark_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
 // No allocation, no lock, no stdio.
@@ -35,12 +44,7 @@ struct Line {
     }
     void add_number(std::uint64_t number) noexcept {
         char digits[20];
-        std::size_t at = sizeof digits;
-        do {
-            digits[--at] = static_cast<char>('0' + number % 10);
-            number /= 10;
-        } while (number != 0);
-        add({digits + at, sizeof digits - at});
+        add({digits, std::to_chars(digits, digits + sizeof digits, number).ptr});
     }
     void write_to(int fd) const noexcept { [[maybe_unused]] const auto written = ::write(fd, text, size); }
 };
@@ -48,13 +52,16 @@ struct Line {
 }  // namespace
 
 Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_file) {
-    if (line_fd == STDERR_FILENO) line_fd = moved_up(STDERR_FILENO);
+    if (line_fd == STDERR_FILENO)
+        line_fd = std::max(STDERR_FILENO, ::fcntl(STDERR_FILENO, F_DUPFD_CLOEXEC, high_descriptor));
     if (mark_file.empty()) return {};
-    const int fd = ::open(mark_file.c_str(), O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
-    if (fd < 0) return ErrorText{mark_file.string() + ": " + std::strerror(errno)};
-    if (mark_fd >= 0) ::close(mark_fd);
-    mark_fd = moved_up(fd);
-    if (mark_fd != fd) ::close(fd);
+    std::error_code ignored;
+    const auto file = std::filesystem::absolute(mark_file, ignored);
+    // The file, or else the nearest directory that exists, must be writable.
+    for (auto path = file; ::access(path.c_str(), W_OK) != 0; path = path.parent_path())
+        if (errno != ENOENT || !path.has_relative_path())
+            return ErrorText{mark_file.string() + ": " + std::strerror(errno)};
+    mark_path[file.native().copy(mark_path, sizeof mark_path - 1)] = '\0';
     return {};
 }
 
@@ -71,7 +78,7 @@ void write_crash_report(const CrashLabel& label, std::string_view verb, std::str
     mark.add(" ");
     mark.add(label.id());
     mark.add("\n");
-    if (mark_fd >= 0) mark.write_to(mark_fd);
+    if (mark_path[0] != '\0') mark.write_to(open_mark_file());
 
     Line line;
     line.add(label.line());

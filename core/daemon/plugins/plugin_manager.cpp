@@ -30,8 +30,6 @@ std::filesystem::path mark_file(const config::Settings& settings) {
 
 /// Without a place for the marks crashes are named, but not counted.
 void watch_for_crashes(const std::filesystem::path& marks) {
-    std::error_code ignored;
-    std::filesystem::create_directories(marks.parent_path(), ignored);
     if (plugin::install_crash_handler(marks)) return;
     logging::warn("crashes of plugins cannot be counted", {{"file", marks.string()}});
     (void)plugin::install_crash_handler({});

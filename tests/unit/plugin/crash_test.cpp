@@ -87,7 +87,7 @@ TEST_CASE("the last line of a daemon that a constructor brought down names the l
 
 TEST_CASE("a crash in a call names the instance and the call, and leaves a mark", "[plugin][crash]") {
     const TemporaryDirectory directory;
-    const auto mark = directory.path() / "crashes";
+    const auto mark = directory.path() / "new/directory/crashes";
     const auto ended = in_child([&] { judge_in_mode("abort", mark); });
     CHECK(ended.signal == SIGABRT);
     CHECK(ended.last_line.starts_with("conductord: plugin \"test\" (org.example.sample, "));
@@ -250,7 +250,7 @@ TEST_CASE("a crash outside of plugins blames none", "[plugin][crash]") {
     });
     CHECK(ended.signal == SIGABRT);
     CHECK(ended.last_line.empty());
-    CHECK(content(mark).empty());
+    CHECK_FALSE(fs::exists(mark));
 }
 
 TEST_CASE("two crashes within ten minutes leave a plugin out at the next start", "[plugin][crash]") {
@@ -266,7 +266,16 @@ TEST_CASE("two crashes within ten minutes leave a plugin out at the next start",
 }
 
 TEST_CASE("a mark file that cannot be opened is said at start", "[plugin][crash]") {
-    const auto result = install_crash_handler("/no/such/directory/crashes");
+    const TemporaryDirectory directory;
+    const auto mark = directory.write("file", "") / "crashes";
+    const auto result = install_crash_handler(mark);
     REQUIRE_FALSE(result);
-    CHECK(result.error().text == "/no/such/directory/crashes: No such file or directory");
+    CHECK(result.error().text == mark.string() + ": Not a directory");
+}
+
+TEST_CASE("without a crash, neither the mark file nor its directory is created", "[plugin][crash]") {
+    const TemporaryDirectory directory;
+    const auto ended = in_child([&] { judge_in_mode("healthy", directory.path() / "data/crashes"); });
+    CHECK(ended.signal == 0);
+    CHECK(fs::is_empty(directory.path()));
 }
