@@ -36,7 +36,7 @@ std::string quoted(const fs::path& path) {
 }
 
 ErrorText refusal(const fs::path& path, const std::string& rule, const std::string& command) {
-    return {path.string() + ": " + rule + "; mend it with: " + command + " " + quoted(path)};
+    return {path.string() + ": " + rule + "; fix it with: " + command + " " + quoted(path)};
 }
 
 Result<struct ::stat, ErrorText> status_of(const fs::path& path) {
@@ -45,9 +45,18 @@ Result<struct ::stat, ErrorText> status_of(const fs::path& path) {
     return st;
 }
 
+/// The advice for a path that must not be changed, such as /tmp or a home directory.
+ErrorText install_elsewhere(const fs::path& directory, const std::string& problem) {
+    return {directory.string() + ": " + problem +
+            "; install the library as root in /usr/local/lib/conductord/plugins, or set plugins.trust = "
+            "\"user\" for development"};
+}
+
 Result<void, ErrorText> check_owner(const fs::path& path, const struct ::stat& st, Trust trust) {
     if (st.st_uid == 0) return {};
     if (trust == Trust::user && st.st_uid == ::geteuid()) return {};
+    if (trust == Trust::root && S_ISDIR(st.st_mode))
+        return install_elsewhere(path, "is owned by uid " + std::to_string(st.st_uid) + ", not by root");
     return refusal(path, "is owned by uid " + std::to_string(st.st_uid) + ", not by root", "chown root:root");
 }
 
@@ -57,9 +66,10 @@ Result<void, ErrorText> check_directories(fs::path directory, Trust trust) {
         if (!st) return st.error();
         if (const auto owner = check_owner(directory, *st, trust); !owner) return owner;
         const bool sticky = (st->st_mode & S_ISVTX) != 0;
-        if ((st->st_mode & (S_IWGRP | S_IWOTH)) != 0 && !(trust == Trust::user && sticky))
-            return refusal(directory, "a directory above the library that others than its owner may write to",
-                           "chmod go-w");
+        const bool shared = (st->st_mode & (S_IWGRP | S_IWOTH)) != 0;
+        const std::string problem = "a directory above the library is writable by group or others";
+        if (shared && !sticky) return refusal(directory, problem, "chmod go-w");
+        if (shared && trust == Trust::root) return install_elsewhere(directory, problem);
         if (directory == directory.root_path()) return {};
     }
 }
@@ -70,7 +80,7 @@ Result<void, ErrorText> check_file(const fs::path& file, const struct ::stat& st
     if ((st.st_mode & (S_ISUID | S_ISGID)) != 0)
         return refusal(file, "has set-uid or set-gid bits", "chmod u-s,g-s");
     if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
-        return refusal(file, "others than its owner may write to it", "chmod go-w");
+        return refusal(file, "is writable by group or others", "chmod go-w");
     return {};
 }
 
@@ -119,8 +129,9 @@ Result<void, ErrorText> check_trust(const fs::path& file, Trust trust) {
     if (!real) return real.error();
     const auto st = status_of(*real);
     if (!st) return st.error();
-    if (const auto good = check_file(*real, *st, trust); !good) return good;
-    return check_directories(real->parent_path(), trust);
+    // Directories first: if the library has to move, changing the file would not help.
+    if (auto good = check_directories(real->parent_path(), trust); !good) return good;
+    return check_file(*real, *st, trust);
 }
 
 Result<void, ErrorText> check_bundled(const fs::path& file, const fs::path& executable) {
@@ -141,6 +152,8 @@ Result<void, ErrorText> check_bundled(const fs::path& file, const fs::path& exec
                            "is owned by uid " + std::to_string(st->st_uid) + ", not as " + program.string(),
                            "chown --reference=" + quoted(program));
         const auto open_to = st->st_mode & (S_IWGRP | S_IWOTH);
+        if ((st->st_mode & S_ISVTX) != 0 && (open_to & ~program_st->st_mode) != 0)
+            return install_elsewhere(path, "is a shared directory");
         if ((open_to & ~program_st->st_mode) != 0)
             return refusal(path, "may be written to by more users than " + program.string(), "chmod go-w");
         return {};

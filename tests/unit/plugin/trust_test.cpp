@@ -31,10 +31,8 @@ TEST_CASE("trust in the user accepts his own files below sticky directories", "[
 TEST_CASE("trust in root alone refuses what lies below a directory for everybody", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto why = refusal(check_trust(good_library(directory), Trust::root));
-    // As root the sticky directory is in the way, as another user the owner is.
-    const bool named =
-        why.find("chmod go-w") != std::string::npos || why.find("chown root:root") != std::string::npos;
-    CHECK(named);
+    CHECK_THAT(why, Catch::Contains("/usr/local/lib/conductord/plugins") && !Catch::Contains("chmod") &&
+                        !Catch::Contains("chown"));
 }
 
 TEST_CASE("a file that others may write is refused with the command that mends it", "[plugin][trust]") {
@@ -42,7 +40,7 @@ TEST_CASE("a file that others may write is refused with the command that mends i
     const auto file = good_library(directory);
     ::chmod(file.c_str(), 0666);
     CHECK(refusal(check_trust(file, Trust::user)) ==
-          fs::canonical(file).string() + ": others than its owner may write to it; mend it with: chmod go-w '" +
+          fs::canonical(file).string() + ": is writable by group or others; fix it with: chmod go-w '" +
               fs::canonical(file).string() + "'");
 }
 
@@ -58,7 +56,7 @@ TEST_CASE("a link is no way around: what it names is judged", "[plugin][trust]")
     const auto file = good_library(directory);
     ::chmod(file.c_str(), 0646);
     fs::create_symlink(file, directory.path() / "link.so");
-    CHECK(refusal(check_trust(directory.path() / "link.so", Trust::user)).find("good.so: others than") !=
+    CHECK(refusal(check_trust(directory.path() / "link.so", Trust::user)).find("good.so: is writable") !=
           std::string::npos);
 }
 
