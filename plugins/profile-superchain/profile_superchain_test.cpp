@@ -17,10 +17,13 @@ bool has_line(const std::string& text, const std::string& line) {
 
 }  // namespace
 
-TEST_CASE("54 networks and two aliases are known, each with a profile", "[plugins][profile-superchain]") {
+TEST_CASE("55 networks and two aliases are known, each with a profile", "[plugins][profile-superchain]") {
     Provider provider;
     const auto names = provider.list();
-    CHECK(names.size() == 56);
+    CHECK(names.size() == 57);
+    CHECK(has_line(provider.resolve("sepolia-devnet-2-sepolia-devnet-2").value_or(""), "chain_id = 420130015"));
+    CHECK(has_line(provider.resolve("worldchain-mainnet").value_or(""), "karst = 1789992000"));
+    CHECK(has_line(provider.resolve("worldchain-sepolia").value_or(""), "karst = 1788868800"));
     CHECK(std::ranges::is_sorted(names));
     CHECK(std::ranges::adjacent_find(names) == names.end());
     for (const auto& name : names) {
