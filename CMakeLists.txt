@@ -1,6 +1,12 @@
 cmake_minimum_required(VERSION 3.25)
 project(conductord VERSION 0.1.0 LANGUAGES C CXX)
 
+# As a dependency of a plugin's project (FetchContent, add_subdirectory), this tree provides only the SDK.
+if(NOT PROJECT_IS_TOP_LEVEL)
+  add_subdirectory(sdk EXCLUDE_FROM_ALL)
+  return()
+endif()
+
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
@@ -23,7 +29,6 @@ endif()
 
 find_package(Boost 1.81 REQUIRED)
 find_package(leveldb REQUIRED)
-find_package(fmt REQUIRED)
 find_package(OpenSSL REQUIRED)
 find_package(ZLIB REQUIRED)
 find_package(prometheus-cpp REQUIRED CONFIG)

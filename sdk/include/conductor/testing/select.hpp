@@ -80,6 +80,7 @@ private:
             unsigned low = 0;
             if (!hex4(low)) return false;
             const bool pair = low >= 0xdc00 && low < 0xe000;
+            if (!pair) at_ -= 6;  // the second escape stands for itself
             unit = pair ? 0x10000 + ((unit - 0xd800) << 10) + (low - 0xdc00) : 0xfffd;
         }
         put(to, unit >= 0xd800 && unit < 0xe000 ? 0xfffd : unit);
