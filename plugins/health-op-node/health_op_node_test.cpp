@@ -5,7 +5,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-constexpr std::int64_t second = 1'000'000'000;
+constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 struct Check {
     World world;
@@ -34,7 +34,7 @@ struct Sync : Check {
         return options;
     }
     Finding at(std::int64_t unix_s) {
-        world.clock->unix_time = unix_s * second;
+        world.clock->unix_time = unix_s * ns_per_second;
         return judge();
     }
     std::int64_t unsafe_s{0};
@@ -64,7 +64,7 @@ TEST_CASE("an unsafe head older than the interval is stale since the interval pa
     CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.fault == FaultClass::stale);
     CHECK(finding.reason == "unsafe.old");
-    CHECK(finding.since_unix.count() == (sync.unsafe_s + 12) * second);
+    CHECK(finding.since_unix.count() == (sync.unsafe_s + 12) * ns_per_second);
     CHECK(sync.world.log->lines.back().message == "unsafe head is falling behind the unsafe interval");
     CHECK(sync.world.log->lines.back().pairs.back() == LogPair{"cur_unsafe_time_diff", "13"});
     CHECK(sync.world.metrics->gauges.at("unsafe_head_age_seconds/") == 13);
@@ -101,7 +101,7 @@ TEST_CASE("an empty head keeps the last result for 5 s and is stale afterwards",
     CHECK(check.judge().status == CheckStatus::unknown);
     for (int i = 0; i < 6; ++i) {  // each valid head restarts the 5 s
         CHECK(check.judge().status == CheckStatus::healthy);
-        check.world.clock->monotonic += 4 * second;
+        check.world.clock->monotonic += 4 * ns_per_second;
     }
     CHECK(check.world.log->lines.empty());
     CHECK(check.world.metrics->gauges.at("unsafe_head_number/") == 7);

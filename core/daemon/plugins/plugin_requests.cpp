@@ -18,6 +18,7 @@ using ProblemList = std::vector<std::string>;
 constexpr const char* sync_id = "io.conductord.op-node-sync";
 constexpr const char* peers_id = "io.conductord.op-node-peers";
 constexpr const char* driver_id = "io.conductord.op-node";
+constexpr const char* kona_id = "io.conductord.kona";
 constexpr const char* health_aware_id = "io.conductord.health-aware";
 constexpr const char* el_peers_id = "io.conductord.el-peers";
 constexpr const char* builder_id = "io.conductord.rollup-boost";
@@ -30,51 +31,56 @@ constexpr std::size_t checks_limit = 64;
 // What a plugin may need besides the exchange itself, so that the flag's time-out is that of the exchange.
 constexpr auto answer_margin = std::chrono::milliseconds{100};
 
-bool boost_enabled(const config::HealthSettings& health) {
-    return health.rollup_boost_enabled || health.rollup_boost_next_enabled;
+/// A flag that sets an option of a bundled plugin.
+struct FlagBinding {
+    std::string_view flag;
+    std::string_view plugin;
+    const char* key;
+    bool live;  ///< a reload applies it, and only the plugin needs it
+};
+
+constexpr FlagBinding flag_bindings[] = {
+    {"healthcheck.unsafe-interval", sync_id, "unsafe_interval", true},
+    {"healthcheck.safe-enabled", sync_id, "safe_enabled", true},
+    {"healthcheck.safe-interval", sync_id, "safe_interval", true},
+    {"healthcheck.timeout", sync_id, "empty_head_timeout", false},
+    {"healthcheck.min-peer-count", peers_id, "min", true},
+    {"healthcheck.execution-p2p-check-api", el_peers_id, "api", false},
+    {"healthcheck.execution-p2p-min-peer-count", el_peers_id, "min", true},
+    {"healthcheck.rollup-boost-partial-healthiness-tolerance-limit", builder_id, "tolerance_limit", true},
+    {"healthcheck.rollup-boost-partial-healthiness-tolerance-interval-seconds", builder_id,
+     "tolerance_interval", false},
+    {"sequencer.start-mode", driver_id, "start_mode", false},
+};
+
+using TomlValue = decltype(config::TomlNode::content);
+
+TomlValue toml_value(const config::Value& value) {
+    if (const auto* flag = std::get_if<bool>(&value)) return *flag;
+    if (const auto* time = std::get_if<Duration>(&value)) return go_duration(*time);
+    if (const auto* count = std::get_if<std::uint64_t>(&value))
+        return static_cast<std::int64_t>(std::min<std::uint64_t>(*count, INT64_MAX));
+    return std::get<std::string>(value);
 }
 
-std::int64_t bounded(std::uint64_t count) {
-    return static_cast<std::int64_t>(std::min<std::uint64_t>(count, INT64_MAX));
-}
-
-template <class Value>
-config::TomlEntry option(std::string key, Value value) {
-    return {std::move(key), {}, {{}, std::move(value)}};
-}
-
-/// What the flags say of a bundled plugin.
-std::vector<config::TomlEntry> flags_of(const std::string& id, const config::Settings& settings) {
-    const auto& health = settings.health;
-    if (id == sync_id)
-        return {option("unsafe_interval", go_duration(health.unsafe_interval)),
-                option("safe_enabled", health.safe_enabled),
-                option("safe_interval", go_duration(health.safe_interval))};
-    if (id == peers_id) return {option("min", bounded(health.min_peer_count))};
-    if (id == el_peers_id) {
-        std::vector<config::TomlEntry> options{option("execution", std::string{el_peers_endpoint}),
-                                               option("api", health.execution_p2p_api)};
-        // 0 is what the flag says when nobody has set it; the plugin's own default is of more use then.
-        if (health.execution_p2p_min_peers > 0)
-            options.push_back(option("min", bounded(health.execution_p2p_min_peers)));
-        return options;
+/// Adds the options that flags set and the file does not.
+void apply_flags(config::PluginInstance& instance, const config::Resolved& values) {
+    const auto set = [&instance](std::string_view id, const char* key, TomlValue value) {
+        if (id == instance.plugin && instance.options.find(key) == nullptr)
+            instance.options.entries.push_back({key, {}, {{}, std::move(value)}});
+    };
+    for (const auto& binding : flag_bindings) {
+        const auto& value = values.value(binding.flag);
+        // The minimum of execution peers is 0 if its flag is not set. The plugin's default then applies.
+        if (binding.plugin == el_peers_id && value == config::Value{std::uint64_t{0}}) continue;
+        set(binding.plugin, binding.key, toml_value(value));
     }
-    if (id == builder_id)
-        return {option("boost", std::string{builder_endpoint}),
-                option("variant", std::string{health.rollup_boost_next_enabled ? "next" : "standard"}),
-                option("tolerance_limit", bounded(health.rollup_boost_partial_limit)),
-                option("tolerance_interval", go_duration(health.rollup_boost_partial_interval))};
-    if (id == driver_id) {
-        switch (settings.control.start_mode) {
-            case config::StartMode::hash_param:
-                return {option("start_mode", std::string{"hash-param"})};
-            case config::StartMode::parameterless:
-                return {option("start_mode", std::string{"parameterless"})};
-            case config::StartMode::automatic:
-                break;
-        }
-    }
-    return {};
+    set(el_peers_id, "execution", el_peers_endpoint);
+    set(builder_id, "boost", builder_endpoint);
+    set(builder_id, "variant", values.flag("rollup-boost.next-enabled") ? "next" : "standard");
+    if (values.text("healthcheck.execution-p2p-rpc-url") != values.text("execution.rpc"))
+        for (const auto* id : {driver_id, kona_id})
+            set(id, "execution_fallback", config::TomlArray{config::TomlNode{{}, el_peers_endpoint}});
 }
 
 config::PluginInstance standard(const char* name, const char* id) {
@@ -86,8 +92,7 @@ config::PluginInstance standard(const char* name, const char* id) {
 
 PluginRequest request(config::PluginInstance instance, const char* kind, const std::string& table,
                       const config::Settings& settings) {
-    for (auto& flag : flags_of(instance.plugin, settings))
-        if (instance.options.find(flag.key) == nullptr) instance.options.entries.push_back(std::move(flag));
+    apply_flags(instance, settings.values);
     auto subject = table + " \"" + instance.name + '"';
     return {std::move(instance), kind, std::move(subject)};
 }
@@ -95,13 +100,13 @@ PluginRequest request(config::PluginInstance instance, const char* kind, const s
 /// In Go's order (conductor.md 4.2); an instance of the file that has such a name or plugin stands instead of
 /// it.
 std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
-    const auto& health = settings.health;
+    const auto& values = settings.values;
     std::vector<config::PluginInstance> checks{standard("op-node-sync", sync_id),
                                                standard("op-node-peers", peers_id)};
-    if (health.execution_p2p_enabled) checks.push_back(standard("el-peers", el_peers_id));
-    if (boost_enabled(health)) {
+    if (values.flag("healthcheck.execution-p2p-enabled")) checks.push_back(standard("el-peers", el_peers_id));
+    if (values.flag("rollup-boost.enabled") || values.flag("rollup-boost.next-enabled")) {
         auto& boost = checks.emplace_back(standard("rollup-boost", builder_id));
-        boost.timeout = health.rollup_boost_timeout + answer_margin;
+        boost.timeout = values.duration("rollup-boost.healthcheck-timeout") + answer_margin;
     }
     std::erase_if(checks, [&](const config::PluginInstance& check) {
         return std::ranges::any_of(settings.plugins.health, [&](const config::PluginInstance& of_file) {
@@ -115,7 +120,8 @@ std::vector<config::PluginInstance> all_checks(const config::Settings& settings)
 /// Nothing: consensus chooses, as in Go.
 std::optional<config::PluginInstance> strategy(const config::Settings& settings) {
     if (settings.plugins.transfer) return settings.plugins.transfer;
-    if (settings.raft.round_robin_transfer) return standard("round-robin", round_robin_id);
+    if (settings.values.flag("raft.round-robin-leader-transfer"))
+        return standard("round-robin", round_robin_id);
     if (settings.compat_go) return std::nullopt;
     return standard("health-aware", health_aware_id);
 }
@@ -123,14 +129,18 @@ std::optional<config::PluginInstance> strategy(const config::Settings& settings)
 }  // namespace
 
 std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settings) {
-    const auto& health = settings.health;
-    std::vector<RequestedEndpoint> out{{"node", settings.node.url, settings.node.timeout},
-                                       {"execution", settings.execution.url, settings.execution.timeout}};
-    out.push_back({el_peers_endpoint, health.execution_p2p_url, settings.execution.timeout});
-    out.push_back({builder_endpoint,
-                   health.rollup_boost_next_enabled ? health.rollup_boost_next_url : settings.execution.url,
-                   health.rollup_boost_timeout});
-    return out;
+    const auto& values = settings.values;
+    const auto& boost_url = values.flag("rollup-boost.next-enabled")
+                                ? values.text("rollup-boost.next-healthcheck-url")
+                                : settings.execution.url;
+    return {{"node", settings.node.url, settings.node.timeout},
+            {"execution", settings.execution.url, settings.execution.timeout},
+            {el_peers_endpoint, values.text("healthcheck.execution-p2p-rpc-url"), settings.execution.timeout},
+            {builder_endpoint, boost_url, values.duration("rollup-boost.healthcheck-timeout")}};
+}
+
+bool is_live_plugin_flag(std::string_view name) {
+    return std::ranges::any_of(flag_bindings, [name](const auto& one) { return one.live && one.flag == name; });
 }
 
 Result<PluginRequests, std::vector<std::string>> plugin_requests(const config::Settings& settings) {

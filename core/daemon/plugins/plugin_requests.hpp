@@ -36,6 +36,9 @@ struct RequestedEndpoint {
 };
 [[nodiscard]] std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settings);
 
+/// True for a flag that takes effect at a reload, because it sets a live option of a bundled plugin.
+[[nodiscard]] bool is_live_plugin_flag(std::string_view name);
+
 /// errors  options that are no options, one sentence each, with their place in front
 [[nodiscard]] Result<PluginRequests, std::vector<std::string>> plugin_requests(
     const config::Settings& settings);

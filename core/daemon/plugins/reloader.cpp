@@ -1,46 +1,18 @@
 #include "core/daemon/plugins/reloader.hpp"
 
 #include <algorithm>
-#include <array>
 #include <boost/asio/post.hpp>
-#include <map>
 #include <mutex>
 #include <optional>
 #include <utility>
 
-#include "core/base/json_scan.hpp"
+#include "core/base/json_view.hpp"
 #include "core/base/text.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 
 namespace {
-
-/// What only checks read: a change of it is one of their own options.
-constexpr std::array plugins_alone{
-    std::string_view{"healthcheck.min-peer-count"},
-    std::string_view{"healthcheck.safe-enabled"},
-    std::string_view{"healthcheck.safe-interval"},
-    std::string_view{"healthcheck.unsafe-interval"},
-    std::string_view{"healthcheck.execution-p2p-min-peer-count"},
-    std::string_view{"healthcheck.rollup-boost-partial-healthiness-tolerance-limit"}};
-
-std::map<std::string, std::string> options_in(std::string_view effective) {
-    std::map<std::string, std::string> out;
-    const auto whole = json::first_value(effective);
-    if (!whole || whole->kind != json::Kind::object) return out;
-    json::MemberCursor tables{*whole};
-    while (const auto table = tables.next()) {
-        if (!json::key_matches(table->key, "options") || table->value.kind != json::Kind::object) continue;
-        json::MemberCursor options{table->value};
-        while (const auto option = options.next()) {
-            json::MemberCursor facts{option->value};
-            while (const auto fact = facts.next())
-                if (json::key_matches(fact->key, "value")) out[json::unescape(option->key)] = fact->value.raw;
-        }
-    }
-    return out;
-}
 
 void say(const control::ReloadReport& report) {
     for (const auto& problem : report.problems)
@@ -132,13 +104,12 @@ void DaemonReloader::end(control::ReloadReport report) {
 }
 
 std::vector<std::string> changed_options(std::string_view was, std::string_view is) {
-    const auto before = options_in(was);
+    const auto before = json::View::parse(was)["options"];
     std::vector<std::string> out;
-    for (const auto& [name, value] : options_in(is)) {
-        const auto found = before.find(name);
-        if (found != before.end() && found->second == value) continue;
-        if (std::ranges::find(plugins_alone, name) == plugins_alone.end()) out.push_back(name);
-    }
+    for (const auto& [name, option] : json::View::parse(is)["options"].members())
+        if (option["value"].raw() != before[name]["value"].raw() && !is_live_plugin_flag(name))
+            out.push_back(name);
+    std::ranges::sort(out);
     return out;
 }
 

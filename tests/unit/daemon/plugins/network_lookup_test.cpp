@@ -113,18 +113,18 @@ TEST_CASE("a file changes the policy of one that a package has brought key by ke
     CHECK(*merged ==
           conductor::config::Profile{{"healthcheck.interval", "2"}, {"healthcheck.unsafe-interval", "30"}});
     own.write("ours.toml", "[facts]\nchain_id = 43\n");
-    const auto refused = look_up_network("ours", providers);
-    REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().text.ends_with("facts cannot be overridden"));
+    const auto rejected = look_up_network("ours", providers);
+    REQUIRE_FALSE(rejected.has_value());
+    CHECK(rejected.error().text.ends_with("facts cannot be overridden"));
 }
 
 TEST_CASE("a file may not contradict a shipped fact", "[daemon][1.5.3]") {
     const TemporaryDirectory files;
     files.write("op-mainnet.toml", "[facts]\nchain_id = 11\n");
-    const auto refused = look_up(files, "op-mainnet");
-    REQUIRE_FALSE(refused.has_value());
+    const auto rejected = look_up(files, "op-mainnet");
+    REQUIRE_FALSE(rejected.has_value());
     CHECK(
-        refused.error().text ==
+        rejected.error().text ==
         "profile of op-mainnet: io.conductord.profile-files says that chain_id is 11, io.conductord.superchain "
         "that it is 10; facts cannot be overridden");
 }
@@ -143,7 +143,7 @@ TEST_CASE("a name that nobody knows is told the near one, of files too", "[daemo
 TEST_CASE("a file that is no profile is refused with its place", "[daemon][1.5.3]") {
     const TemporaryDirectory files;
     files.write("ours.toml", "[policy]\nhealthcheck.interval = [1]\n");
-    const auto refused = look_up(files, "ours");
-    REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().text.find("networks.d/ours.toml:2:24: healthcheck.interval is ") == 0);
+    const auto rejected = look_up(files, "ours");
+    REQUIRE_FALSE(rejected.has_value());
+    CHECK(rejected.error().text.find("networks.d/ours.toml:2:24: healthcheck.interval is ") == 0);
 }

@@ -67,6 +67,8 @@ TEST_CASE("without a word of it the checks are those of op-conductor's consensus
     CHECK(said(requests.checks[0], "unsafe_interval") == "12s");
     CHECK(said(requests.checks[1], "min") == "1");
     CHECK(requests.driver.instance.plugin == "io.conductord.op-node");
+    CHECK(said(requests.checks[0], "empty_head_timeout") == "5s");
+    CHECK(requests.driver.instance.options.find("execution_fallback") == nullptr);
 }
 
 TEST_CASE("flags put the checks of execution layer and rollup-boost behind them, in Go's order",
@@ -110,6 +112,9 @@ TEST_CASE("the next variant asks its own URL, the peer check the URL that overri
     CHECK(ids(requests.checks) == go_list);
     CHECK(said(requests.checks[2], "api") == "net");
     CHECK(said(requests.checks[3], "variant") == "next");
+    const auto* fallback = requests.driver.instance.options.find("execution_fallback");
+    REQUIRE(fallback != nullptr);
+    CHECK(*fallback->node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
     const auto endpoints = endpoints_of_flags(settings_of(start));
     CHECK(endpoint(endpoints, "execution-p2p").url == "http://127.0.0.1:8551");
     CHECK(endpoint(endpoints, "rollup-boost").url == "http://127.0.0.1:8081/health");
