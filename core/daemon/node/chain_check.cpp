@@ -3,8 +3,10 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <ranges>
 #include <utility>
 
+#include "core/base/text.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/runtime/logging.hpp"
 
@@ -14,7 +16,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// A node that has not answered by then is what the health checks speak of.
+// The check ends after 5 minutes. The health checks report a node that stays unreachable.
 constexpr int attempts = 20;
 constexpr auto between = std::chrono::seconds{15};
 
@@ -29,55 +31,80 @@ ChainFacts facts_for(const config::NetworkSettings& network, ChainFacts facts) {
 
 ChainCheck::ChainCheck(asio::io_context& core, const config::Settings& settings, ChainFacts facts)
     : core_{core}, settings_{settings}, facts_{facts_for(settings.network, std::move(facts))} {
-    if (facts_.empty()) return;
-    put(execution_node(settings), "eth_chainId", &facts_in_chain_id);
-    put(consensus_node(settings), "optimism_rollupConfig", &facts_in_rollup_config);
-}
-
-void ChainCheck::put(Result<http::Endpoint, ErrorText> node, const char* method, Read read) {
-    if (node) questions_.push_back(std::make_shared<const Question>(Question{std::move(*node), method, read}));
+    if (facts_.empty() && !settings.network.unknown) return;
+    if (auto node = execution_node(settings); node && !facts_.empty())
+        pending_.push_back({std::move(*node), "eth_chainId", &facts_in_chain_id});
+    if (auto node = consensus_node(settings))
+        pending_.push_back({std::move(*node), "optimism_rollupConfig", &facts_in_rollup_config});
 }
 
 void ChainCheck::begin() {
-    for (const auto& question : questions_) tasks_.spawn(core_.get_executor(), ask(question));
+    tasks_.spawn(core_.get_executor(), run());
 }
 
-asio::awaitable<void> ChainCheck::ask(std::shared_ptr<const Question> question) {
+asio::awaitable<void> ChainCheck::run() {
     asio::steady_timer pause{core_};
     for (int i = 0; i < attempts; ++i) {
-        const bool over = co_await answered(question);
-        if (over) break;
+        const auto queries = std::exchange(pending_, {});
+        Responses responses;
+        for (const auto& query : queries) {
+            http::RpcCall call{query.node, query.method};
+            call.limit = settings_.node.timeout;
+            call.repeat = http::Repeat::once;
+            const auto answer = co_await rpc_.call(std::move(call));
+            if (answer) {
+                responses[query.method] = query.read(*answer);
+            } else if (answer.error().kind == http::RpcFailure::Kind::remote) {
+                log_rejection(query.method, answer.error().message);
+            } else {
+                pending_.push_back(query);
+            }
+        }
+        compare(responses);
+        if (pending_.empty()) break;
         pause.expires_after(between);
         co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
     }
 }
 
-asio::awaitable<bool> ChainCheck::answered(std::shared_ptr<const Question> question) {
-    http::RpcCall call{question->node, question->method};
-    call.limit = settings_.node.timeout;
-    call.repeat = http::Repeat::once;
-    const auto answer = co_await rpc_.call(std::move(call));
-    if (answer) compare(question->method, question->read(*answer));
-    const bool refused = !answer && answer.error().kind == http::RpcFailure::Kind::remote;
-    if (refused)
-        logging::info("the node does not say what chain it is of",
-                      {{"method", question->method}, {"err", answer.error().message}});
-    co_return answer || refused;
+void ChainCheck::log_rejection(const std::string& method, const std::string& error) const {
+    if (!facts_.empty())
+        return logging::info("node does not report its chain", {{"method", method}, {"err", error}});
+    logging::error("network is unknown and the node does not report its chain: check network and node.rpc",
+                   {{"network", settings_.network.profile},
+                    {"method", method},
+                    {"err", error},
+                    {"event", "network_unidentified"}});
 }
 
-void ChainCheck::compare(const std::string& method, const ChainFacts& said) const {
+// On a wrong network nearly all facts differ. One line has the values of the most telling fact and the names of
+// all.
+void ChainCheck::compare(const Responses& responses) const {
+    if (facts_.empty()) return;
     const auto& network = settings_.network;
-    const auto& from = network.profile.empty() ? network.rollup_config_path : network.profile;
-    const auto differ = mismatches(facts_, said);
-    for (const auto& one : differ)
-        logging::warn("the node is not of the network that it is configured for",
-                      {{"network", from},
-                       {"fact", one.fact},
-                       {"configured", one.configured},
-                       {"node", one.node},
-                       {"method", method},
-                       {"event", "network_mismatch"}});
-    if (differ.empty()) logging::info("the node is of the network", {{"network", from}, {"method", method}});
+    const auto& source =
+        network.profile.empty() || network.unknown ? network.rollup_config_path : network.profile;
+    std::map<std::string, Mismatch> differences;
+    std::vector<std::string> methods;
+    for (const auto& [method, reported] : responses) {
+        const auto found = mismatches(facts_, reported);
+        for (const auto& one : found) differences.emplace(one.fact, one);
+        if (found.empty())
+            logging::info("node matches the configured network", {{"network", source}, {"method", method}});
+        else
+            methods.push_back(method);
+    }
+    if (differences.empty()) return;
+    const auto& shown =
+        differences.contains("chain_id") ? differences.at("chain_id") : differences.begin()->second;
+    logging::warn("node does not match the configured network",
+                  {{"network", source},
+                   {"fact", shown.fact},
+                   {"configured", shown.configured},
+                   {"node", shown.node},
+                   {"method", text::join(methods, ",")},
+                   {"differences", text::join(std::views::keys(differences), ",")},
+                   {"event", "network_mismatch"}});
 }
 
 }  // namespace conductor::daemon

@@ -31,21 +31,20 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    using Read = ChainFacts (*)(std::string_view);
-    struct Question {
+    using Responses = std::map<std::string, ChainFacts>;  ///< by method
+    struct Query {
         http::Endpoint node;
         std::string method;
-        Read read;
+        ChainFacts (*read)(std::string_view);
     };
-    void put(Result<http::Endpoint, ErrorText> node, const char* method, Read read);
-    boost::asio::awaitable<void> ask(std::shared_ptr<const Question> question);
-    boost::asio::awaitable<bool> answered(std::shared_ptr<const Question> question);
-    void compare(const std::string& method, const ChainFacts& said) const;
+    boost::asio::awaitable<void> run();
+    void log_rejection(const std::string& method, const std::string& error) const;
+    void compare(const Responses& responses) const;
 
     boost::asio::io_context& core_;
     const config::Settings& settings_;
     ChainFacts facts_;
-    std::vector<std::shared_ptr<const Question>> questions_;
+    std::vector<Query> pending_;  ///< not answered yet
     http::Client http_;
     http::JsonRpcClient rpc_{http_};
     TaskGroup tasks_;

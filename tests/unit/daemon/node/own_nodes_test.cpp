@@ -78,3 +78,33 @@ TEST_CASE("nodes behind TLS are compared with the network that they should be of
     nodes.core.run_for(10s);
     CHECK(nodes.server.requests == 2);
 }
+
+TEST_CASE("a wrong network is reported in one line for both nodes and all facts", "[daemon][profile]") {
+    TlsNodes nodes{R"({"l2_chain_id":901,"block_time":1,"canyon_time":0})"};
+    const TlsNodes engine{"\"0x385\""};
+    nodes.settings.execution = engine.settings.execution;
+    nodes.settings.plugins.endpoints[1] = engine.settings.plugins.endpoints[1];
+    const logging::Capture capture;
+    ChainCheck check{
+        nodes.core, nodes.settings, {{"chain_id", "10"}, {"block_time_s", "2"}, {"forks.canyon", "5"}}};
+    check.begin();
+    nodes.core.run_for(10s);
+    CHECK(capture.lines().size() == 1);
+    CHECK(
+        capture.contains("fact=chain_id configured=10 node=901 method=eth_chainId,optimism_rollupConfig "
+                         "differences=block_time_s,chain_id,forks.canyon event=network_mismatch"));
+}
+
+TEST_CASE("an unknown network is an error only if the node rejects optimism_rollupConfig",
+          "[daemon][profile]") {
+    const bool rejects = GENERATE(false, true);
+    TlsNodes nodes{rejects ? R"(null,"error":{"code":-32601,"message":"no"})" : R"({"l2_chain_id":901})"};
+    nodes.settings.network.profile = "our-chain";
+    nodes.settings.network.unknown = true;
+    const logging::Capture capture;
+    ChainCheck check{nodes.core, nodes.settings, {}};
+    check.begin();
+    nodes.core.run_for(10s);
+    CHECK(nodes.server.requests == 1);
+    CHECK(capture.contains("event=network_unidentified") == rejects);
+}
