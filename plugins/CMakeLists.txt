@@ -1,4 +1,4 @@
-# A folder holds one library, its README and its tests, and is named as its target.
+# Each folder has one library with its README and tests. The target has the name of the folder.
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
 foreach(folder IN LISTS folders)
   get_filename_component(name ${folder} DIRECTORY)
@@ -7,5 +7,5 @@ foreach(folder IN LISTS folders)
 endforeach()
 set(CONDUCTOR_BUNDLED_PLUGINS ${bundled} CACHE INTERNAL "every library of this directory")
 
-# Found at run time beside the program; without them it does not start, or refuses what a flag asks for.
+# The daemon loads the plugins at run time and cannot start without them.
 add_dependencies(conductord ${bundled})

@@ -1,4 +1,4 @@
-# The SDK: the C border, its C++ layer, and conductor_add_plugin(). Nothing here needs the rest of the tree.
+# The SDK: the C interface, its C++ layer, and conductor_add_plugin(). It does not depend on the rest of the tree.
 # `cmake --install BUILD --component sdk --prefix DIR` puts it where find_package(Conductor) and pkg-config find it.
 add_library(conductor_sdk INTERFACE)
 add_library(Conductor::sdk ALIAS conductor_sdk)

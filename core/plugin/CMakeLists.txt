@@ -3,13 +3,13 @@ conductor_module(plugin
     library.cpp network_profile.cpp note.cpp options.cpp process_guard.cpp registry.cpp rpc_client.cpp
     sequencer_driver.cpp services.cpp text.cpp timer_thread.cpp trust.cpp worker.cpp
   LINK conductor_base conductor_config conductor_sdk Boost::headers OpenSSL::Crypto Threads::Threads ${CMAKE_DL_LIBS})
-# Without it Boost.DLL wants Boost.Filesystem.
+# Without this definition Boost.DLL requires Boost.Filesystem.
 target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 
-# The port to the network over our own client; apart, so that whoever only reads plugins needs no Asio.
+# HTTP for plugins. A separate library, so that code which only inspects plugins does not need Asio.
 conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
 
-# What a network's name stands for, asked of the providers; apart likewise.
+# Lookup of network profiles; separate for the same reason.
 conductor_module(plugin_networks SOURCES network_lookup.cpp profile_text.cpp LINK conductor_plugin conductor_asio)
 conductor_rarely_run(conductor_plugin_networks)
 conductor_rarely_run(conductor_plugin)

@@ -73,7 +73,7 @@ HttpError error_of(const http::Failure& failure) {
 
 enum class Woken : std::uint8_t { done, cancelled, late };
 
-// poll() alone, so that neither a stuck worker nor a clock that jumps keeps the caller.
+// Waits with poll(), so that neither a stuck I/O thread nor a jump of the wall clock can delay the caller.
 Woken wait(int done, int cancel_fd, SteadyTime deadline) {
     while (true) {
         const auto left = std::chrono::ceil<milliseconds>(deadline - steady_clock::now());
@@ -131,7 +131,7 @@ struct BlockingHttp::Worker {
         const auto exchange = std::make_shared<Exchange>();
         if (exchange->done < 0 || under_way.fetch_add(1) >= max_under_way) {
             if (exchange->done >= 0) under_way.fetch_sub(1);
-            return HttpError{HttpError::Kind::unreachable, "too many exchanges under way"};
+            return HttpError{HttpError::Kind::unreachable, "too many concurrent requests"};
         }
         auto completed = [this, exchange](const std::exception_ptr& failure, HttpOutcome outcome) {
             under_way.fetch_sub(1);
@@ -207,7 +207,7 @@ Result<HttpReply, HttpError> BlockingHttp::exchange(std::string_view method, con
     const auto until = std::min(call.deadline, begun + target->endpoint.timeout);
     if (until <= begun) return late();
 
-    // Appended to a host, anything else could lead to another one and take the credentials there.
+    // Any other first character could change the host of the URL, and the credentials would be sent there.
     if (!call.path.empty() && call.path.front() != '/' && call.path.front() != '?')
         return HttpError{HttpError::Kind::unreachable, "a path begins with `/` or `?`"};
     auto url = url_of(target->endpoint.url + std::string{call.path});

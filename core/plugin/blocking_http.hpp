@@ -1,6 +1,5 @@
-// The plugins' way to the network: HttpPost for threads that may block, over the asynchronous client. One
-// thread of its own does the work of all; a call that is cancelled or late leaves at once, whatever that thread
-// does.
+// A blocking HTTP(S) client for plugin threads, built on the asynchronous http::Client. One I/O thread serves
+// all requests. A request that is cancelled or times out returns immediately, even if that thread is stuck.
 #pragma once
 
 #include <map>
@@ -14,12 +13,12 @@
 
 namespace conductor::plugin {
 
-/// What an `[endpoints.…]` table says, once read.
+/// The settings of one `[endpoints.…]` table.
 struct HttpEndpoint {
     std::string url;
-    Duration timeout{std::chrono::seconds{5}};                ///< of calls without a deadline; also their bound
-    std::vector<std::pair<std::string, std::string>> fields;  ///< such as Authorization; never shown
-    std::string ca;  ///< PEM file of the authorities that count for https; empty: the system's
+    Duration timeout{std::chrono::seconds{5}};                ///< maximum for each request
+    std::vector<std::pair<std::string, std::string>> fields;  ///< HTTP headers; never logged
+    std::string ca;  ///< PEM file of the trusted CAs for https; empty: the system's CAs
 };
 using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
 
@@ -27,13 +26,13 @@ class BlockingHttp final : public HttpPost {
 public:
     static constexpr std::size_t max_under_way = 64;
 
-    /// Nothing but a sentence that names the endpoint where a URL cannot be asked.
+    /// Fails with an error that names the endpoint if its URL, headers or CA file are invalid.
     [[nodiscard]] static Result<std::shared_ptr<BlockingHttp>, ErrorText> make(const HttpEndpoints& endpoints);
     BlockingHttp();
     ~BlockingHttp() override;
 
-    /// Takes over endpoints that were not there, and the fields of those that have stayed where they were.
-    ///   errors  as make(); then nothing has changed
+    /// Adds new endpoints, and updates the headers of endpoints whose URL is unchanged. Fails like make(), and
+    /// then changes nothing.
     [[nodiscard]] Result<void, ErrorText> renew(const HttpEndpoints& endpoints);
 
     Result<HttpReply, HttpError> post(const HttpCall& call) override;

@@ -19,9 +19,9 @@ namespace {
 
 thread_local const CrashLabel* running = nullptr;
 thread_local const char* running_what = "";
-constexpr int exit_code = 1;  // the daemon's, where it could not go on
+constexpr int exit_code = 1;  // the daemon's exit code for a failure
 
-// The code of one library. Never freed: the handler may read it at any time.
+// The address range of one library. Never freed, because the signal handler may read it at any time.
 struct Claim {
     const CrashLabel* label;
     std::uintptr_t begin{0};
@@ -30,17 +30,18 @@ struct Claim {
 };
 std::atomic<const Claim*> claims{nullptr};
 
-// Which foreign plugins are being called. Leaked: a worker that is left behind may still be inside one.
-struct GuestsInside {
+// The running calls of third-party plugins. Never freed, because an abandoned worker may still be in such a
+// call.
+struct ThirdPartyCalls {
     std::mutex mutex;
     std::vector<const CrashScope*> scopes;
 };
-GuestsInside& guests_inside() {
-    static auto& all = *new GuestsInside;
+ThirdPartyCalls& third_party_calls() {
+    static auto& all = *new ThirdPartyCalls;
     return all;
 }
 
-// Whether the object holds what begins at `begin`; then from where to where it is mapped.
+// Callback for dl_iterate_phdr: if `object` contains the address `begin`, stores the object's address range.
 int find_object(struct dl_phdr_info* object, std::size_t, void* to) {
     auto& claim = *static_cast<Claim*>(to);
     std::uintptr_t low = UINTPTR_MAX;
@@ -57,7 +58,7 @@ int find_object(struct dl_phdr_info* object, std::size_t, void* to) {
     return 1;
 }
 
-std::uintptr_t where_it_fell(const void* context) noexcept {
+std::uintptr_t fault_address(const void* context) noexcept {
     const auto& machine = static_cast<const ucontext_t*>(context)->uc_mcontext;
 #if defined(__x86_64__)
     return static_cast<std::uintptr_t>(machine.gregs[REG_RIP]);
@@ -90,23 +91,23 @@ const char* name_of(int number) noexcept {
 // Inside a signal handler: no allocation, no lock, no stdio.
 void on_fault(int number, siginfo_t*, void* context) noexcept {
     if (const auto* label = running; label != nullptr) {
-        running = nullptr;  // a second fault in here must not come back here
+        running = nullptr;  // prevents recursion if the report itself faults
         write_crash_report(*label, "crashed", running_what, name_of(number));
-    } else if (const auto* owner = owner_of(where_it_fell(context)); owner != nullptr) {
+    } else if (const auto* owner = owner_of(fault_address(context)); owner != nullptr) {
         write_crash_report(*owner, "crashed", "a thread of its own", name_of(number));
     }
     std::signal(number, SIG_DFL);  // NOLINT: async-signal-safe
     ::raise(number);
 }
 
-// Runs on the thread that has called exit(). Of ours only main() does, when everything has ended: on any other
-// thread it is a plugin's, whatever code it wishes for.
+// Runs on the thread that called exit(). The daemon exits only from main(), so a call on any other thread comes
+// from a plugin. The exit code that the plugin requested is ignored.
 void on_exit() noexcept {
     if (running == nullptr && ::gettid() == ::getpid()) return;
     if (running != nullptr) {
-        write_crash_report(*running, "called exit", running_what, "leaving");
+        write_crash_report(*running, "called exit", running_what, "exiting");
     } else {
-        write_last_line("conductord: a thread that a plugin has made called exit: leaving\n");
+        write_last_line("conductord: a plugin's thread called exit: exiting\n");
     }
     ::_exit(exit_code);
 }
@@ -124,22 +125,22 @@ CrashScope::CrashScope(const CrashLabel& label, const char* what) noexcept
     running = &label;
     running_what = what;
     if (label.bundled()) return;
-    const std::scoped_lock lock{guests_inside().mutex};
-    guests_inside().scopes.push_back(this);
+    const std::scoped_lock lock{third_party_calls().mutex};
+    third_party_calls().scopes.push_back(this);
 }
 
 CrashScope::~CrashScope() {
     running = label_before_;
     running_what = what_before_;
     if (label_.bundled()) return;
-    const std::scoped_lock lock{guests_inside().mutex};
-    std::erase(guests_inside().scopes, this);
+    const std::scoped_lock lock{third_party_calls().mutex};
+    std::erase(third_party_calls().scopes, this);
 }
 
 std::pair<const CrashLabel*, const char*> CrashScope::suspect(const CrashLabel& label, const char* what) {
     if (!label.bundled()) return {&label, what};
-    const std::scoped_lock lock{guests_inside().mutex};
-    const auto& inside = guests_inside().scopes;
+    const std::scoped_lock lock{third_party_calls().mutex};
+    const auto& inside = third_party_calls().scopes;
     if (inside.empty()) return {&label, what};
     return {&inside.back()->label_, inside.back()->what_};
 }

@@ -1,6 +1,6 @@
-// A crash inside a plugin cannot be contained in the process, but it can be named and counted: the fault
-// handler writes which instance was running as the daemon's last line and leaves a mark in the state directory.
-// A foreign plugin that brought the daemon down twice within ten minutes is left out at the next start.
+// Attributes crashes to plugins. A crash in a plugin ends the process; the signal handler first logs which
+// instance was running and appends a mark to the file `plugin-crashes`. A third-party plugin that crashed twice
+// within ten minutes is left out at the next start.
 #pragma once
 
 #include <chrono>
@@ -16,10 +16,10 @@
 
 namespace conductor::plugin {
 
-/// What the handler says; prepared before the call, because a handler may not allocate.
+/// Identifies a plugin in a crash report. Built in advance, because a signal handler must not allocate.
 class CrashLabel {
 public:
-    /// `instance` is the name in the configuration, or the path where there is none yet.
+    /// `instance` is the configured name, or the library's path if no instance exists yet.
     CrashLabel(std::string_view instance, std::string_view id, std::string_view library, bool bundled = false);
 
     [[nodiscard]] const std::string& line() const noexcept { return line_; }
@@ -32,7 +32,8 @@ private:
     bool bundled_;
 };
 
-/// While it lives this thread is inside that plugin. Nests. `what` is a constant: the name of the call.
+/// Marks the current thread as running the given plugin. Scopes may nest. `what` is the name of the call and
+/// must be a string literal.
 class CrashScope {
 public:
     CrashScope(const CrashLabel& label, const char* what) noexcept;
@@ -40,8 +41,8 @@ public:
     CrashScope(const CrashScope&) = delete;
     CrashScope& operator=(const CrashScope&) = delete;
 
-    /// Who has done what this thread has found after a call of `label`: of those that are inside a call now, on
-    /// any thread, a foreign one before one of ours.
+    /// The plugin and call to blame for damage that was found after a call of `label`. If `label` is bundled
+    /// and a third-party plugin is running on any thread, that plugin is blamed instead.
     static std::pair<const CrashLabel*, const char*> suspect(const CrashLabel& label, const char* what);
 
 private:
@@ -51,29 +52,29 @@ private:
     const char* what_before_;
 };
 
-/// A fault at an address of the library that holds `inside` is its own from now on, on whatever thread: one
-/// that it made itself is in no call. `label` lives as long as the process.
+/// Attributes faults in the code of the library that contains the address `inside` to `label`. This covers
+/// threads that the plugin created, which have no CrashScope. `label` must live as long as the process.
 void claim_code(const CrashLabel& label, const void* inside);
 
-/// Once, at start: handles SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT and, in the end, lets each do what it
-/// does by default; exit() is main's alone, whoever else calls it ends the process with code 1. Without a
-/// `mark_file` nothing is counted.
-///   errors  the mark file cannot be opened
+/// Call once at the start. Reports SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT before their default action. A
+/// plugin that calls exit() ends the process with code 1. If `mark_file` is empty, crashes are not counted.
+/// Fails if `mark_file` could not be written.
 [[nodiscard]] Result<void, ErrorText> install_crash_handler(const std::filesystem::path& mark_file);
 
-/// A stack of its own for the handler, so that an overflown stack is named too. Each worker calls it once.
+/// Gives the signal handler its own stack, so that it can report a stack overflow. Each worker calls it once.
 void use_alternate_stack();
 
-/// The marks of earlier lives.
+/// The crashes that earlier runs of the daemon have recorded.
 class CrashMarks {
 public:
     static constexpr std::chrono::minutes window{10};
 
-    /// A file that is not there has no marks; lines that cannot be read are passed over, and those of a time
-    /// that is yet to come: the clock was wrong then, and would leave a plugin out until that time.
+    /// A missing file has no marks. Malformed lines are skipped. So are marks from the future, which a wrong
+    /// clock wrote: they would exclude the plugin until that time.
     static CrashMarks read(const std::filesystem::path& mark_file, std::int64_t now_unix_s);
 
-    /// Two crashes within the window, the last of them not older than the window.
+    /// True if the last two crashes were within `window` of each other, and the last one within `window` of
+    /// now.
     [[nodiscard]] bool excluded(std::string_view id) const;
 
 private:

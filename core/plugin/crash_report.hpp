@@ -1,6 +1,6 @@
-// What is left of a process that a plugin has brought down: a line on standard error that names the instance,
-// and a mark in the state directory that counts. Both are written through descriptors high enough that whoever
-// closes the low ones cannot silence us.
+// Writes the report of a plugin's crash: a line on standard error that names the instance, and a mark in a
+// file. The line goes through a high-numbered descriptor, which survives a plugin that closes the low ones. The
+// file and its directory are created only at a crash, so that a refused start leaves nothing behind.
 #pragma once
 
 #include <filesystem>
@@ -11,15 +11,14 @@
 
 namespace conductor::plugin {
 
-/// Once, at start. Without a file nothing is counted.
-///   errors  the file cannot be opened
+/// Call once at the start. If `mark_file` is empty, crashes are not counted. Fails if it could not be written.
 [[nodiscard]] Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_file);
 
-/// `… crashed in judge: abort`: `verb` stands before the call, `how` behind it. Safe in a signal handler.
+/// Writes `<label> <verb> in <what>: <how>`, such as `… crashed in judge: abort`. Async-signal-safe.
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view what,
                         std::string_view how) noexcept;
 
-/// As it stands, with its end of line. Safe in a signal handler.
+/// `line` must include its newline. Async-signal-safe.
 void write_last_line(std::string_view line) noexcept;
 
 }  // namespace conductor::plugin

@@ -8,7 +8,7 @@
 namespace conductor::plugin {
 namespace {
 
-// Far above any plugin's; a bound for tables that lie.
+// Protects against corrupt tables. Real plugins stay far below it.
 constexpr std::uint32_t count_limit = 256;
 constexpr std::uint32_t known_option_flags =
     CONDUCTOR_REQUIRED | CONDUCTOR_SECRET | CONDUCTOR_LIVE | CONDUCTOR_LIST;
@@ -30,9 +30,9 @@ Result<OptionSpec, ErrorText> read_option(const conductor_option& table) {
     if (spec.key.empty()) return ErrorText{"declares an option without a key"};
     if (table.type < CONDUCTOR_BOOL || table.type > CONDUCTOR_ENDPOINT)
         return ErrorText{"option \"" + spec.key + "\" has type " + std::to_string(table.type) +
-                         ", which needs a younger ABI"};
+                         ", which needs a newer ABI"};
     if ((table.flags & flags_that_bind & ~known_option_flags) != 0)
-        return ErrorText{"option \"" + spec.key + "\" has flags that need a younger ABI"};
+        return ErrorText{"option \"" + spec.key + "\" has flags that need a newer ABI"};
     spec.summary = or_empty(table.summary);
     if (table.fallback != nullptr) spec.fallback = table.fallback;
     for (const auto choice : text::split(table.choices == nullptr ? "" : table.choices, '|'))
@@ -114,7 +114,7 @@ Result<Descriptor, ErrorText> read_descriptor(const conductor_descriptor& table)
     }
     for (const char* const* reason = table.reasons; reason != nullptr && *reason != nullptr; ++reason) {
         if (!is_slug(*reason))
-            return ErrorText{"declares the reason \"" + mended(*reason) + "\", which is no slug"};
+            return ErrorText{"declares the reason \"" + mended(*reason) + "\", which is not a valid slug"};
         if (out.reasons.size() == count_limit) return ErrorText{"its list of reasons does not end"};
         out.reasons.emplace_back(*reason);
     }

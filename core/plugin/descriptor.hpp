@@ -1,5 +1,5 @@
-// What a library declares of one plugin, copied out of its constant tables and checked: from here on nobody
-// walks foreign strides. Any thread.
+// A validated copy of the descriptor that a library declares for one plugin. The rest of the host reads this
+// copy and never the library's own tables. Any thread.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -28,10 +28,10 @@ enum class OptionType : std::uint8_t {
 struct OptionSpec {
     std::string key;
     std::string summary;
-    std::optional<std::string> fallback;  ///< as it would stand in the file
+    std::optional<std::string> fallback;  ///< default, in the syntax of the configuration file
     std::vector<std::string> choices;
     std::int64_t min{1};
-    std::int64_t max{0};  ///< below `min`: unchecked
+    std::int64_t max{0};  ///< if below `min`, there are no bounds
     OptionType type{OptionType::string};
     bool required{false};
     bool secret{false};
@@ -55,22 +55,22 @@ struct Descriptor {
     std::vector<OptionSpec> options;
     std::vector<MetricSpec> metrics;
     std::vector<std::string> reasons;
-    std::chrono::nanoseconds interval{0};  ///< how often it wants to run; 0: the host's default
+    std::chrono::nanoseconds interval{0};  ///< requested time between checks; 0: the host's default
     std::chrono::nanoseconds timeout{0};
     bool single{false};
 
-    /// The plugin's wish, held to 100 ms … 1 h, or `fallback` where it has none.
+    /// The requested interval, clamped to 100 ms … 1 h, or `fallback` if the plugin requests none.
     [[nodiscard]] std::chrono::nanoseconds interval_or(std::chrono::nanoseconds fallback) const noexcept;
-    /// Likewise, held to 10 ms … 60 s.
+    /// The requested timeout, clamped to 10 ms … 60 s, or `fallback` if the plugin requests none.
     [[nodiscard]] std::chrono::nanoseconds timeout_or(std::chrono::nanoseconds fallback) const noexcept;
     [[nodiscard]] const OptionSpec* option(std::string_view key) const noexcept;
     [[nodiscard]] const MetricSpec* metric(std::string_view name) const noexcept;
-    /// `word` if it is declared, else `other`: the set of label values stays closed.
+    /// `word` if it is a declared reason, otherwise `other`. This limits the values of the metric label.
     [[nodiscard]] std::string reason_or_other(std::string_view word) const;
 };
 
-/// errors  a size below what ABI 0.1 has, an unknown option type or low flag bit ("needs ABI …"), a missing
-/// name
+/// Fails if the table is smaller than in ABI 0.1, lacks a name, or has an unknown option type or an unknown
+/// flag in bits 0 to 15.
 [[nodiscard]] Result<Descriptor, ErrorText> read_descriptor(const conductor_descriptor& table);
 
 }  // namespace conductor::plugin

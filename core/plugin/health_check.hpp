@@ -1,5 +1,5 @@
-// The host of a health check: asks, and makes sure that the answer means something. It decides nothing:
-// thresholds, held verdicts and the fold over all checks are control's. Core thread; calls back through Post.
+// Calls a health check plugin for the control loop and validates its finding. Thresholds and the combination of
+// several checks are in core/control. Core thread; calls back through Post.
 #pragma once
 
 #include <cstdint>

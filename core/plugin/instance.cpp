@@ -11,8 +11,8 @@
 namespace conductor::plugin {
 namespace {
 
-// Everything that is called without a further look must be there. What ends beyond `size` was never written.
-bool whole(std::string_view kind, const void* table) {
+// Checks that all mandatory functions are present. Members beyond the table's `size` must not be read.
+bool is_complete(std::string_view kind, const void* table) {
     if (table == nullptr) return false;
     if (kind == CONDUCTOR_HEALTH_CHECK) {
         const auto* t = static_cast<const conductor_health_check*>(table);
@@ -42,7 +42,7 @@ void destroy(Instance::Life& life) {
     if (instance != nullptr) instance->destroy(instance->self);
 }
 
-// Left for good, and written down: a search for leaks is to find only what nobody meant to keep.
+// Keeps intentionally leaked objects reachable, so that a leak checker reports only real leaks.
 void leave_behind(const conductor_plugin* instance, const HostServices* services) noexcept {
     static auto& mutex = *new std::mutex;
     static auto& all = *new std::vector<std::pair<const conductor_plugin*, const HostServices*>>;
@@ -50,7 +50,7 @@ void leave_behind(const conductor_plugin* instance, const HostServices* services
         const std::scoped_lock lock{mutex};
         all.emplace_back(instance, services);
     } catch (const std::exception&) {
-        return;  // without memory for the note they stay all the same
+        return;  // out of memory: the objects leak without a record
     }
 }
 
@@ -63,11 +63,11 @@ conductor_status create_and_start(Instance::Life& life, const conductor_call& ca
     if (made == nullptr || !CONDUCTOR_HAS(conductor_plugin, made, extension) || made->destroy == nullptr ||
         made->start == nullptr || made->stop == nullptr || made->extension == nullptr) {
         write_to(call.error, "create returned a table that is empty or too short");
-        return CONDUCTOR_INTERNAL;  // whether it can be destroyed is not known either
+        return CONDUCTOR_INTERNAL;  // such a table cannot be used to destroy the instance either
     }
     life.instance = made;
     const auto* table = made->extension(made->self, descriptor.kind.c_str());
-    if (!whole(descriptor.kind, table)) {
+    if (!is_complete(descriptor.kind, table)) {
         write_to(call.error, "its table of " + descriptor.kind + " is missing, too short or has empty members");
         destroy(life);
         return CONDUCTOR_INTERNAL;
@@ -119,7 +119,7 @@ const char* status_name(conductor_status status) noexcept {
 }
 
 Instance::Life::~Life() {
-    // Never destroyed: threads of the plugin may be running, and they were promised these services.
+    // If the plugin was not destroyed, its threads may still be running and using the services.
     if (instance != nullptr) leave_behind(instance, services.release());
 }
 

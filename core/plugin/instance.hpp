@@ -1,6 +1,6 @@
-// One plugin at work: created, started, called and stopped on its lane, under one name of the configuration.
-// The core thread asks and is called back; nothing here waits. What an abandoned call may still touch lives as
-// long as that call. The four kinds put their questions through call(); nobody else does.
+// One configured instance of a plugin. It is created, started, called and stopped on its own worker thread. The
+// core thread submits calls and gets callbacks; nothing here blocks. All data that an abandoned call may use
+// lives until that call returns. Only the wrappers of the four plugin kinds use call().
 #pragma once
 
 #include <conductor/services.h>
@@ -19,14 +19,14 @@
 
 namespace conductor::plugin {
 
-/// Why a call brought no answer.
+/// Why a call has no result.
 struct CallError {
-    CallOutcome outcome{CallOutcome::finished};  ///< finished: the plugin itself said `status`
+    CallOutcome outcome{CallOutcome::finished};  ///< if `finished`, the plugin itself returned `status`
     conductor_status status{CONDUCTOR_INTERNAL};
-    std::string text;  ///< for a person: mended, without secrets
+    std::string text;  ///< printable and without secrets
 };
 
-/// A status as this host understands it: an unknown failure is INTERNAL, an unknown success OK.
+/// Maps an unknown error status to INTERNAL and an unknown success status to OK.
 [[nodiscard]] conductor_status known_status(conductor_status status) noexcept;
 [[nodiscard]] const char* status_name(conductor_status status) noexcept;
 
@@ -42,23 +42,23 @@ public:
 
     Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
              WorkerLimits limits = {});
-    /// Without close() the plugin is neither stopped nor destroyed: what its threads may use is left to them.
+    /// Without a prior close(), the plugin is neither stopped nor destroyed, and its services are leaked.
     ~Instance();
     Instance(const Instance&) = delete;
     Instance& operator=(const Instance&) = delete;
 
-    /// Creates and starts the plugin. Once.
-    ///   errors  what the plugin said, or what is wrong with its tables; it is destroyed then
+    /// Creates and starts the plugin. Call once. If the plugin fails or its tables are invalid, it is destroyed
+    /// and `done` gets the error.
     void open(Limit limit, std::function<void(Result<void, CallError>)> done);
-    /// Cancels the call in flight, then stops and destroys the plugin; comes back in any case, with whether it
-    /// has ended. A call that never comes back leaves it as it is. Nothing is begun after this.
+    /// Cancels the running call, then stops and destroys the plugin. `done` is always called. If the running
+    /// call does not return, the plugin is not stopped and `ended` is false. Later calls are rejected.
     void close(Limit limit, std::function<void(bool ended)> done);
-    /// Ends the call in flight as its deadline would.
+    /// Cancels the running call in the same way as its deadline.
     void cancel() { worker_->cancel(); }
-    /// As PluginWorker::when_free.
+    /// See PluginWorker::when_free.
     void when_free(std::function<void()> free) { worker_->when_free(std::move(free)); }
-    /// Each is at work under the handle of the other: who holds a reference meets the other plugin from his
-    /// next call on. Of the same name.
+    /// Exchanges the plugins of two instances with the same name. References to this object stay valid and
+    /// reach the other plugin from the next call on.
     void swap(Instance& other) noexcept;
 
     [[nodiscard]] const std::string& name() const noexcept { return life_->services->name(); }
@@ -71,12 +71,12 @@ public:
     [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
     [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }
 
-    /// What the worker sees of the instance.
+    /// The state that is shared with the worker thread.
     struct Life {
         std::unique_ptr<HostServices> services;
         Admitted plugin;
         const conductor_plugin* instance{nullptr};  ///< null before create and after destroy
-        const void* table{nullptr};                 ///< of its kind
+        const void* table{nullptr};                 ///< function table of the plugin's kind
         ~Life();
     };
 
@@ -106,7 +106,7 @@ public:
         try {
             status_ = known_status(work_(*life_, static_cast<const conductor_call&>(frame)));
         } catch (...) {
-            // The contract forbids it; a foreign plugin may do it all the same.
+            // The contract forbids exceptions, but a third-party plugin may still throw.
             status_ = CONDUCTOR_INTERNAL;
             threw_ = true;
         }

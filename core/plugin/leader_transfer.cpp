@@ -26,7 +26,7 @@ std::uint64_t age_ns(const std::optional<std::chrono::nanoseconds>& age) {
     return age ? static_cast<std::uint64_t>(std::max<std::int64_t>(0, age->count())) : CONDUCTOR_NEVER;
 }
 
-// What the plugin walks through, and the list it writes; it outlives an abandoned call with the job.
+// Input and output of one `rank` call. The job owns it, so it stays valid if the call is abandoned.
 struct Ranking {
     explicit Ranking(TransferRequest asked) : request{std::move(asked)} {
         std::ranges::sort(request.members, {}, [](const TransferMember& member) { return member.id.text(); });

@@ -1,4 +1,4 @@
-// The host of a transfer strategy: hands it what is known of the members, with its age, and takes an order.
+// Calls a transfer strategy plugin: passes the last known state of each member and returns the ranked targets.
 // Core thread; calls back through Post.
 #pragma once
 
@@ -33,8 +33,8 @@ struct TransferMember {
 
 struct TransferRequest {
     Cause cause{Cause::unhealthy};
-    ServerId own;                     ///< the leader that asks; one of `members`
-    std::optional<BlockNumber> head;  ///< of the replicated value
+    ServerId own;                     ///< this leader; must be in `members`
+    std::optional<BlockNumber> head;  ///< the replicated head
     std::vector<TransferMember> members;
 };
 
@@ -43,7 +43,7 @@ public:
     using Done = std::function<void(Result<std::vector<ServerId>, CallError>)>;
 
     explicit LeaderTransfer(Instance& instance) : instance_{instance} {}
-    /// Best first; only voters, never `own`, none twice. Empty: consensus chooses.
+    /// Returns distinct voters other than `own`, best first. If the list is empty, Raft chooses the target.
     void rank(TransferRequest request, Instance::Limit limit, Done done);
     [[nodiscard]] const std::string& id() const noexcept { return instance_.descriptor().id; }
 

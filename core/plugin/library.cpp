@@ -20,29 +20,29 @@ constexpr std::uint32_t plugins_limit = 64;
 struct Mapped {
     explicit Mapped(CrashLabel name) : label{std::move(name)} {}
 
-    CrashLabel label;                   // threads that the library has made may fall at any time
+    CrashLabel label;                   // the library's threads may crash at any time
     boost::dll::shared_library handle;  // unmaps in its destructor, which never runs
     Library library;
 };
 
 // Leaked on purpose: exit() must not unmap code that another thread may be in.
-std::map<std::string, std::unique_ptr<Mapped>>& shelf() {
+std::map<std::string, std::unique_ptr<Mapped>>& loaded_libraries() {
     static auto& all = *new std::map<std::string, std::unique_ptr<Mapped>>;
     return all;
 }
-// Mapped is mapped: what was refused then stays as well, as often as it is tried.
+// A rejected library also stays loaded, because its constructors have already run.
 void keep_refused(std::unique_ptr<Mapped> mapped) {
     static auto& all = *new std::vector<std::unique_ptr<Mapped>>;
     all.push_back(std::move(mapped));
 }
-std::mutex& shelf_mutex() {
+std::mutex& libraries_mutex() {
     static auto& mutex = *new std::mutex;
     return mutex;
 }
 
-void look_after(const CrashLabel& label, const char* what) {
-    look_after_descriptors(label, what);
-    look_after_handlers(label, what);
+void guard_process(const CrashLabel& label, const char* what) {
+    verify_descriptors(label, what);
+    restore_handlers(label, what);
 }
 
 Result<void, ErrorText> check_entry(const conductor_entry& entry) {
@@ -69,9 +69,9 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
         if (table == nullptr) break;
         auto read = read_descriptor(*table);
         if (!read) return read.error();
-        const Note said{entry.abi_major, entry.abi_minor, read->kind, read->id, read->version};
-        if (std::ranges::count(notes, said) != 1)
-            return ErrorText{"its descriptor of \"" + read->id + "\" is unlike its note"};
+        const Note reported{entry.abi_major, entry.abi_minor, read->kind, read->id, read->version};
+        if (std::ranges::count(notes, reported) != 1)
+            return ErrorText{"its descriptor of \"" + read->id + "\" differs from its note"};
         plugins.push_back(std::move(*read));
     }
     if (plugins.size() != notes.size())
@@ -84,11 +84,12 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
 
 Result<const Library*, ErrorText> map_library(const std::filesystem::path& file, const std::vector<Note>& notes,
                                               std::string_view id) try {
-    const std::scoped_lock lock{shelf_mutex()};
-    if (const auto found = shelf().find(file.string()); found != shelf().end()) return &found->second->library;
+    const std::scoped_lock lock{libraries_mutex()};
+    if (const auto found = loaded_libraries().find(file.string()); found != loaded_libraries().end())
+        return &found->second->library;
 
     const auto refuse = [&file](const std::string& why) { return ErrorText{file.string() + ": " + why}; };
-    // Constructors of the library run here: who falls now is named.
+    // Loading runs the library's constructors, so a crash must already be attributed to it.
     const std::string first{notes.empty() ? std::string{} : notes.front().id};
     auto mapped = std::make_unique<Mapped>(CrashLabel{file.string(), id.empty() ? first : id, file.string()});
     const auto& label = mapped->label;
@@ -97,7 +98,7 @@ Result<const Library*, ErrorText> map_library(const std::filesystem::path& file,
     using boost::dll::load_mode::type;
     const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
     mapped->handle.load(file, mode);
-    look_after(label, "its constructors");
+    guard_process(label, "its constructors");
     if (!mapped->handle.has(symbol)) {
         keep_refused(std::move(mapped));
         return refuse(std::string("has no symbol ") + symbol);
@@ -113,10 +114,10 @@ Result<const Library*, ErrorText> map_library(const std::filesystem::path& file,
     if (const auto good = check_entry(entry); !good) return keep(good.error());
     const CrashScope described{label, "describe"};
     auto plugins = read_descriptors(entry, notes);
-    look_after(label, "describe");
+    guard_process(label, "describe");
     if (!plugins) return keep(plugins.error());
     library.plugins = std::move(*plugins);
-    return &shelf().emplace(file.string(), std::move(mapped)).first->second->library;
+    return &loaded_libraries().emplace(file.string(), std::move(mapped)).first->second->library;
 } catch (const std::exception& error) {
     return ErrorText{file.string() + ": " + error.what()};
 }

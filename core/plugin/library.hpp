@@ -1,6 +1,6 @@
-// One mapped library. Mapping runs code of the plugin, so notes and trust come before. Code is never unmapped:
-// what is mapped belongs to a registry that is leaked on purpose, because a thread-local destructor or a call
-// that never came back may still need it. At start-up, before the core thread has work.
+// Loads a plugin library. Loading runs its code, so the caller must check notes and trust first. A library is
+// never unloaded, because a thread-local destructor or a hanging call may still need its code. Blocks; not for
+// the running core thread.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -21,12 +21,11 @@ struct Library {
     std::vector<Descriptor> plugins;
 };
 
-/// Maps the file, or gives what was mapped before under that path; valid until the process ends. Its
-/// descriptors say the same as `notes`. Who falls while it is mapped is named as `id`; empty: as its first
-/// note.
-///   errors  the linker's own message; no symbol `conductor_plugin_v1`; another magic, ABI or size; a
-///   descriptor
-///           that is malformed or unlike its note: each a sentence that begins with the path
+/// Loads the file, or returns the library that was loaded from this path before. The result is valid until the
+/// process ends. A crash during loading is attributed to `id`, or to the first note if `id` is empty.
+///
+/// Fails on a linker error, a missing `conductor_plugin_v1`, a wrong magic number, ABI or size, and a
+/// descriptor that is malformed or differs from `notes`. The error begins with the path.
 [[nodiscard]] Result<const Library*, ErrorText> map_library(const std::filesystem::path& file,
                                                             const std::vector<Note>& notes,
                                                             std::string_view id = {});

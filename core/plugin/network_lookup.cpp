@@ -29,7 +29,7 @@ constexpr auto open_limit = 5s;
 constexpr auto call_limit = 2s;
 constexpr auto close_limit = 500ms;
 
-// Names are looked up before there is a log, a scrape or an endpoint: a provider that wants them gets nothing.
+// Profiles are looked up before logging, metrics and endpoints exist, so providers get inactive services.
 class NoLog final : public PluginLog {
 public:
     void write(LogLevel, std::string_view, std::string_view, std::string_view,
@@ -49,7 +49,7 @@ private:
     static HttpError none() { return {HttpError::Kind::no_endpoint, "there are no endpoints yet"}; }
 };
 
-/// The provider at work, on a core thread of its own that runs while somebody waits.
+/// Blocking calls to a provider. The calling thread acts as the core thread while it waits.
 class Provider {
 public:
     Provider(const Admitted& admitted, OptionValues options)
@@ -79,7 +79,7 @@ public:
     }
 
 private:
-    // Every call of an instance comes back within its limit.
+    // The wait is bounded, because each call of an instance completes within its time limit.
     template <class Answer, class Ask>
     Answer wait(Ask ask) {
         std::optional<Answer> answer;
@@ -95,8 +95,8 @@ private:
     NetworkProfile profiles_;
 };
 
-ErrorText cannot_ask(const std::string& id, const std::string& why) {
-    return ErrorText{"the provider " + id + " cannot be asked: " + why};
+ErrorText provider_error(const std::string& id, const std::string& why) {
+    return ErrorText{"the provider " + id + " failed: " + why};
 }
 
 Registry own_registry() {
@@ -108,11 +108,11 @@ Registry own_registry() {
 Result<std::unique_ptr<Provider>, ErrorText> open_provider(const Registry& registry,
                                                            const NetworkProvider& wanted) {
     const auto admitted = registry.admit({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
-    if (!admitted) return cannot_ask(wanted.id, admitted.error().text);
+    if (!admitted) return provider_error(wanted.id, admitted.error().text);
     auto options = check_options("network", {}, *admitted->descriptor, wanted.options, {});
-    if (!options) return cannot_ask(wanted.id, options.error().front());
+    if (!options) return provider_error(wanted.id, options.error().front());
     auto provider = std::make_unique<Provider>(*admitted, std::move(*options));
-    if (const auto opened = provider->open(); !opened) return cannot_ask(wanted.id, opened.error().text);
+    if (const auto opened = provider->open(); !opened) return provider_error(wanted.id, opened.error().text);
     return provider;
 }
 
@@ -120,15 +120,15 @@ std::vector<config::TomlEntry> files_in(std::string directory) {
     return {{"directory", {}, {{}, std::move(directory)}}, {"shipped", {}, {{}, std::string{}}}};
 }
 
-/// What a message calls the text: an operator looks for his file.
+/// The name of the profile in error messages: its file, if it has one.
 std::string file_of(const ProfileText& text, const std::string& name) {
     return text.provider == files_id ? "networks.d/" + name + ".toml" : "profile of " + name;
 }
 
 }  // namespace
 
-// Each directory by itself: a file of the operator's changes what a package has brought key by key, as it
-// changes what is compiled in.
+// One instance per directory, so that an operator's file overrides a packaged one key by key, in the same way
+// as it overrides a built-in profile.
 std::vector<NetworkProvider> network_providers() {
     return {{files_id, files_in(operators_files)}, {files_id, files_in(shipped_files)}, {superchain_id, {}}};
 }
@@ -160,7 +160,7 @@ Result<std::vector<ProfileText>, ErrorText> profile_texts(const std::string& nam
         const auto provider = open_provider(registry, one);
         if (!provider) return provider.error();
         const auto text = (*provider)->resolve(name);
-        if (!text) return cannot_ask(one.id, text.error().text);
+        if (!text) return provider_error(one.id, text.error().text);
         if (*text) texts.push_back({one.id, **text});
     }
     return texts;
@@ -186,7 +186,7 @@ Result<std::vector<NetworkName>, ErrorText> network_names(const std::vector<Netw
         const auto provider = open_provider(registry, one);
         if (!provider) return provider.error();
         const auto names = (*provider)->names();
-        if (!names) return cannot_ask(one.id, names.error().text);
+        if (!names) return provider_error(one.id, names.error().text);
         for (const auto& name : *names) known.try_emplace(name, one.id);
     }
     std::vector<NetworkName> out;

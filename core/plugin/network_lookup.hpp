@@ -1,5 +1,5 @@
-// What a network's name stands for: its profile, asked of the bundled providers before there is a configuration
-// (conductor.md 1.5.3). Loads them only when a network is named. Blocks; at start-up.
+// Looks up the profile of a network in the bundled providers (docs/plugins.md#network-profiles). This runs
+// while the configuration is being read, and only if a network is named. Blocks.
 #pragma once
 
 #include <string>
@@ -15,43 +15,39 @@ struct NetworkProvider {
     std::string id;
     std::vector<config::TomlEntry> options;
 };
-/// Files of the operator first, then those that packages have brought, then what is compiled in.
+/// In order of precedence: the operator's files, packaged files, built-in profiles.
 [[nodiscard]] std::vector<NetworkProvider> network_providers();
 
-/// Defaults of the options that the profile sets. Every provider is asked: an earlier one's policy stands
-/// before a later one's, key by key.
-///   errors  why a provider cannot be asked; facts that contradict each other; or, for a name that nobody
-///   knows,
-///           the nearest one and how a network is added
+/// The option defaults of the network, merged key by key from all providers. Fails if a provider fails, facts
+/// conflict, or the name is unknown. In the last case the error suggests a similar name and explains how to add
+/// a network.
 [[nodiscard]] Result<config::Profile, ErrorText> look_up_network(const std::string& name,
                                                                  const std::vector<NetworkProvider>& providers);
 [[nodiscard]] Result<config::Profile, ErrorText> look_up_network(const std::string& name);
 
-/// The text of a profile, and who has given it.
 struct ProfileText {
     std::string provider;
     std::string text;
 };
-/// Of the providers that know the name, in their order. Nobody knows it: empty.
+/// The profile from each provider that knows the name, in provider order. Empty for an unknown name.
 [[nodiscard]] Result<std::vector<ProfileText>, ErrorText> profile_texts(
     const std::string& name, const std::vector<NetworkProvider>& providers);
 
-/// What they say the network is: `chain_id`, `forks.canyon`, … Nobody knows it: empty.
-///   errors  a provider cannot be asked, or its text is none
+/// The facts of the network, such as `chain_id` and `forks.canyon`. Empty for an unknown name. Fails if a
+/// provider fails or a profile is invalid.
 [[nodiscard]] Result<config::Profile, ErrorText> network_facts(const std::string& name,
                                                                const std::vector<NetworkProvider>& providers);
 
 struct NetworkName {
     std::string name;
-    std::string provider;  ///< the first that knows it
+    std::string provider;  ///< the first provider that has this name
 };
 /// All names, aliases included, sorted, each once.
 [[nodiscard]] Result<std::vector<NetworkName>, ErrorText> network_names(
     const std::vector<NetworkProvider>& providers);
 
-/// The options that the `[policy]` of profiles sets, as one would write them behind their flags; the first text
-/// has the first word. Pure.
-///   errors  a text that read_profile_text() refuses; a fact that differs from a later text's
+/// Merges the `[policy]` tables into option values in flag syntax. Earlier texts take precedence. Fails if a
+/// text is invalid or two texts differ in a fact. Pure.
 [[nodiscard]] Result<config::Profile, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
                                                                 const std::string& name);
 

@@ -1,4 +1,4 @@
-// The host of a provider of network profiles. Core thread; calls back through Post.
+// Calls a network profile plugin. Core thread; calls back through Post.
 #pragma once
 
 #include <functional>
@@ -19,7 +19,7 @@ public:
 
     /// Names of all networks it knows, aliases included.
     void list(Instance::Limit limit, Done<std::vector<std::string>> done);
-    /// The text of the profile; nothing: not its network, ask the next provider.
+    /// The text of the profile, or an empty optional if this provider does not know the network.
     void resolve(std::string name, Instance::Limit limit, Done<std::optional<std::string>> done);
 
 private:

@@ -16,7 +16,7 @@
 namespace conductor::plugin {
 namespace {
 
-// Far above any library's; a bound for files that lie.
+// These limits protect against corrupt files. Real libraries stay far below them.
 constexpr std::size_t section_limit = 4096;
 constexpr std::size_t note_section_limit = 64 * 1024;
 constexpr std::string_view section_name = ".note.conductord";
@@ -48,7 +48,7 @@ public:
         struct stat st{};
         return ::fstat(fd_, &st) == 0 && S_ISREG(st.st_mode);
     }
-    /// All of `count` bytes at `offset`, or false.
+    /// False unless all `count` bytes were read.
     bool read(void* to, std::size_t count, std::uint64_t offset) const {
         auto* at = static_cast<char*>(to);
         while (count > 0) {
@@ -94,7 +94,7 @@ std::optional<Note> parse(std::string_view text) {
     return note;
 }
 
-// Appends what the section holds; false if it is malformed.
+// Appends the notes of the section. False if it is malformed.
 bool parse_section(std::string_view section, std::vector<Note>& notes) {
     while (section.size() >= sizeof(Elf64_Nhdr)) {
         Elf64_Nhdr head;

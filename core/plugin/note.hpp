@@ -1,6 +1,6 @@
-// Who a plugin library says it is, read with plain file I/O before anything of it is mapped: mapping runs code.
-// One ELF note (section .note.conductord, owner conductord, type 1) for each plugin in the library. Any thread;
-// blocks on the disk.
+// Reads the identity of a plugin library with plain file I/O, because loading it would run its code. A library
+// has one ELF note per plugin (section .note.conductord, owner conductord, type 1). Any thread; blocks on the
+// disk.
 #pragma once
 
 #include <cstdint>
@@ -21,15 +21,14 @@ struct Note {
     friend bool operator==(const Note&, const Note&) = default;
 };
 
-/// All notes of the file, in its order; at least one.
-///   errors  not there, not an ELF library for this machine, no note, a note that cannot be read: each a
-///   sentence
-///           that begins with the path
+/// All notes in file order. Fails if the file is missing, is not an ELF library for this architecture, or has
+/// no note or a malformed one. The error begins with the path.
 [[nodiscard]] Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& file);
 
-/// Whether this host takes that ABI: 0.x exactly, from 1.0 on the same major and no younger minor.
+/// Before ABI 1.0 the version must match exactly. From 1.0 on the major must match and the minor must not be
+/// newer.
 [[nodiscard]] bool speaks_abi(std::uint32_t major, std::uint32_t minor) noexcept;
-/// `0.1`, as a message says it.
+/// The ABI version as text, such as `0.1`.
 [[nodiscard]] std::string own_abi();
 [[nodiscard]] std::string abi_of(const Note& note);
 

@@ -1,5 +1,5 @@
-// The options of one instance: what the configuration says against what the plugin declares. All problems are
-// reported, each with its place, not only the first. Any thread; reads the files that secrets are kept in.
+// Validates the configured options of an instance against the plugin's descriptor, and converts their values.
+// Any thread; reads the files that contain secrets.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 namespace conductor::plugin {
 
 using config::Place;
-/// `file:line:column: ` as far as it is known.
+/// `file:line:column: `, or `file: ` if the line is 0, or empty if there is no file.
 [[nodiscard]] std::string to_prefix(const Place& place);
 
 /// The TOML value for an option that is given as text, such as a default. For a secret the text is a file name.
@@ -25,11 +25,11 @@ using config::Place;
 using OptionValue = std::variant<std::int64_t, double, std::string>;
 struct OptionValues {
     std::map<std::string, std::vector<OptionValue>, std::less<>> values;
-    std::vector<std::string> secrets;  ///< to be struck out of everything the instance says
+    std::vector<std::string> secrets;  ///< masked in all output of the instance
 };
 
-/// `subject` names the instance as messages do: `health "data-disk"`. Fallbacks are filled in.
-///   errors  every problem, one sentence each, with its place in front
+/// `subject` names the instance in errors, such as `health "data-disk"`. Missing options get their defaults. On
+/// failure it returns all problems, each with its position in the file.
 [[nodiscard]] Result<OptionValues, std::vector<std::string>> check_options(
     const std::string& subject, const Place& place, const Descriptor& descriptor,
     const std::vector<config::TomlEntry>& given, const std::vector<std::string>& endpoints);

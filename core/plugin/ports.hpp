@@ -1,6 +1,6 @@
-// What plugins reach the world through, as the daemon implements it. Every member may be called from any worker
-// thread at any time, also by a call that its lane has abandoned long ago: implementations are thread-safe and
-// are held by shared_ptr until the last such call has returned.
+// The interfaces behind the host services: log, metrics, clock and HTTP. Any plugin thread may call them at any
+// time, even from an abandoned call. Implementations must be thread-safe, and a shared_ptr keeps them alive
+// until the last call has returned.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -57,16 +57,16 @@ using SteadyTime = std::chrono::steady_clock::time_point;
 
 struct HttpCall {
     std::string_view endpoint;  ///< name of an `[endpoints.…]` table, which holds URL, TLS and credentials
-    std::string_view path;      ///< appended to the URL as it stands; empty for JSON-RPC
+    std::string_view path;      ///< appended to the URL unchanged; empty for JSON-RPC
     std::string_view body;      ///< JSON; empty for GET
-    SteadyTime deadline{SteadyTime::max()};  ///< max: the endpoint's own timeout holds
+    SteadyTime deadline{SteadyTime::max()};  ///< max: only the endpoint's timeout applies
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
-    std::size_t limit{0};                    ///< bytes of body, beyond which the answer is `too_large`
+    std::size_t limit{0};                    ///< maximum size of the response body in bytes
 };
 
 struct HttpReply {
     int status{0};
-    std::string body;  ///< unpacked
+    std::string body;  ///< uncompressed
 };
 
 struct HttpError {
@@ -79,10 +79,10 @@ struct HttpError {
         no_endpoint = CONDUCTOR_BAD_CONFIG,
     };
     Kind kind{Kind::unreachable};
-    std::string text;  ///< for a person, without credentials
+    std::string text;  ///< contains no credentials
 };
 
-/// HTTP as plugins need it: one exchange, blocking the worker that asks.
+/// Each function sends one request and blocks the calling thread until the response arrives.
 class HttpPost {
 public:
     virtual ~HttpPost() = default;

@@ -18,12 +18,12 @@ constexpr std::array watched{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTERM, 
 
 struct Guard {
     std::array<struct sigaction, watched.size()> handlers{};
-    int sentinel{-1};  ///< a low descriptor with an identity of its own
+    int sentinel{-1};  ///< a low-numbered descriptor with a unique inode
     ino_t sentinel_inode{0};
     std::function<void(const std::string&)> warn;
 };
 
-// Leaked on purpose: a worker that is left behind may still look.
+// Never freed, because an abandoned worker may still read it.
 std::atomic<const Guard*> guard{nullptr};
 
 ino_t inode_of(int fd) {
@@ -48,19 +48,19 @@ void arm_process_guard(std::function<void(const std::string&)> warn) {
     guard = made;
 }
 
-void look_after_descriptors(const CrashLabel& label, const char* what) {
+void verify_descriptors(const CrashLabel& label, const char* what) {
     const auto* kept = guard.load();
     if (kept == nullptr) return;
     if (kept->sentinel >= 0 && inode_of(kept->sentinel) != kept->sentinel_inode) {
-        // Others may be at work beside it, and each finds it.
+        // Every worker notices the damage, so the plugin of this thread may not be the cause.
         const auto [suspect, doing] = CrashScope::suspect(label, what);
-        write_crash_report(*suspect, "closed descriptors that are not its own", doing, "leaving");
-        ::signal(SIGABRT, SIG_DFL);  // it has been named
+        write_crash_report(*suspect, "closed descriptors of the daemon", doing, "exiting");
+        ::signal(SIGABRT, SIG_DFL);  // the report is already written
         std::abort();
     }
 }
 
-void look_after_handlers(const CrashLabel& label, const char* what) {
+void restore_handlers(const CrashLabel& label, const char* what) {
     const auto* kept = guard.load();
     if (kept == nullptr) return;
     for (std::size_t i = 0; i < watched.size(); ++i) {
@@ -68,8 +68,8 @@ void look_after_handlers(const CrashLabel& label, const char* what) {
         if (::sigaction(watched[i], nullptr, &now) != 0) continue;
         if (now.sa_sigaction == kept->handlers[i].sa_sigaction) continue;
         ::sigaction(watched[i], &kept->handlers[i], nullptr);
-        kept->warn(label.line() + "has taken the handler of " + name_of_signal(watched[i]) + " in " + what +
-                   ", which is put back");
+        kept->warn(label.line() + "replaced the handler of " + name_of_signal(watched[i]) + " in " + what +
+                   ", which is now restored");
     }
 }
 

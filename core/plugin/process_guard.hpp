@@ -1,7 +1,6 @@
-// A plugin is a guest in this process. What a guest must not do and cannot be kept from is looked for after
-// each of its calls: signal handlers that it has taken are put back, with a warning; where it has closed
-// descriptors that are not its own every socket and file may be somebody else's by now, so the process ends at
-// once, with its name.
+// Checks after each plugin call for damage that the host cannot prevent. A replaced signal handler is restored,
+// with a warning. If the plugin closed the daemon's descriptors, their numbers may have been reused for other
+// files, so the process aborts and names the plugin.
 #pragma once
 
 #include <functional>
@@ -11,14 +10,14 @@
 
 namespace conductor::plugin {
 
-/// From now on, for good: the handlers that stand now are those to be kept. At start, before a plugin is asked
-/// anything. `warn` comes on workers.
+/// Records the current signal handlers and enables the checks. Call at the start, before any plugin runs.
+/// `warn` is called on worker threads.
 void arm_process_guard(std::function<void(const std::string& line)> warn);
 
-/// On the worker that has called, while `label` is still the one that ran, before its answer leaves. Nothing
-/// before arm_process_guard().
-void look_after_descriptors(const CrashLabel& label, const char* what);
-/// Likewise, but an answer does not wait for it.
-void look_after_handlers(const CrashLabel& label, const char* what);
+/// Call on the worker after a plugin call and before delivering its result. Does nothing before
+/// arm_process_guard().
+void verify_descriptors(const CrashLabel& label, const char* what);
+/// The same for signal handlers. It may run after the result was delivered.
+void restore_handlers(const CrashLabel& label, const char* what);
 
 }  // namespace conductor::plugin

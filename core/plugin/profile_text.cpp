@@ -32,7 +32,7 @@ ErrorText at(const config::Place& place, const std::string& what) {
     return {config::to_string(place) + ": " + what};
 }
 
-/// One value of a table, with its whole name.
+/// One value of a table with its full dotted name.
 struct Leaf {
     std::string name;
     const config::TomlEntry* entry;
@@ -65,12 +65,13 @@ Result<void, ErrorText> flatten(const config::TomlTable& table, const std::strin
 Result<std::vector<Leaf>, ErrorText> leaves_of(const config::TomlEntry& entry) {
     std::vector<Leaf> out;
     const auto* table = entry.node.as<config::TomlTable>();
-    if (table == nullptr) return at(entry.node.place, entry.key + " is no table");
+    if (table == nullptr) return at(entry.node.place, entry.key + " is not a table");
     if (auto flat = flatten(*table, "", out); !flat) return flat.error();
     return out;
 }
 
-// A fact that nobody compares is a note; one whose name was slipped would be a check that nobody makes.
+// Unknown facts are allowed as notes. A near miss of a known name is rejected, because the typo would silently
+// disable a comparison.
 Result<void, ErrorText> check_fact(const Leaf& leaf) {
     const bool is_number = leaf.entry->node.as<std::int64_t>() != nullptr;
     const bool number = leaf.name.starts_with(forks) || std::ranges::count(numbers(), leaf.name) != 0;
@@ -108,7 +109,7 @@ Result<ProfileContent, ErrorText> read_profile_text(std::string_view text, const
         const bool facts = entry.key == "facts";
         if (!facts && entry.key != "policy")
             return at(entry.key_place,
-                      "\"" + entry.key + "\" is no part of a profile, which has [facts] and [policy]");
+                      "\"" + entry.key + "\" is not part of a profile, which has [facts] and [policy]");
         const auto leaves = leaves_of(entry);
         if (!leaves) return leaves.error();
         for (const auto& leaf : *leaves) {

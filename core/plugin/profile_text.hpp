@@ -1,6 +1,5 @@
-// The text of one network profile, judged as a start judges it: `[facts]`, which are compared with the running
-// nodes, and
-// `[policy]`, which sets options as their flags would. What nobody would read is refused, with its place. Pure.
+// Parses and validates one network profile. `[facts]` are compared with the running nodes, and `[policy]` sets
+// defaults for options. Pure.
 #pragma once
 
 #include <string>
@@ -13,13 +12,11 @@ namespace conductor::plugin {
 
 struct ProfileContent {
     config::Profile facts;   ///< `chain_id`, `forks.canyon`, … as text
-    config::Profile policy;  ///< by option, as one would write it behind the flag
+    config::Profile policy;  ///< option name → value in flag syntax
 };
 
-/// `file` is what places name.
-///   errors  no TOML; another table than those two; a known fact of another type, or one that is nearly a known
-///   one; a
-///           policy that is no option, or a value that it does not take
+/// `file` is used in errors. Fails on invalid TOML, any other table, a misspelled fact or one of the wrong
+/// type, and an unknown option or invalid value in the policy.
 [[nodiscard]] Result<ProfileContent, ErrorText> read_profile_text(std::string_view text,
                                                                   const std::string& file);
 

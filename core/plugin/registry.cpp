@@ -13,7 +13,7 @@ namespace {
 namespace fs = std::filesystem;
 
 constexpr const char* local_directory = "/usr/local/lib/conductord/plugins";
-constexpr std::size_t passed_over_limit = 5;
+constexpr std::size_t skipped_files_limit = 5;
 constexpr std::string_view draft = "conductor.draft.";
 
 std::vector<fs::path> libraries_in(const fs::path& directory) {
@@ -25,12 +25,12 @@ std::vector<fs::path> libraries_in(const fs::path& directory) {
     return files;
 }
 
-// Why files that look like libraries are none: what somebody misses may be among them.
-std::string passed_over(const std::vector<std::string>& why) {
+// Lists the .so files that were skipped and why, because the missing plugin may be one of them.
+std::string skipped_files(const std::vector<std::string>& why) {
     if (why.empty()) return {};
     const std::span<const std::string> all{why};
-    const auto shown = std::min(all.size(), passed_over_limit);
-    std::string out = "; passed over: " + text::join(all.first(shown));
+    const auto shown = std::min(all.size(), skipped_files_limit);
+    std::string out = "; skipped: " + text::join(all.first(shown));
     if (shown < all.size()) out += ", and " + std::to_string(all.size() - shown) + " more";
     return out;
 }
@@ -88,7 +88,7 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
     const auto found = std::ranges::find(all, request.id, [](const Installed& one) { return one.note.id; });
     if (found == all.end()) {
         std::vector<std::string> ids;
-        // A driver is no health check, however much alike their ids are.
+        // Suggest only plugins of the requested kind.
         for (const auto& one : all)
             if (one.note.kind == request.kind) ids.push_back(one.note.id);
         std::vector<std::string> searched;
@@ -100,7 +100,7 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
         }
         return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
                          " is not installed;" + did_you_mean(request.id, ids) +
-                         " searched: " + text::join(searched) + passed_over(unread)};
+                         " searched: " + text::join(searched) + skipped_files(unread)};
     }
     if (const auto good = vet_file(request, *found); !good)
         return ErrorText{to_prefix(request.place) + refused(*found, good.error().text).text};
@@ -113,7 +113,7 @@ Result<void, ErrorText> Registry::vet_file(const Request& request, const Install
         return ErrorText{"is installed as " + mended(note.version) + " for ABI " + abi_of(note) +
                          "; this conductord speaks ABI " + own_abi()};
     if (note.kind.starts_with(draft) && !settings_.drafts)
-        return ErrorText{"is of the draft kind " + quote(note.kind) + "; plugins.drafts = true lets it in"};
+        return ErrorText{"is of the draft kind " + quote(note.kind) + "; plugins.drafts = true allows it"};
     if (note.kind != request.kind)
         return ErrorText{"is a " + quote(note.kind) + "; " + request.subject + " needs a " +
                          quote(request.kind)};
@@ -121,10 +121,10 @@ Result<void, ErrorText> Registry::vet_file(const Request& request, const Install
 
     const auto trust = found.bundled ? check_bundled(found.file, settings_.executable)
                                      : check_trust(found.file, settings_.trust);
-    if (!trust) return ErrorText{"is not to be trusted: " + trust.error().text};
+    if (!trust) return ErrorText{"is not trusted: " + trust.error().text};
     if (!request.sha256.empty())
         if (const auto sum = check_sha256(found.file, request.sha256); !sum)
-            return ErrorText{"is another one: " + sum.error().text};
+            return ErrorText{"has a wrong checksum: " + sum.error().text};
     return {};
 }
 
@@ -135,7 +135,7 @@ Result<Admitted, ErrorText> Registry::admit_file(const Installed& found) {
     if (!library) return refused(found, "cannot be loaded: " + library.error().text);
     const auto& plugins = (*library)->plugins;
     const auto descriptor = std::ranges::find(plugins, found.note.id, &Descriptor::id);
-    if (descriptor == plugins.end()) return refused(found, "is named by the note alone");
+    if (descriptor == plugins.end()) return refused(found, "has a note but no descriptor");
     return Admitted{*library, &*descriptor, found.bundled};
 }
 

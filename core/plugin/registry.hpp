@@ -1,6 +1,6 @@
-// Finds the library that an id names, and lets it in: notes first, then trust, then the map. The id in the note
-// decides, never the file's name; the order of directories is the search order. Only what is asked for is
-// mapped. At start-up and at reload; blocks on the disk.
+// Finds the library of a plugin id, checks its note and its trust, and loads it. The id in the note counts, not
+// the file name. Directories are searched in order, and only requested libraries are loaded. Used at the start
+// and at a reload; blocks on the disk.
 #pragma once
 
 #include <filesystem>
@@ -18,10 +18,10 @@ namespace conductor::plugin {
 
 struct RegistrySettings {
     std::vector<std::filesystem::path> directories;  ///< `plugins.directories`, searched first
-    std::filesystem::path executable;                ///< bundled plugins lie in ../lib/conductord/plugins of it
-    std::vector<std::string> allow;  ///< ids, or beginnings with `*`; empty: what the configuration names
+    std::filesystem::path executable;                ///< bundled plugins are in ../lib/conductord/plugins
+    std::vector<std::string> allow;  ///< ids, or prefixes that end in `*`; empty: all are allowed
     Trust trust{Trust::root};
-    bool drafts{false};  ///< `plugins.drafts`: kinds that promise nothing yet
+    bool drafts{false};  ///< `plugins.drafts`: allow kinds with an unstable interface
 };
 
 /// The executable this process runs.
@@ -30,19 +30,19 @@ struct RegistrySettings {
 struct Request {
     std::string id;
     std::string kind;
-    std::string subject;  ///< as messages name the instance: `health "data-disk"`
+    std::string subject;  ///< the instance in messages: `health "data-disk"`
     Place place;          ///< of the id in the configuration
     std::string sha256;   ///< empty: any
 };
 
-/// A library that may be used, and the one of its plugins that was asked for. Valid until the process ends.
+/// A loaded library and the requested plugin in it. Valid until the process ends.
 struct Admitted {
     const Library* library{nullptr};
     const Descriptor* descriptor{nullptr};
     bool bundled{false};
 };
 
-/// One note found on the disk; nothing was mapped.
+/// A plugin that was found on disk and is not necessarily loaded.
 struct Installed {
     std::filesystem::path file;
     Note note;
@@ -53,14 +53,14 @@ class Registry {
 public:
     explicit Registry(RegistrySettings settings);
 
-    /// All that lies in the directories, in search order; files without a note are passed over.
+    /// All plugins in search order. Files without a note are skipped.
     [[nodiscard]] std::vector<Installed> installed() const;
 
-    /// errors  one sentence for the operator, with the request's place in front
+    /// vet() followed by map(). An error begins with the position of the request in the configuration.
     [[nodiscard]] Result<Admitted, ErrorText> admit(const Request& request) const;
-    /// All that admit() looks at before it maps the library; maps nothing.
+    /// Finds the library and runs all checks that do not require loading it.
     [[nodiscard]] Result<Installed, ErrorText> vet(const Request& request) const;
-    /// The rest of admit(), for what vet() has found.
+    /// Loads a library that vet() has accepted.
     [[nodiscard]] static Result<Admitted, ErrorText> map(const Request& request, const Installed& found);
 
 private:

@@ -69,7 +69,7 @@ RpcReply RpcClient::json(std::string_view endpoint, std::string_view method, std
     return bad_response("the response is not JSON-RPC", reply.text);
 }
 
-// Answers may come in any order, and some not at all; whatever is none of ours is nobody's.
+// Responses may come in any order or be missing. Those with an unknown or repeated id are ignored.
 RpcReply RpcClient::batch(std::string_view endpoint, std::span<const conductor_ask> asks, SteadyTime deadline,
                           int cancel_fd, const TakeAnswer& take) {
     if (asks.empty() || asks.size() > CONDUCTOR_RPC_BATCH_MOST)

@@ -1,6 +1,6 @@
-// JSON-RPC 2.0 as plugins call it: builds the request, reads the answer, and turns whatever happened into a
-// status and either the text of `result` or an error object. Blocks the worker that asks, until a little before
-// the call's deadline. Stateless but for the request id; any thread.
+// The JSON-RPC 2.0 client of one plugin instance. Each call returns a status and the JSON text of either
+// `result` or an error object. It blocks the calling thread, at most until shortly before the deadline. Any
+// thread.
 #pragma once
 
 #include <conductor/draft/rpc_batch.h>
@@ -30,12 +30,11 @@ class RpcClient {
 public:
     RpcClient(HttpPost& http, std::size_t answer_bound) : http_{http}, answer_bound_{answer_bound} {}
 
-    /// `cancel_fd` and `deadline` where there is no call: of the instance. An empty `params`, or `[]`, is left
-    /// out.
+    /// If `params` is empty or `[]`, the request has no `params`.
     RpcReply json(std::string_view endpoint, std::string_view method, std::string_view params,
                   SteadyTime deadline, int cancel_fd);
-    /// All of `asks` in one request; `take` gets each answer that came, by the place of its call. OK: the node
-    /// has answered with a batch, perhaps not with all of it.
+    /// Sends `asks` as one batch. `take` gets each response with the index of its request. OK means that the
+    /// node returned a batch, which may be incomplete.
     using TakeAnswer = std::function<void(std::size_t index, conductor_status, std::string_view text)>;
     RpcReply batch(std::string_view endpoint, std::span<const conductor_ask> asks, SteadyTime deadline,
                    int cancel_fd, const TakeAnswer& take);
@@ -44,7 +43,7 @@ public:
                  std::int32_t& http_status);
 
 private:
-    /// The body of a 2xx answer, or what went wrong.
+    /// The body of a 2xx response, or an error object.
     RpcReply exchange(std::string_view endpoint, std::string_view body, SteadyTime deadline, int cancel_fd);
 
     HttpPost& http_;
@@ -52,8 +51,8 @@ private:
     std::atomic<std::uint64_t> next_id_{1};
 };
 
-/// When an exchange must end so that its plugin can still answer in time: 50 ms, or a tenth of what is left,
-/// before the deadline.
+/// The deadline of an HTTP request. It is earlier than `deadline` by a tenth of the remaining time, at most 50
+/// ms, so that the plugin can still return in time.
 [[nodiscard]] SteadyTime exchange_deadline(SteadyTime deadline, SteadyTime now);
 
 }  // namespace conductor::plugin

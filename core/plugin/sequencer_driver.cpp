@@ -14,7 +14,7 @@ CallError malformed(const std::string& what) {
     return {CallOutcome::finished, CONDUCTOR_INTERNAL, "malformed: " + what};
 }
 
-// A table that nobody has filled in would be a chain of its own: it is no answer.
+// A block that the driver left zeroed is an error. Otherwise it would look like the head of another chain.
 Result<Block, CallError> to_block(const conductor_block& from) {
     Block block;
     block.number = BlockNumber{from.number};

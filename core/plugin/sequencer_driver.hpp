@@ -1,7 +1,6 @@
-// The host of a sequencer driver. What each call promises stands at the C table
-// (sdk/include/conductor/plugin.h); here it is a value, or the reason why there is none. One call at a time: a
-// second one answers `busy`. After any error of start() or stop() the outcome is unknown: ask active(). Core
-// thread; calls back through Post.
+// Calls a sequencer driver plugin; sdk/include/conductor/plugin.h has the contract of each call. A second call
+// while one is running fails with `busy`. After an error of start() or stop() the sequencer's state is unknown,
+// and the caller must query active(). Core thread; calls back through Post.
 #pragma once
 
 #include <functional>
@@ -30,7 +29,7 @@ public:
 
     explicit SequencerDriver(Instance& instance) : instance_{instance} {}
 
-    /// Without `head`: on the node's own head, an operator's wish.
+    /// Without `head` the sequencer starts on the node's own head. Only an operator may request that.
     void start(std::optional<BlockHash> head, Limit limit, Done<control::Done> done);
     void stop(Limit limit, Done<control::Done> done);
     void active(Limit limit, Done<bool> done);
@@ -38,7 +37,7 @@ public:
     void unsafe_head(Limit limit, Done<Block> done);
     void block_at(BlockNumber number, Limit limit, Done<Block> done);
     void post_payload(std::string json_envelope, Limit limit, Done<control::Done> done);
-    /// JSON envelope, whole. Its hash is not checked here.
+    /// Returns the JSON envelope. The caller must verify its block hash.
     void payload_at(BlockNumber number, Limit limit, Done<std::string> done);
 
 private:

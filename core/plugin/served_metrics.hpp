@@ -1,4 +1,4 @@
-// What plugins measure, served beside our own metrics. Any thread.
+// Adds the metrics of plugins to the daemon's metrics. Any thread.
 #pragma once
 
 #include <memory>
@@ -10,7 +10,7 @@ namespace conductor::plugin {
 
 class ServedMetrics final : public PluginMetrics {
 public:
-    /// Shared, because a call that its lane has abandoned may come after everybody else has gone.
+    /// Shared ownership, because an abandoned call may report a value after shutdown has begun.
     explicit ServedMetrics(std::shared_ptr<metrics::Metrics> metrics) : metrics_{std::move(metrics)} {}
 
     void gauge(const MetricSeries& series, double value) override {

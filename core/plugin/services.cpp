@@ -34,8 +34,8 @@ std::int64_t SystemClock::unix_ns() {
     return read_clock(CLOCK_REALTIME);
 }
 
-// The C side. Nothing thrown may reach the plugin: what runs out of memory here answers INTERNAL or says
-// nothing.
+// The functions of the C tables. No exception may reach the plugin: if memory runs out, a function returns
+// INTERNAL or does nothing.
 struct ServiceTables {
     static HostServices& of(const conductor_host* host) {
         return static_cast<HostServices&>(*const_cast<conductor_host*>(host));
@@ -49,7 +49,7 @@ struct ServiceTables {
         if (wanted == CONDUCTOR_CLOCK) return &clock;
         if (wanted == CONDUCTOR_CONFIG) return &config;
         if (wanted == CONDUCTOR_METRICS) return &metrics;
-        // A strategy answers from memory: the host polls the peers.
+        // A transfer strategy gets no network access. The host polls the other members for it.
         const bool may_ask = mine.descriptor_.kind != CONDUCTOR_LEADER_TRANSFER;
         if (wanted == CONDUCTOR_RPC && may_ask) return &rpc;
         if (wanted == CONDUCTOR_RPC_BATCH && may_ask) return &rpc_batch;
@@ -61,16 +61,16 @@ struct ServiceTables {
         auto& mine = of(host);
         std::uint64_t dropped_before = 0;
         if (!mine.may_log(dropped_before)) return;
-        const auto said = [&mine](conductor_text text, std::size_t bound) {
+        const auto cleaned = [&mine](conductor_text text, std::size_t bound) {
             return mended(as_view(text).substr(0, bound), mine.secrets());
         };
         std::vector<LogPair> flat;
         for (std::uint32_t i = 0; i < std::min(count, pairs_limit); ++i)
-            flat.emplace_back(said(pairs[i].key, reason_bound), said(pairs[i].value, detail_bound));
+            flat.emplace_back(cleaned(pairs[i].key, reason_bound), cleaned(pairs[i].value, detail_bound));
         if (dropped_before > 0) flat.emplace_back("dropped_lines", std::to_string(dropped_before));
         const auto bounded = std::clamp<std::int32_t>(level, CONDUCTOR_LOG_DEBUG, CONDUCTOR_LOG_ERROR);
         mine.ports_.log->write(static_cast<LogLevel>(bounded), mine.name_, mine.descriptor_.id,
-                               said(message, detail_bound), flat);
+                               cleaned(message, detail_bound), flat);
     } catch (...) {
     }
 
@@ -230,11 +230,11 @@ bool HostServices::may_log(std::uint64_t& dropped_before) {
     log_credit_at_ns_ = now;
     if (log_credit_ < 1) {
         ++dropped_lines_;
-        ++unsaid_lines_;
+        ++unreported_lines_;
         return false;
     }
     log_credit_ -= 1;
-    dropped_before = std::exchange(unsaid_lines_, 0);
+    dropped_before = std::exchange(unreported_lines_, 0);
     return true;
 }
 

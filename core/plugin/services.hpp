@@ -1,7 +1,6 @@
-// The services of the host for one instance: the C tables of services.h in front of the daemon's ports. Bounded
-// and honest where the plugin may not be: only declared metrics and at most 32 label values, a rate limit on
-// the log, only endpoints that the instance's own options name. Any thread; lives until the last call into the
-// instance has returned.
+// Implements the C tables of services.h for one instance, and enforces limits: only declared metrics with at
+// most 32 label values, a rate limit for the log, and only endpoints that the instance's options name. Any
+// thread; lives until the last call into the instance has returned.
 #pragma once
 
 #include <conductor/services.h>
@@ -31,13 +30,13 @@ public:
     HostServices(const HostServices&) = delete;
     HostServices& operator=(const HostServices&) = delete;
 
-    /// Calls that the plugin's own threads make end now.
+    /// Cancels the requests of the plugin's own threads.
     void begin_stop() noexcept;
 
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return descriptor_; }
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
     [[nodiscard]] const std::vector<std::string>& secrets() const noexcept { return options_.secrets; }
-    /// Lines that the rate limit has dropped. The next that passes says how many.
+    /// Total number of log lines that the rate limit dropped. The next written line reports the recent ones.
     [[nodiscard]] std::uint64_t dropped_lines() const noexcept { return dropped_lines_; }
 
 private:
@@ -59,7 +58,7 @@ private:
     std::mutex mutex_;  // the plugin may log and measure from several threads
     double log_credit_{log_burst};
     std::uint64_t log_credit_at_ns_{0};
-    std::uint64_t unsaid_lines_{0};  // dropped since the last line that passed
+    std::uint64_t unreported_lines_{0};  // dropped since the last line that passed
     std::map<std::string, std::set<std::string, std::less<>>, std::less<>> label_values_;  // by metric
     std::atomic<std::uint64_t> dropped_lines_{0};
 };

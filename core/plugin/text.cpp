@@ -17,20 +17,20 @@ bool continues(std::string_view text, std::size_t at) {
     return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U;
 }
 
-constexpr std::string_view struck = "***";
-constexpr std::size_t telling = 4;  // bytes of a secret that are worth hiding
+constexpr std::string_view mask = "***";
+constexpr std::size_t shortest_prefix = 4;  // a shorter prefix of a secret is not masked
 
-// C0, DEL and C1: a terminal obeys the last as well.
+// C0, DEL and C1. Terminals interpret C1 codes too.
 bool is_control(std::uint32_t code) {
     return code < 0x20 || (code >= 0x7f && code < 0xa0);
 }
 
-void strike(std::string& text, std::string_view secret) {
-    for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + struck.size()))
-        text.replace(at, secret.size(), struck);
-    for (auto part = std::min(secret.size() - 1, text.size()); part >= telling; --part) {
+void mask_secret(std::string& text, std::string_view secret) {
+    for (auto at = text.find(secret); at != std::string::npos; at = text.find(secret, at + mask.size()))
+        text.replace(at, secret.size(), mask);
+    for (auto part = std::min(secret.size() - 1, text.size()); part >= shortest_prefix; --part) {
         if (!std::string_view{text}.ends_with(secret.substr(0, part))) continue;
-        text.replace(text.size() - part, part, struck);
+        text.replace(text.size() - part, part, mask);
         return;
     }
 }
@@ -61,13 +61,14 @@ std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
 std::string mended(std::string_view text, std::span<const std::string> secrets) {
     std::string clear;
     if (!secrets.empty()) {
-        // As they are, before anything is mended in them, and the longest first: one may begin with another.
+        // Mask before replacing characters, which could alter a secret. Mask the longest first, because one
+        // secret may be a prefix of another.
         std::vector<std::string_view> longest_first{secrets.begin(), secrets.end()};
         std::ranges::sort(longest_first, std::ranges::greater{},
                           [](std::string_view one) { return one.size(); });
         clear = text;
         for (const auto secret : longest_first)
-            if (!secret.empty()) strike(clear, secret);
+            if (!secret.empty()) mask_secret(clear, secret);
         text = clear;
     }
     std::string out;

@@ -1,5 +1,4 @@
-// Text that crosses the border: bounded where it comes in, mended before a person reads it, and the near name
-// that was perhaps meant. Pure; one owner at a time.
+// Handles text from plugins: limits its size, makes it printable, and masks secrets. Pure.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -11,7 +10,7 @@
 
 namespace conductor::plugin {
 
-/// Bounds of what a plugin may say (bytes).
+/// Maximum sizes in bytes.
 inline constexpr std::size_t error_bound = 1024;
 inline constexpr std::size_t reason_bound = 64;
 inline constexpr std::size_t detail_bound = 4096;
@@ -29,8 +28,8 @@ inline bool write_to(const conductor_sink& sink, std::string_view text) {
     return sink.append == nullptr || sink.append(sink.self, as_slice(text)) == 1;
 }
 
-/// The host's side of a sink: keeps at most `bound` bytes, cuts between characters, remembers that it cut. Its
-/// address is in the sink, so it does not move.
+/// A sink that keeps at most `bound` bytes and truncates only between UTF-8 characters. It cannot be moved,
+/// because the sink points to it.
 class BoundedText {
 public:
     explicit BoundedText(std::size_t bound) noexcept : bound_{bound} {}
@@ -40,7 +39,7 @@ public:
     [[nodiscard]] conductor_sink sink() noexcept;
     [[nodiscard]] const std::string& text() const noexcept { return text_; }
     [[nodiscard]] std::string take() noexcept { return std::move(text_); }
-    /// Something was said that is not here: an answer that was cut is no answer.
+    /// True if text was truncated. A truncated result must be discarded.
     [[nodiscard]] bool cut() const noexcept { return cut_; }
 
 private:
@@ -51,8 +50,9 @@ private:
     bool cut_{false};
 };
 
-/// Malformed UTF-8 becomes U+FFFD, a control character a space, and each of `secrets` three asterisks; so does
-/// the beginning of one, of 4 bytes at least, where the text ends with it: it may have been cut there.
+/// Replaces invalid UTF-8 by U+FFFD, control characters by a space, and each secret by `***`. If the text ends
+/// with the first 4 or more bytes of a secret, these are masked too, because truncation may have removed the
+/// rest.
 [[nodiscard]] std::string mended(std::string_view text, std::span<const std::string> secrets = {});
 
 /// Whether `text` is a slug: [a-z0-9._-], 1 to 64 bytes.

@@ -35,8 +35,7 @@ void TimerThread::at(Time when, Alarm alarm) {
         earliest = alarms_.empty() || when < alarms_.begin()->first;
         alarms_.emplace(when, std::move(alarm));
     }
-    if (earliest)
-        changed_.notify_one();  // else it sleeps no longer than it must: a verdict wakes it for nothing
+    if (earliest) changed_.notify_one();  // for a later alarm the thread wakes up early enough anyway
 }
 
 void TimerThread::run() {
@@ -54,7 +53,7 @@ void TimerThread::run() {
         auto alarm = alarms_.extract(alarms_.begin());
         lock.unlock();
         const auto again = alarm.mapped()();
-        if (again == never) alarm = {};  // what it owns may ask us for another while it goes
+        if (again == never) alarm = {};  // destroyed without the lock: its captures may call at()
         lock.lock();
         if (again == never) continue;
         alarm.key() = again;

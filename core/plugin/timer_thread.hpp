@@ -1,5 +1,5 @@
-// Alarms for the lanes: one thread that calls functions when their time has come. Functions are short, never
-// block, and own no TimerThread: it may not end on its own thread. Any thread.
+// One thread that runs the deadline alarms of all plugin workers. An alarm must be short and must not block. It
+// must not own the TimerThread, which cannot be destroyed on its own thread. Any thread.
 #pragma once
 
 #include <chrono>
@@ -17,7 +17,7 @@ namespace conductor::plugin {
 class TimerThread {
 public:
     using Time = std::chrono::steady_clock::time_point;
-    /// Says when it wants to be called again; `never`: not at all.
+    /// Returns the time of its next run, or `never`.
     using Alarm = std::function<Time()>;
     static constexpr Time never = Time::max();
 

@@ -22,7 +22,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-// For a shell: the command in a message is meant to be pasted.
+// Quotes for a shell, so that the operator can paste the suggested command.
 std::string quoted(const fs::path& path) {
     std::string out{'\''};
     for (const char c : path.string()) {
@@ -84,11 +84,11 @@ Result<void, ErrorText> check_file(const fs::path& file, const struct ::stat& st
     return {};
 }
 
-constexpr int links_limit = 40;  // as the kernel's
+constexpr int links_limit = 40;  // the kernel's limit
 
-// Where `named` leads, step by step: whoever may turn one of the links on the way decides what is loaded,
-// however safe both ends lie.
-Result<fs::path, ErrorText> check_way(const fs::path& named, Trust trust) {
+// Resolves `named` one component at a time and checks each symbolic link. A user who can replace any link on
+// the path controls which file is loaded.
+Result<fs::path, ErrorText> resolve_checked(const fs::path& named, Trust trust) {
     std::deque<fs::path> ahead{named.begin(), named.end()};
     fs::path at{"/"};
     int links = 0;
@@ -97,7 +97,7 @@ Result<fs::path, ErrorText> check_way(const fs::path& named, Trust trust) {
         ahead.pop_front();
         if (step.empty() || step == "." || step == "/") continue;
         if (step == "..") {
-            // Whoever may turn it into a link decides where this step leads.
+            // A user who can replace this directory by a link controls where `..` leads.
             if (const auto good = check_directories(at, trust); !good) return good.error();
             at = at.parent_path();
             continue;
@@ -125,7 +125,7 @@ Result<fs::path, ErrorText> check_way(const fs::path& named, Trust trust) {
 
 Result<void, ErrorText> check_trust(const fs::path& file, Trust trust) {
     std::error_code error;
-    const auto real = check_way(fs::absolute(file, error), trust);
+    const auto real = resolve_checked(fs::absolute(file, error), trust);
     if (!real) return real.error();
     const auto st = status_of(*real);
     if (!st) return st.error();

@@ -1,6 +1,5 @@
-// Who could have written a library: code that a stranger could have written is not loaded. Looks at owners and
-// modes only; every refusal names the path, the rule, and the command that mends it. Any thread; blocks on the
-// disk.
+// Checks by owner and mode that no untrusted user could have written a library. Each error names the path, the
+// violated rule and the remedy. Any thread; blocks on the disk.
 #pragma once
 
 #include <filesystem>
@@ -13,15 +12,14 @@ namespace conductor::plugin {
 
 enum class Trust : std::uint8_t {
     root,  ///< the file and every directory above it belong to root and only root may write there
-    user,  ///< also our own user, and sticky directories; for development and tests
+    user,  ///< also accepts the daemon's user and sticky directories; for development and tests
 };
 
-/// For a library that did not come with the program. Every symbolic link on the way to it, also one in the
-/// middle, is judged with the directories that hold it.
+/// For a third-party library. Also checks every symbolic link on its path and the directories above each link.
 [[nodiscard]] Result<void, ErrorText> check_trust(const std::filesystem::path& file, Trust trust);
 
-/// For a library beside the program: it is trusted as the program is. Whoever may replace it, by owner or mode,
-/// must be able to replace `executable` too; what lies above both adds nothing.
+/// For a bundled library: only users who can replace `executable` may be able to replace the library.
+/// Directories above their common prefix are not checked.
 [[nodiscard]] Result<void, ErrorText> check_bundled(const std::filesystem::path& file,
                                                     const std::filesystem::path& executable);
 

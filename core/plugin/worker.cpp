@@ -16,7 +16,7 @@ namespace conductor::plugin {
 CallFrame::CallFrame(std::chrono::nanoseconds limit)
     : conductor_call{}, deadline_{std::chrono::steady_clock::now() + limit} {
     size = sizeof(conductor_call);
-    cancel_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);  // -1 is what the contract says for "none"
+    cancel_fd = ::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK);  // on failure -1, which the ABI defines as "none"
     deadline_ns = static_cast<std::uint64_t>(deadline_.time_since_epoch().count());
     cancelled = &CallFrame::is_cancelled;
     error = error_text_.sink();
@@ -43,16 +43,16 @@ const char* to_text(CallOutcome outcome) noexcept {
         case CallOutcome::late:
             return "no answer in time";
         case CallOutcome::busy:
-            return "its last call still runs";
+            return "its previous call is still running";
         case CallOutcome::out_of_service:
-            return "out of service until a restart: too many of its calls did not come back";
+            return "out of service until a restart: too many of its calls did not return";
         case CallOutcome::stopped:
             return "stopped";
     }
     return "";
 }
 
-// Outlives the lane for as long as a stuck worker needs it.
+// Shared with the thread, so that it outlives the PluginWorker if the thread is stuck.
 struct WorkerState {
     WorkerState(Post to_core, CrashLabel crash_label, WorkerLimits bounds)
         : post{std::move(to_core)}, label{std::move(crash_label)}, limits{bounds} {}
@@ -79,31 +79,32 @@ struct WorkerState {
         return true;
     }
 
-    // Under the lock. The alarm that will ring next, if it is not early enough for `when`: then that one is to
-    // be set.
+    // Call with the lock held. True if the pending alarm is later than `when`; the caller must then set a new
+    // one.
     bool needs_alarm(TimerThread::Time when) {
         if (alarm_at <= when) return false;
         alarm_at = when;
         return true;
     }
-    // One alarm for all calls of the lane: mostly it finds that the call it was set for has ended long ago.
-    TimerThread::Time ring(TimerThread::Time mine) {
+    // All calls of a worker share one alarm. Usually the call for which it was set has long returned.
+    TimerThread::Time on_alarm(TimerThread::Time mine) {
         const std::scoped_lock lock{mutex};
         if (mine != alarm_at) return TimerThread::never;  // an earlier one has been set since
         alarm_at = TimerThread::never;
         for (const auto& job : {running, pending})
-            if (job) alarm_at = std::min(alarm_at, look_at(job));
+            if (job) alarm_at = std::min(alarm_at, check_deadline(job));
         return alarm_at;
     }
-    // When to look again. At the deadline the result is given up, before the plugin hears of it: what it says
-    // then is no answer. Whether it broke its contract shows a little later.
-    TimerThread::Time look_at(const std::shared_ptr<Job>& job) {
+    // Returns the time of the next check. At the deadline the call is reported as late before the plugin is
+    // cancelled, so that the plugin's reaction cannot count as a result. After the grace period it is
+    // abandoned.
+    TimerThread::Time check_deadline(const std::shared_ptr<Job>& job) {
         const auto now = std::chrono::steady_clock::now();
         const auto deadline = job->frame.deadline();
         if (now < deadline) return deadline;
         (void)settle(job, CallOutcome::late);
         job->frame.cancel();
-        if (job != running) return TimerThread::never;  // it never begins: the machine is slow, not the plugin
+        if (job != running) return TimerThread::never;  // not started: the plugin is not at fault
         if (now < deadline + limits.grace) return deadline + limits.grace;
         if (!std::exchange(job->abandoned_, true)) {
             ++abandoned;
@@ -125,22 +126,22 @@ struct WorkerState {
             mine.pending = nullptr;
             const auto job = mine.running;
             lock.unlock();
-            // Given up before it began, on a starved machine: nobody would hear of what it does.
+            // On an overloaded machine a call may time out before it starts. It is then skipped.
             const bool wanted = !job->settled_;
             const CrashScope scope{mine.label, job->what};
             if (wanted) {
                 job->run();
-                look_after_descriptors(mine.label, job->what);
+                verify_descriptors(mine.label, job->what);
             }
             lock.lock();
             mine.running = nullptr;
             if (!mine.pending)
                 for (auto& free : std::exchange(mine.waiters, {})) mine.post(std::move(free));
-            // Before the answer leaves: whoever hears it finds the lane free.
+            // `running` is cleared first, so that the callback can submit the next call.
             if (mine.settle(job, CallOutcome::finished)) mine.abandoned_in_row = 0;
             mine.changed.notify_all();
             lock.unlock();
-            if (wanted) look_after_handlers(mine.label, job->what);  // the answer need not wait for that
+            if (wanted) restore_handlers(mine.label, job->what);  // does not delay the result
             lock.lock();
         }
     }
@@ -211,7 +212,7 @@ void PluginWorker::when_free(std::function<void()> free) {
 void PluginWorker::wake_at(TimerThread::Time when) {
     timer_->at(when, [state = std::weak_ptr{state_}, mine = when]() mutable {
         const auto alive = state.lock();
-        if (alive) mine = alive->ring(mine);
+        if (alive) mine = alive->on_alarm(mine);
         return alive ? mine : TimerThread::never;
     });
 }

@@ -1,7 +1,7 @@
-// One lane for one instance: a worker thread, at most one call, a deadline for it. The core thread posts a call
-// and is called back; it never waits. A call that is late is cancelled and abandoned: its result is dropped,
-// and all that it may still touch belongs to the job, not to the caller. Threads are never killed; a lane that
-// keeps losing calls goes out of service.
+// The worker thread of one plugin instance. It runs one call at a time, each with a deadline. The core thread
+// submits a call and gets a callback without waiting. A late call is cancelled and its result is dropped; the
+// job owns all data that the call may still use. Threads are never killed. After repeated hangs the worker goes
+// out of service (docs/design/plugin-contract.md#time-limits).
 #pragma once
 
 #include <conductor/plugin.h>
@@ -19,10 +19,10 @@
 
 namespace conductor::plugin {
 
-/// Runs a function on the core thread, some time later. From any thread.
+/// Schedules a function on the core thread. Any thread.
 using Post = std::function<void(std::function<void()>)>;
 
-/// The call's side of `conductor_call`: deadline, cancellation, a place for the error.
+/// The host's implementation of `conductor_call`: deadline, cancellation and error text.
 class CallFrame : public conductor_call {
 public:
     explicit CallFrame(std::chrono::nanoseconds limit);
@@ -30,7 +30,7 @@ public:
     CallFrame(const CallFrame&) = delete;
     CallFrame& operator=(const CallFrame&) = delete;
 
-    /// From any thread; once cancelled it stays so.
+    /// Any thread. Cannot be undone.
     void cancel() noexcept;
     [[nodiscard]] std::chrono::steady_clock::time_point deadline() const noexcept { return deadline_; }
     [[nodiscard]] const std::string& error_text() const noexcept { return error_text_.text(); }
@@ -45,15 +45,15 @@ private:
 
 /// How a call ended.
 enum class CallOutcome : std::uint8_t {
-    finished,        ///< in time: the result counts
+    finished,        ///< returned in time
     late,            ///< cancelled at its deadline and abandoned
-    busy,            ///< not begun: the last one still runs
-    out_of_service,  ///< not begun, nor will any be
-    stopped,         ///< not begun, or abandoned, because the lane ends
+    busy,            ///< not started: the previous call is still running
+    out_of_service,  ///< not started: the worker accepts no more calls
+    stopped,         ///< not started or abandoned: the worker is shutting down
 };
 [[nodiscard]] const char* to_text(CallOutcome outcome) noexcept;
 
-/// One call. The lane owns it until the worker has let go of it.
+/// One call. It stays alive until the worker thread has finished with it.
 class Job {
 public:
     Job(std::chrono::nanoseconds limit, const char* name) : frame{limit}, what{name} {}
@@ -69,14 +69,14 @@ public:
 
 private:
     friend struct WorkerState;
-    std::atomic<bool> settled_{false};  ///< who sets it delivers
-    bool abandoned_{false};             ///< the lane has counted it
+    std::atomic<bool> settled_{false};  ///< the thread that sets it delivers the outcome
+    bool abandoned_{false};             ///< already counted as abandoned
 };
 
 struct WorkerState;
 
 struct WorkerLimits {
-    /// A call that comes back so soon after its cancellation kept its contract: it is late, not abandoned.
+    /// A call that returns within this time after its deadline is late, but does not count as abandoned.
     std::chrono::milliseconds grace{50};
     unsigned abandoned_in_row{3};
     std::chrono::nanoseconds stuck{std::chrono::seconds{60}};
@@ -84,22 +84,22 @@ struct WorkerLimits {
 
 class PluginWorker {
 public:
-    /// Lanes share one watch. `label` names the instance if it crashes.
+    /// All workers share `timer`. `label` identifies the instance in a crash report.
     PluginWorker(std::shared_ptr<TimerThread> timer, Post post, CrashLabel label, WorkerLimits limits = {});
-    /// Cancels the call in flight. An idle worker is joined; one that is stuck is left behind with its job.
+    /// Cancels the running call. Joins the thread, or detaches it if it is stuck.
     ~PluginWorker();
     PluginWorker(const PluginWorker&) = delete;
     PluginWorker& operator=(const PluginWorker&) = delete;
 
     /// From any thread. `job` is delivered exactly once.
     void submit(std::shared_ptr<Job> job);
-    /// The last call: it cancels the one in flight and begins when that has come back, within its own limit.
-    /// Runs even on a lane that is out of service. Nothing is begun after it.
+    /// Submits the final call, even if the worker is out of service. Cancels the running call and starts `job`
+    /// when that has returned; the wait counts towards the job's deadline. Later calls are rejected.
     void finish(std::shared_ptr<Job> job);
-    /// Calls `free` through Post, once, when no call is in flight; before the answer of the call that was.
-    /// Perhaps never.
+    /// Posts `free` once when no call is running, before the result of the current call. If that call hangs,
+    /// `free` is never posted.
     void when_free(std::function<void()> free);
-    /// Cancels the call in flight; it is still delivered as it ends.
+    /// Cancels the running call. Its result is still delivered.
     void cancel();
     [[nodiscard]] bool busy() const;
     [[nodiscard]] bool out_of_service() const;

@@ -1,4 +1,4 @@
-# kona speaks op-node's admin namespace but for start and stop.
+# kona-node has op-node's admin API, except for start and stop.
 set(shared ${PROJECT_SOURCE_DIR}/plugins/driver-op-node)
 conductor_add_plugin(driver-kona SOURCES driver_kona.cpp ${shared}/admin_driver.cpp ${shared}/envelope.cpp
   ${shared}/transaction_encoding.cpp ${shared}/transaction_source.cpp

@@ -1,6 +1,5 @@
-// The driver of kona-node (conductor.md 8.5): its start takes no hash, checks nothing and is silent when it
-// runs already; its stop may answer with an error although it has stopped. What op-node does itself is done
-// here.
+// The driver for kona-node (docs/design/sequencer-node.md#kona-node). kona-node checks neither the head nor its
+// own state at a start, and a successful stop may return an error. This driver makes the missing checks.
 #include "plugins/driver-op-node/admin_driver.hpp"
 
 using conductor::Failure;
@@ -9,9 +8,8 @@ using conductor::Outcome;
 
 class Kona final : public admin::Driver {
 public:
-    static constexpr conductor::About about{
-        "io.conductord.kona", "kona driver", "0.1.0",
-        "Starts, stops and feeds a sequencer of kona-node and an execution engine"};
+    static constexpr conductor::About about{"io.conductord.kona", "kona driver", "0.1.0",
+                                            "Controls a sequencer of kona-node and an execution engine"};
     static constexpr auto options = admin::options;
     static constexpr std::uint32_t driver_flags = CONDUCTOR_NEEDS_NO_HEAD;
 
@@ -32,11 +30,11 @@ public:
         return Outcome::done;
     }
 
-    // It does not say whether it ran; asking first would hold up a stop that is needed.
+    // kona-node does not report whether it was running. Asking first would delay an urgent stop.
     Outcome stop_sequencer(const conductor_call& call, Hash& head) override {
         const auto answer = ask(call, "admin_stopSequencer");
         if (answer.ok()) {
-            head = told_head(answer);
+            head = reported_head(answer);
             return Outcome::done;
         }
         if (answer.status != CONDUCTOR_REMOTE_ERROR || !has_stopped(call))
@@ -45,7 +43,7 @@ public:
     }
 
 private:
-    // The node's first words count where it cannot be asked again.
+    // If this query fails too, the caller reports the error of the stop.
     bool has_stopped(const conductor_call& call) {
         try {
             return !active(call);

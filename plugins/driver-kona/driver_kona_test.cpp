@@ -30,8 +30,7 @@ TEST_CASE("the kona driver warns about the node's limitations at its start", "[p
 
 }  // namespace
 
-TEST_CASE("kona is started without a hash, once its engine stands on the wanted block",
-          "[plugins][driver-kona][8.5]") {
+TEST_CASE("kona is started without a hash if its head is the requested block", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.result("admin_sequencerActive", "false");
     kona.nodes.result("admin_startSequencer", "null");
@@ -44,7 +43,7 @@ TEST_CASE("kona is started without a hash, once its engine stands on the wanted 
                                                          start_call});
 }
 
-TEST_CASE("another block at the head starts nothing and may be tried again", "[plugins][driver-kona][8.5]") {
+TEST_CASE("a start on another head fails with an error that can be retried", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.result("admin_sequencerActive", "false");
     kona.engine_is_at(filled(8));
@@ -55,7 +54,7 @@ TEST_CASE("another block at the head starts nothing and may be tried again", "[p
     CHECK_FALSE(kona.was_asked(start_call));
 }
 
-TEST_CASE("a kona that runs is not started again, whatever its head", "[plugins][driver-kona][8.5]") {
+TEST_CASE("a running kona is not started again, regardless of its head", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.result("admin_sequencerActive", "true");
     const auto with_head = kona.start(filled(7));
@@ -67,7 +66,7 @@ TEST_CASE("a kona that runs is not started again, whatever its head", "[plugins]
     CHECK_FALSE(kona.was_asked(start_call));
 }
 
-TEST_CASE("without a head kona is started on its own: an operator's wish", "[plugins][driver-kona]") {
+TEST_CASE("without a requested head kona starts on its own head", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.result("admin_sequencerActive", "false");
     kona.nodes.result("admin_startSequencer", "null");
@@ -77,7 +76,7 @@ TEST_CASE("without a head kona is started on its own: an operator's wish", "[plu
     CHECK(kona.was_asked(start_call));
 }
 
-TEST_CASE("a stop tells the head that kona names", "[plugins][driver-kona]") {
+TEST_CASE("a stop returns the head that kona reports", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.result("admin_stopSequencer", '"' + hex_of(filled(9)) + '"');
     const auto stopped = kona.stop();
@@ -86,7 +85,7 @@ TEST_CASE("a stop tells the head that kona names", "[plugins][driver-kona]") {
     CHECK(kona.nodes.asked() == std::vector<std::string>{"node admin_stopSequencer -"});
 }
 
-TEST_CASE("an error to a stop that has worked is no error", "[plugins][driver-kona][8.5]") {
+TEST_CASE("a stop succeeds despite an error if kona is inactive afterwards", "[plugins][driver-kona]") {
     Kona kona;
     kona.nodes.error("admin_stopSequencer", -32000, "failed to send head request");
     kona.nodes.result("admin_sequencerActive", "false");
@@ -102,8 +101,7 @@ TEST_CASE("an error to a stop that has worked is no error", "[plugins][driver-ko
     CHECK(runs_on.error().text == "failed to send head request");
 }
 
-TEST_CASE("a kona that does not answer a stop, or cannot be asked behind its error, has not stopped",
-          "[plugins][driver-kona]") {
+TEST_CASE("a stop fails if kona is unreachable or its state cannot be confirmed", "[plugins][driver-kona]") {
     Kona kona;
     const auto silent = kona.stop();
     REQUIRE_FALSE(silent.has_value());

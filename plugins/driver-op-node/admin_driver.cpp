@@ -26,7 +26,7 @@ int digit(char c) {
 conductor_block to_block(const conductor::Json& json) {
     conductor_block block{};
     if (!parse_hash(json.string("/hash"), block.hash) || !parse_hash(json.string("/parentHash"), block.parent))
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "the block's hash or parentHash is no hash");
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "the block's hash or parentHash is not a hash");
     block.number = json.natural("/number");
     block.timestamp_s = json.natural("/timestamp");
     return block;
@@ -36,12 +36,12 @@ bool names_no_method(const Answer& answer) {
     auto why = answer.why();
     for (char& c : why)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
-    return says(why, "method not found");
+    return contains(why, "method not found");
 }
 
 }  // namespace
 
-bool says(const std::string& text, std::string_view part) {
+bool contains(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
 }
 
@@ -82,9 +82,9 @@ bool parse_hash(const std::string& text, std::uint8_t* out) {
         throw Failure(
             CONDUCTOR_BAD_CONFIG,
             why + "; enable rpc.enable-admin on the consensus node (kona-node also needs --mode sequencer)");
-    if (says(why, "sequencer is not enabled"))
+    if (contains(why, "sequencer is not enabled"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why + "; enable sequencer.enabled on the consensus node");
-    if (answer.http() == 403 && says(why, "invalid host"))
+    if (answer.http() == 403 && contains(why, "invalid host"))
         throw Failure(CONDUCTOR_BAD_CONFIG, why +
                                                 "; add the host name of the endpoint's URL to --http.vhosts of "
                                                 "op-geth (--authrpc.vhosts for the engine port)");
@@ -129,7 +129,7 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
     if (answer.http() == too_large)
         throw Failure(CONDUCTOR_REFUSED,
                       why + "; the payload is above the node's limit (op-node: 5 MiB, kona-node: 10 MiB)");
-    if (says(why, "payload has bad block hash") || answer.code() == invalid_params)
+    if (contains(why, "payload has bad block hash") || answer.code() == invalid_params)
         throw Failure(CONDUCTOR_REFUSED, why);
     fail(answer, "admin_postUnsafePayload");
 }
@@ -145,21 +145,21 @@ Outcome Driver::start_without_hash(const conductor_call& call, const Hash& head)
     if (active(call)) return Outcome::already;
     const auto own = unsafe_head(call);
     if (std::memcmp(own.hash, head.data(), head.size()) != 0) {
-        Hash stands{};
-        std::memcpy(stands.data(), own.hash, stands.size());
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "block hash does not match: head " + to_hex(stands) + ":" +
+        Hash actual{};
+        std::memcpy(actual.data(), own.hash, actual.size());
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "block hash does not match: head " + to_hex(actual) + ":" +
                                                   std::to_string(own.number) + ", received " + to_hex(head));
     }
     const auto answer = ask(call, "admin_startSequencer");
     if (answer.ok()) return Outcome::done;
-    if (says(answer.why(), "sequencer already running")) return Outcome::already;
+    if (contains(answer.why(), "sequencer already running")) return Outcome::already;
     fail(answer, "admin_startSequencer");
 }
 
-Hash Driver::told_head(const Answer& answer) {
-    Hash told{};
-    if (answer.kind() != CONDUCTOR_JSON_STRING || !parse_hash(answer.string(), told.data())) return {};
-    return told;
+Hash Driver::reported_head(const Answer& answer) {
+    Hash head{};
+    if (answer.kind() != CONDUCTOR_JSON_STRING || !parse_hash(answer.string(), head.data())) return {};
+    return head;
 }
 
 Answer Driver::block(const conductor_call& call, const std::string& which) const try {

@@ -1,6 +1,6 @@
-// What drivers of consensus nodes with an `admin` namespace share: production is asked of the consensus node,
-// blocks of the execution layer (conductor.md 8.3, 8.4). How a node is started and stopped is what they differ
-// in. What a node says is sorted into done, try again, or a person must act.
+// The common part of the drivers for op-node and kona-node, which differ only in start and stop. It controls
+// the sequencer through the consensus node's `admin` API and reads blocks from the execution client
+// (docs/design/sequencer-node.md#calls-to-op-node).
 #pragma once
 
 #include <conductor/cpp/sequencer_driver.hpp>
@@ -12,16 +12,17 @@ namespace admin {
 inline constexpr std::int64_t method_not_found = -32601;
 inline constexpr std::int64_t invalid_params = -32602;
 
-[[nodiscard]] bool says(const std::string& text, std::string_view part);
+[[nodiscard]] bool contains(const std::string& text, std::string_view part);
 [[nodiscard]] std::string to_hex(const conductor::Hash& hash);
 /// An Ethereum quantity such as `0x1f`.
 [[nodiscard]] std::string quantity(std::uint64_t number);
 /// `cause` with the method and the endpoint in front of its text.
 [[nodiscard]] conductor::Failure failure_at(const std::string& method, const std::string& endpoint,
                                             const conductor::Failure& cause);
-/// `0x` and 64 digits; false, and `out` as it was perhaps in part, for anything else.
+/// Parses `0x` and 64 digits. Returns false for any other text, and may then have written a part of `out`.
 [[nodiscard]] bool parse_hash(const std::string& text, std::uint8_t* out);
-/// What the host could not do is its own status; what the node said becomes REMOTE_ERROR or BAD_CONFIG.
+/// Throws the error in `answer`. A transport error keeps its status. An error of the node becomes BAD_CONFIG if
+/// the operator must act, otherwise REMOTE_ERROR.
 [[noreturn]] void fail(const conductor::Answer& answer, const char* method);
 
 inline constexpr std::array options{
@@ -47,10 +48,10 @@ protected:
                                         std::string_view params = "[]") const {
         return host_.call(call, node_, method, params);
     }
-    /// For a node whose start takes no hash: it checks nothing and would build on whatever it has.
+    /// Compares the head and then starts the sequencer, for a node that would build on any head.
     conductor::Outcome start_without_hash(const conductor_call& call, const conductor::Hash& head);
-    /// From the answer of a stop that worked; zeros where the node does not tell.
-    [[nodiscard]] static conductor::Hash told_head(const conductor::Answer& answer);
+    /// The hash in the response to a successful stop, or zeros if there is none.
+    [[nodiscard]] static conductor::Hash reported_head(const conductor::Answer& answer);
 
     conductor::Host host_;
 

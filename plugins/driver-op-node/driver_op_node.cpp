@@ -1,5 +1,6 @@
-// The driver of op-node and of consensus nodes that speak like it (conductor.md 8.3 to 8.5): its start takes
-// the hash of the block to build on; a node that refuses that gets a start without, behind a check of ours.
+// The driver for op-node and compatible nodes. It passes the hash of the block to build on to
+// admin_startSequencer. If the node rejects the parameter, the driver compares the head itself and starts
+// without it.
 #include "plugins/driver-op-node/admin_driver.hpp"
 
 using conductor::Failure;
@@ -8,9 +9,8 @@ using conductor::Outcome;
 
 class OpNode final : public admin::Driver {
 public:
-    static constexpr conductor::About about{
-        "io.conductord.op-node", "op-node driver", "0.1.0",
-        "Starts, stops and feeds a sequencer of op-node and an execution engine"};
+    static constexpr conductor::About about{"io.conductord.op-node", "op-node driver", "0.1.0",
+                                            "Controls a sequencer of op-node and an execution engine"};
     static constexpr auto options = conductor::together(
         admin::options, std::array{conductor::live(conductor::option_choice(
                             "start_mode", "auto", "hash-param|parameterless|auto",
@@ -28,10 +28,10 @@ public:
 
         const auto answer = ask(call, "admin_startSequencer", "[\"" + admin::to_hex(*head) + "\"]");
         if (answer.ok()) return Outcome::done;
-        if (admin::says(answer.why(), "sequencer already running")) return Outcome::already;
+        if (admin::contains(answer.why(), "sequencer already running")) return Outcome::already;
         if (may_switch_ && answer.code() == admin::invalid_params) {
             const auto outcome = start_without_hash(call, *head);
-            // Only saves the node a call that it does not know; the check is made each time.
+            // Skip the rejected call from now on. The head is still compared at every start.
             with_hash_ = false;
             return outcome;
         }
@@ -41,10 +41,10 @@ public:
     Outcome stop_sequencer(const conductor_call& call, Hash& head) override {
         const auto answer = ask(call, "admin_stopSequencer");
         if (!answer.ok()) {
-            if (admin::says(answer.why(), "sequencer not running")) return Outcome::already;
+            if (admin::contains(answer.why(), "sequencer not running")) return Outcome::already;
             admin::fail(answer, "admin_stopSequencer");
         }
-        head = told_head(answer);  // it has stopped, whatever it says of its head
+        head = reported_head(answer);  // the stop succeeded even if there is no hash
         return Outcome::done;
     }
 

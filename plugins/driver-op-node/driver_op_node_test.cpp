@@ -21,7 +21,7 @@ CallError refused(const Result<T, CallError>& result) {
 
 constexpr const char* raw_transaction{"eth_getRawTransactionByBlockHashAndIndex"};
 
-/// The recorded block of one transaction, as if it had `count`, each of them its own.
+/// The recorded block, changed to have `count` different transactions.
 struct Full : Driven {
     explicit Full(std::size_t count) {
         auto block = recorded("okx", "eth_getBlockByNumber [\"0x1\", false]").reply;
@@ -32,7 +32,7 @@ struct Full : Driven {
         const auto at = block.body.find(*hashes);
         block.body.replace(at, hashes->size(), "[" + list + "]");
         nodes.says("eth_getBlockByNumber", block);
-        // In a batch they are asked in order, and alone too; so the answers tell which is which.
+        // Batches and single requests both ask in order, so the queued responses match the indices.
         for (std::size_t i = 0; i < count; ++i) nodes.result(raw_transaction, "\"" + text(i) + "\"");
     }
     static std::string text(std::size_t i) { return "0x7e" + std::to_string(1000 + i); }
@@ -53,7 +53,7 @@ HttpReply lone_error(int code, const std::string& message) {
 
 }  // namespace
 
-TEST_CASE("start hands over the hash and reads what op-node has answered", "[plugins][driver-op-node]") {
+TEST_CASE("a start passes the hash and recognises a running sequencer", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Driven driven;
     driven.nodes.says("admin_startSequencer", recorded(flavour, "start with the head's hash"));
@@ -65,8 +65,7 @@ TEST_CASE("start hands over the hash and reads what op-node has answered", "[plu
     CHECK(running.start(filled(0x11))->already);
 }
 
-TEST_CASE("a start that op-node refuses may be tried again, with op-node's own words",
-          "[plugins][driver-op-node]") {
+TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Driven mismatch;
     mismatch.nodes.says("admin_startSequencer", recorded(flavour, "start with a wrong hash"));
@@ -80,7 +79,7 @@ TEST_CASE("a start that op-node refuses may be tried again, with op-node's own w
     CHECK(refused(follower.start(filled(0x11))).text == "sequencer is not the leader, aborting");
 }
 
-TEST_CASE("what an operator must mend is said as such", "[plugins][driver-op-node]") {
+TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]") {
     Driven no_admin;
     no_admin.nodes.says("admin_startSequencer", recorded("okx", "admin_foo"));
     no_admin.nodes.says("admin_sequencerActive", recorded("okx", "admin_foo"));
@@ -105,7 +104,7 @@ TEST_CASE("what an operator must mend is said as such", "[plugins][driver-op-nod
                    Catch::Contains("--http.vhosts") && !Catch::Contains("credentials"));
 }
 
-TEST_CASE("a node that nobody answers for is unreachable, a late one timed out", "[plugins][driver-op-node]") {
+TEST_CASE("the driver distinguishes an unreachable node from a timeout", "[plugins][driver-op-node]") {
     Driven driven;
     CHECK(refused(driven.active()).status == CONDUCTOR_UNREACHABLE);
     CHECK(refused(driven.unsafe_head()).status == CONDUCTOR_UNREACHABLE);
@@ -114,7 +113,7 @@ TEST_CASE("a node that nobody answers for is unreachable, a late one timed out",
     CHECK(refused(driven.stop()).text == "context deadline exceeded");
 }
 
-TEST_CASE("auto mode starts a node without parameters only on the very head", "[plugins][driver-op-node]") {
+TEST_CASE("auto mode starts without the hash only if the head matches", "[plugins][driver-op-node]") {
     const auto latest = recorded("okx", "latest");
     Driven driven;
     driven.nodes.error("admin_startSequencer", -32602, "too many arguments, want at most 0");
@@ -146,7 +145,8 @@ TEST_CASE("hash-param mode never starts without the hash, parameterless mode nev
     CHECK(bare.nodes.asked() == std::vector<std::string>{"node admin_sequencerActive -"});
 }
 
-TEST_CASE("stop tells the head, and a sequencer that does not run is a success", "[plugins][driver-op-node]") {
+TEST_CASE("a stop returns the head, and succeeds if the sequencer is not running",
+          "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Driven driven;
     const auto answer = recorded(flavour, "stop");
@@ -177,7 +177,7 @@ TEST_CASE("active and conductor-enabled are asked of the node each time", "[plug
     CHECK_FALSE(*driven.active());
     CHECK(*driven.active());
     CHECK(refused(driven.active()).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(refused(driven.active()).text == "the answer null is of another kind than expected");
+    CHECK(refused(driven.active()).text == "the answer null has an unexpected type");
 
     driven.nodes.says("admin_conductorEnabled", recorded("base", "admin_conductorEnabled"));
     driven.nodes.says("admin_conductorEnabled", recorded("base", "admin_foo"));
@@ -189,7 +189,7 @@ TEST_CASE("active and conductor-enabled are asked of the node each time", "[plug
     CHECK(refused(driven.conductor_enabled()).status == CONDUCTOR_REMOTE_ERROR);
 }
 
-TEST_CASE("blocks are read as op-geth states them", "[plugins][driver-op-node]") {
+TEST_CASE("blocks of op-geth are parsed", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     const auto answer = recorded(flavour, "eth_getBlockByNumber [\"0x1\", false]");
     Driven driven;
@@ -206,7 +206,7 @@ TEST_CASE("blocks are read as op-geth states them", "[plugins][driver-op-node]")
     CHECK(driven.nodes.asked().back() == "execution eth_getBlockByNumber [\"0xff\",false]");
 }
 
-TEST_CASE("a block that is not there is not found, but there is always a latest one",
+TEST_CASE("a missing block is NOT_FOUND, and a missing latest block is a remote error",
           "[plugins][driver-op-node]") {
     Driven driven;
     driven.nodes.result("eth_getBlockByNumber", "null");
@@ -220,7 +220,7 @@ TEST_CASE("a block that is not there is not found, but there is always a latest 
     CHECK(refused(nonsense.unsafe_head()).status == CONDUCTOR_REMOTE_ERROR);
 }
 
-TEST_CASE("a payload that op-node takes is done, one that can never be taken is refused",
+TEST_CASE("posting a payload distinguishes success, permanent and temporary errors",
           "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     const auto known = recorded(flavour, "postUnsafePayload: old block, known");
@@ -245,7 +245,7 @@ TEST_CASE("a payload that op-node takes is done, one that can never be taken is 
 
 TEST_CASE("a payload read back from op-geth is the one that op-node had accepted, member by member",
           "[plugins][driver-op-node]") {
-    // The same block, once from op-geth and once as the envelope that op-node took (conductor.md 8.3).
+    // The same block as a response of op-geth and as the envelope that op-node accepted.
     const auto block = recorded("okx", "eth_getBlockByNumber [\"0x1\", false]");
     const auto posted = recorded("okx", "postUnsafePayload: old block, known");
     const std::string envelope{*json_slice(posted.params, "/0")};
@@ -272,7 +272,7 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
 }
 
 TEST_CASE("the transactions of a block are asked for in batches of at most a hundred",
-          "[plugins][driver-op-node][8.3]") {
+          "[plugins][driver-op-node]") {
     Full driven{250};
     const auto made = driven.payload_at(1);
     if (!made) FAIL(made.error().text);
@@ -282,19 +282,18 @@ TEST_CASE("the transactions of a block are asked for in batches of at most a hun
                                                            "execution batch of 50"});
 }
 
-TEST_CASE("a node that answers no batch is asked for each transaction by itself, and for no further batch",
-          "[plugins][driver-op-node][8.3]") {
+TEST_CASE("after a failed batch all transactions are requested one by one", "[plugins][driver-op-node]") {
     Full driven{101};
     SECTION("it refuses") {
         driven.nodes.batch_says(lone_error(-32600, "batch requests are not supported"));
     }
-    SECTION("something before it refuses") {
+    SECTION("a proxy refuses") {
         driven.nodes.batch_says({405, "no batches here"});
     }
     SECTION("it answers something else") {
         driven.nodes.batch_says({200, R"({"jsonrpc":"2.0","id":1,"result":"0x7e"})"});
     }
-    SECTION("its answer is no JSON") {
+    SECTION("the response is not JSON") {
         driven.nodes.batch_says({200, "[{\"id\":"});
     }
     const auto made = driven.payload_at(1);
@@ -305,10 +304,10 @@ TEST_CASE("a node that answers no batch is asked for each transaction by itself,
     CHECK(driven.nodes.asked()[2].starts_with("execution eth_getRawTransactionByBlockHashAndIndex [\"0x"));
 }
 
-TEST_CASE("what a batch leaves out is asked for alone, as go-ethereum leaves out what does not fit",
-          "[plugins][driver-op-node][8.3]") {
-    // Of four calls the second and the fourth are answered, the third did not fit, the first is missing; and
-    // what nobody asked for is nobody's.
+TEST_CASE("transactions that are missing from a batch response are requested one by one",
+          "[plugins][driver-op-node]") {
+    // Of four calls, the first has no response and the third was too large. Unknown and repeated ids are
+    // ignored.
     Full driven{4};
     driven.nodes.batch_says(
         {200, R"([{"id":5,"result":"0x7e1003"},{"id":3,"result":"0x7e1001"},{"id":3,"result":"0xdead"},)"
@@ -316,7 +315,7 @@ TEST_CASE("what a batch leaves out is asked for alone, as go-ethereum leaves out
               R"({"id":"2","result":"0xdead"},{"id":null,"result":"0xdead"},7,{"id":2}])"});
     Full::Got<std::string> made = driven.payload_at(1);
     if (!made) FAIL(made.error().text);
-    // Alone the node is asked for the first and for the third, and answers in turn.
+    // The single requests for the first and third get the first two queued responses.
     CHECK(json_slice(*made, "/executionPayload/transactions") ==
           R"(["0x7e1000","0x7e1001","0x7e1001","0x7e1003"])");
     REQUIRE(driven.nodes.asked().size() == 4);
@@ -324,8 +323,8 @@ TEST_CASE("what a batch leaves out is asked for alone, as go-ethereum leaves out
     CHECK(driven.nodes.asked()[3].ends_with(",\"0x2\"]"));
 }
 
-TEST_CASE("an error of one call of a batch is the error of the payload, and a batch too late is not repeated",
-          "[plugins][driver-op-node][8.3]") {
+TEST_CASE("an error within a batch or a timeout does not lead to single requests",
+          "[plugins][driver-op-node]") {
     Full driven{3};
     driven.nodes.batch_says({200, R"([{"id":2,"result":"0x7e1000"},{"id":3,"error":{"code":-32000,)"
                                   R"("message":"missing trie node"}},{"id":4,"result":"0x7e1002"}])"});
@@ -342,7 +341,7 @@ TEST_CASE("an error of one call of a batch is the error of the payload, and a ba
     CHECK(late.nodes.asked().size() == 2);  // the header and the full block
 }
 
-TEST_CASE("half a payload is none", "[plugins][driver-op-node]") {
+TEST_CASE("a payload with a missing transaction is an error", "[plugins][driver-op-node]") {
     Driven driven;
     driven.nodes.says("eth_getBlockByNumber", recorded("okx", "eth_getBlockByNumber [\"0x1\", false]"));
     driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "null");

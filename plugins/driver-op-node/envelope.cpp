@@ -58,7 +58,7 @@ std::string envelope_of(const conductor::Json& block, const std::vector<std::str
     payload.raw("transactions", list);
     payload.raw("withdrawals", payload.has("withdrawals") ? block.at("/withdrawals").raw() : "[]");
     for (const auto& member : after_transactions) payload.member(member);
-    // Every header since Shanghai has such a root, every payload since Isthmus; that came with the requests.
+    // Headers have this root since Shanghai, payloads only since Isthmus, which also added requestsHash.
     if (payload.has("requestsHash")) payload.raw("withdrawalsRoot", block.at("/withdrawalsRoot").raw());
 
     return R"({"parentBeaconBlockRoot":)" + block.at("/parentBeaconBlockRoot").raw() +

@@ -1,5 +1,4 @@
-// A payload envelope made from what the execution layer tells of a block: the header's members under the
-// envelope's names, and the raw transactions. Whether it is the block is for the reader to check, by its hash.
+// Builds a payload envelope from a block header and raw transactions. The daemon verifies the block hash.
 #pragma once
 
 #include <conductor/cpp/host.hpp>

@@ -1,5 +1,4 @@
-// Room on the file systems that a sequencer writes to: bytes, and inodes, whose end looks the same to a
-// writer.
+// Checks free bytes and free inodes of the sequencer's file systems. Writes fail if either runs out.
 #include <sys/statvfs.h>
 #include <conductor/cpp/health_check.hpp>
 
@@ -8,7 +7,7 @@
 
 using conductor::Finding;
 
-/// Unhealthy when one of `paths` has less than `min_free` or `min_inodes` left, amber below `warn_free`.
+/// Unhealthy when one of `paths` has less than `min_free` or `min_inodes` left, degraded below `warn_free`.
 class Disk final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"io.conductord.disk", "Disk", "0.1.0",
@@ -32,7 +31,7 @@ public:
           warn_free_{host.natural("warn_free")},
           min_inodes_{host.natural("min_inodes")} {}
 
-    // Every path is looked at, so that every gauge is fresh; the first bad one speaks.
+    // Checks all paths to update their gauges, and reports the first one with the worst result.
     Finding judge(const conductor_call&) override {
         auto worst = Finding::healthy();
         for (const auto& path : paths_) {
@@ -66,7 +65,7 @@ private:
         const auto left = std::to_string(free) + " bytes left at " + path;
         if (free < min_free_)
             return Finding::unhealthy("disk.low", left + ", want " + std::to_string(min_free_));
-        // Some file systems count no inodes, and say that there are none.
+        // File systems without an inode count report 0.
         if (now.f_files != 0 && now.f_favail < min_inodes_)
             return Finding::unhealthy("disk.inodes", std::to_string(now.f_favail) + " inodes left at " + path +
                                                          ", want " + std::to_string(min_inodes_));

@@ -57,7 +57,7 @@ TEST_CASE("a disk without inodes is as full as one without space", "[plugins][he
     CHECK(disk.judge().reason == "disk.inodes");
 }
 
-TEST_CASE("the worst of several paths speaks, and unreadable is not unhealthy", "[plugins][health-disk]") {
+TEST_CASE("the worst path decides, and an unreadable path is unknown", "[plugins][health-disk]") {
     Disk lost{{paths({"/", "/nowhere/at/all"}), raw("min_free", "1B")}};
     auto finding = lost.judge();
     CHECK(finding.status == CheckStatus::unknown);

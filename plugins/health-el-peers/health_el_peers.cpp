@@ -1,5 +1,5 @@
-// How many peers the execution layer has (conductor.md 4.2, row 5): by net_peerCount, or by the length of
-// admin_peers where the net namespace counts nothing. The log line and its keys are op-conductor's.
+// Checks the peer count of the execution client, with net_peerCount or the length of admin_peers. The log lines
+// and their keys are op-conductor's.
 #include <conductor/cpp/health_check.hpp>
 
 using conductor::Finding;

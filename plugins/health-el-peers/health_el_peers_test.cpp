@@ -38,7 +38,7 @@ TEST_CASE("net counts by net_peerCount, admin by the length of admin_peers", "[p
     CHECK(admin.nodes.asked() == std::vector<std::string>{"execution admin_peers -"});
 }
 
-TEST_CASE("what op-geth answered is read", "[plugins][health-el-peers]") {
+TEST_CASE("a recorded peer count of op-geth is parsed", "[plugins][health-el-peers]") {
     const std::string flavour = GENERATE("base", "okx");
     ElCheck check{"net", 2};
     check.nodes.says("net_peerCount", recorded(flavour, "net_peerCount"));
@@ -46,8 +46,7 @@ TEST_CASE("what op-geth answered is read", "[plugins][health-el-peers]") {
     CHECK(check.world.metrics->gauges.at("connected_peers/") == 2);
 }
 
-TEST_CASE("peers of the execution layer below the minimum are unhealthy, in op-conductor's words",
-          "[plugins][health-el-peers]") {
+TEST_CASE("too few execution peers are unhealthy, with op-conductor's log line", "[plugins][health-el-peers]") {
     const std::string api = GENERATE("net", "admin");
     ElCheck check{api, 4};
     check.nodes.result("net_peerCount", R"("0x3")");
@@ -62,12 +61,12 @@ TEST_CASE("peers of the execution layer below the minimum are unhealthy, in op-c
     CHECK(line.pairs == std::vector<LogPair>{{"peerCount", "3"}, {"minPeerCount", "4"}});
 }
 
-TEST_CASE("an execution layer that does not answer, or has no such method, is unhealthy and no more",
+TEST_CASE("an unreachable execution client or a missing method is unhealthy with class HARD",
           "[plugins][health-el-peers]") {
     ElCheck check{"admin"};
     auto finding = check.judge();  // nothing listens
     CHECK(finding.status == CheckStatus::unhealthy);
-    // Not NODE_DOWN: in Go it does not keep a node from its start attempt either.
+    // Not NODE_DOWN: in op-conductor this failure does not prevent a start attempt either.
     CHECK(finding.fault == FaultClass::hard);
     CHECK(finding.reason == "el.down");
     CHECK(finding.detail == "connect: connection refused");
@@ -78,7 +77,7 @@ TEST_CASE("an execution layer that does not answer, or has no such method, is un
     CHECK(finding.detail == "the method admin_peers does not exist/is not available");
 }
 
-TEST_CASE("a list that is too long, or no list, is a fault of the probe", "[plugins][health-el-peers]") {
+TEST_CASE("an oversized or malformed peer list gives an unknown result", "[plugins][health-el-peers]") {
     ElCheck check{"admin"};
     check.nodes.fails("admin_peers", {HttpError::Kind::too_large, "answer above 4 MiB"});
     check.nodes.result("admin_peers", R"({"a":1,"b":2,"c":3})");

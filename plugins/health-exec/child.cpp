@@ -47,7 +47,7 @@ int milliseconds_until(std::uint64_t deadline_ns) {
     return static_cast<int>(std::min<std::uint64_t>((deadline_ns - at + 999'999) / 1'000'000, 60'000));
 }
 
-// The worker that calls has all signals blocked; the program must not inherit that.
+// The calling worker has its signals blocked. The program must not inherit that mask.
 int spawn(const ChildRun& run, int output, pid_t& pid) {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
@@ -75,7 +75,8 @@ int spawn(const ChildRun& run, int output, pid_t& pid) {
     return failed;
 }
 
-// What is there now; the pipe does not block. What is beyond the limit is read too, or its writer would hang.
+// Reads all available output without blocking. Output above the limit is discarded, so that the writer never
+// blocks.
 void drain(int fd, std::string& into, std::size_t limit) {
     std::array<char, 4096> piece{};
     while (true) {
@@ -86,7 +87,7 @@ void drain(int fd, std::string& into, std::size_t limit) {
     }
 }
 
-// Whole groups die, and before the program is reaped: until then its number is nobody else's.
+// Kills the process group before reaping, because afterwards its id could be reused.
 ChildEnd reap(pid_t pid, ChildEnd end) {
     ::kill(-pid, SIGKILL);
     int status = 0;
@@ -118,8 +119,8 @@ ChildEnd run_child(const ChildRun& run) {
     if (ended.get() < 0) return reap(pid, {How::not_started, errno, {}});
 
     ChildEnd end;
-    // The output may be closed long before the program ends, or be held open by what it has started: its own
-    // end alone counts.
+    // Wait for the exit and not for the end of the output. The program may close the pipe early, or its
+    // children may keep it open.
     std::array<pollfd, 3> watched{
         {{ended.get(), POLLIN, 0}, {run.cancel_fd, POLLIN, 0}, {output.get(), POLLIN, 0}}};
     while (true) {

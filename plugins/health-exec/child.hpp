@@ -1,5 +1,5 @@
-// One run of a program: no shell, a process group of its own, nothing of ours inherited but three descriptors.
-// It is over when the program has ended, or is killed with all that it started. Linux; blocks its caller.
+// Runs a program without a shell, in its own process group and with only the three standard descriptors. Blocks
+// until the program exits or is killed together with its children. Linux only.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ struct ChildEnd {
 
 struct ChildRun {
     std::vector<std::string> command;      ///< the first is the path of the program
-    std::vector<std::string> environment;  ///< all of it, `NAME=value`
+    std::vector<std::string> environment;  ///< the complete environment, as `NAME=value`
     std::uint64_t deadline_ns{0};          ///< CLOCK_MONOTONIC: killed then
     int cancel_fd{-1};                     ///< killed once readable; -1: none
     std::size_t output_limit{4096};        ///< bytes

@@ -1,5 +1,5 @@
-// A check by a program or script of the operator: exit 0 to 3 is healthy, degraded, unhealthy, unknown. Until
-// plugins have processes of their own this is the way to run what nobody trusts inside the daemon.
+// A health check that runs a program. Exit codes 0 to 3 mean healthy, degraded, unhealthy and unknown. Use it
+// for code that should not run inside the daemon's process.
 #include <sys/stat.h>
 #include <unistd.h>
 #include <conductor/cpp/health_check.hpp>
@@ -18,7 +18,7 @@ using conductor::Finding;
 
 constexpr std::uint64_t margin_ns = 50'000'000;
 
-// The answer must be there before the deadline, or the host drops it.
+// The result must be returned before the deadline, or the host drops it.
 std::uint64_t kill_at(std::uint64_t deadline_ns, std::uint64_t now_ns) {
     if (deadline_ns <= now_ns) return now_ns;
     return deadline_ns - std::min(margin_ns, (deadline_ns - now_ns) / 10);
@@ -34,7 +34,7 @@ std::string trimmed(std::string text) {
 class Exec final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"io.conductord.exec", "Program", "0.1.0",
-                                            "A program of the operator judges by its exit code"};
+                                            "Runs a program and checks its exit code"};
     static constexpr std::array options{
         conductor::live(conductor::required(conductor::list_of(conductor::option_string(
             "command", nullptr, "absolute path of the program, then its arguments; no shell")))),
@@ -46,7 +46,7 @@ public:
     explicit Exec(conductor::Host host)
         : host_{host}, command_{host.strings("command")}, environment_{host.strings("environment")} {
         if (command_.empty() || command_.front().empty() || command_.front().front() != '/')
-            throw Failure(CONDUCTOR_BAD_CONFIG, "command: the program is an absolute path");
+            throw Failure(CONDUCTOR_BAD_CONFIG, "command: the program must be an absolute path");
         environment_.insert(environment_.begin(), "PATH=/usr/local/bin:/usr/bin:/bin");
         environment_.push_back("CONDUCTOR_INSTANCE=" + host.instance());
     }
@@ -55,10 +55,10 @@ public:
         refuse_foreign_program();
         const auto end = run_child(
             {command_, environment_, kill_at(call.deadline_ns, host_.monotonic_ns()), call.cancel_fd});
-        auto said = trimmed(end.output);
+        auto output = trimmed(end.output);
         switch (end.how) {
             case ChildEnd::How::exited:
-                return finding(end.code, std::move(said));
+                return finding(end.code, std::move(output));
             case ChildEnd::How::signalled:
                 throw Failure(CONDUCTOR_REMOTE_ERROR,
                               command_.front() + " was ended by signal " + std::to_string(end.code));
@@ -73,24 +73,24 @@ public:
     }
 
 private:
-    [[nodiscard]] Finding finding(int code, std::string said) const {
+    [[nodiscard]] Finding finding(int code, std::string output) const {
         switch (code) {
             case 0:
                 return Finding::healthy();
             case 1:
-                return Finding::degraded("exec.degraded", std::move(said));
+                return Finding::degraded("exec.degraded", std::move(output));
             case 2:
-                return Finding::unhealthy("exec.unhealthy", std::move(said));
+                return Finding::unhealthy("exec.unhealthy", std::move(output));
             case 3:
-                return Finding::unknown("exec.unknown", std::move(said));
+                return Finding::unknown("exec.unknown", std::move(output));
             default:
-                throw Failure(CONDUCTOR_REMOTE_ERROR, command_.front() + " exited with " +
-                                                          std::to_string(code) +
-                                                          ", 0 to 3 mean something: " + said);
+                throw Failure(
+                    CONDUCTOR_REMOTE_ERROR,
+                    command_.front() + " exited with " + std::to_string(code) + ", expected 0 to 3: " + output);
         }
     }
 
-    // It runs with the daemon's rights, so nobody else may have written it.
+    // The program runs with the daemon's privileges, so no other user may be able to modify it.
     void refuse_foreign_program() const {
         const auto& program = command_.front();
         struct stat st{};
@@ -98,10 +98,10 @@ private:
             throw Failure(CONDUCTOR_BAD_CONFIG, program + ": " + std::strerror(errno));
         if (st.st_uid != 0 && st.st_uid != ::geteuid())
             throw Failure(CONDUCTOR_BAD_CONFIG, program + ": is owned by uid " + std::to_string(st.st_uid) +
-                                                    "; mend it with: chown root:root " + program);
+                                                    "; fix it with: chown root:root " + program);
         if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0)
             throw Failure(CONDUCTOR_BAD_CONFIG, program +
-                                                    ": others than its owner may write to it; mend it "
+                                                    ": is writable by group or others; fix it "
                                                     "with: chmod go-w " +
                                                     program);
         std::error_code error;
@@ -109,7 +109,7 @@ private:
         refuse_open_directories(std::filesystem::canonical(program, error));
     }
 
-    // Who may write to a directory exchanges what lies there for another program, if only for /bin/true.
+    // A user who can write to a directory can replace the program, for example by /bin/true.
     static void refuse_open_directories(std::filesystem::path at) {
         while (at.has_parent_path() && at != at.root_path()) {
             at = at.parent_path();
@@ -119,8 +119,8 @@ private:
             if ((st.st_mode & (S_IWGRP | S_IWOTH)) != 0 && (st.st_mode & S_ISVTX) == 0)
                 throw Failure(CONDUCTOR_BAD_CONFIG,
                               at.string() +
-                                  ": a directory above the program that others than its owner may write to; "
-                                  "mend it with: chmod go-w " +
+                                  ": a directory above the program is writable by group or others; "
+                                  "fix it with: chmod go-w " +
                                   at.string());
         }
     }

@@ -60,11 +60,10 @@ TEST_CASE("exit codes 0 to 3 are the four verdicts, the output is the detail", "
     CHECK_FALSE(probe_failed(finding));
 }
 
-TEST_CASE("any other code, a signal and a program that is not there are faults of the probe",
-          "[plugins][health-exec]") {
+TEST_CASE("other exit codes, a signal and a missing program give an unknown result", "[plugins][health-exec]") {
     auto finding = Program{"echo usage; exit 64"}.judge();
     CHECK(probe_failed(finding));
-    CHECK(finding.detail.find("exited with 64, 0 to 3 mean something: usage") != std::string::npos);
+    CHECK(finding.detail.find("exited with 64, expected 0 to 3: usage") != std::string::npos);
     finding = Program{"kill -9 $$"}.judge();
     CHECK(probe_failed(finding));
     CHECK(finding.detail.find("was ended by signal 9") != std::string::npos);
@@ -98,7 +97,7 @@ TEST_CASE("a program that hangs is killed in time, with everything that it has s
     CHECK(ended_soon(std::stoi(content(note))));
 }
 
-TEST_CASE("what a program leaves behind ends with it, though it holds the output open",
+TEST_CASE("children are killed when the program exits, even if they keep its output open",
           "[plugins][health-exec]") {
     TemporaryDirectory directory;
     const auto note = directory.path() / "pid";
@@ -107,29 +106,29 @@ TEST_CASE("what a program leaves behind ends with it, though it holds the output
     CHECK(ended_soon(std::stoi(content(note))));
 }
 
-TEST_CASE("output beyond 4 KiB is cut and stops nobody", "[plugins][health-exec]") {
+TEST_CASE("output above 4 KiB is truncated and does not block the program", "[plugins][health-exec]") {
     Program program{"head -c 1000000 /dev/zero | tr '\\0' x; exit 2"};
     CHECK(program.judge().detail == std::string(4096, 'x'));
 }
 
-TEST_CASE("a program that a stranger could have written does not run", "[plugins][health-exec]") {
+TEST_CASE("a program that other users can modify is not run", "[plugins][health-exec]") {
     Program program{"exit 0"};
     ::chmod(program.file.c_str(), 0777);
     auto finding = program.judge();
     CHECK(probe_failed(finding));
-    CHECK(finding.detail.find("mend it with: chmod go-w ") != std::string::npos);
+    CHECK(finding.detail.find("fix it with: chmod go-w ") != std::string::npos);
     ::chmod(program.file.c_str(), 0755);
     CHECK(program.judge().status == CheckStatus::healthy);
     const auto folder = fs::path{program.file}.parent_path();
     ::chmod(folder.c_str(), 0777);
-    CHECK(program.judge().detail.find("a directory above the program that others") != std::string::npos);
-    ::chmod(folder.c_str(), 01777);  // sticky: what lies there stays
+    CHECK(program.judge().detail.find("a directory above the program is writable") != std::string::npos);
+    ::chmod(folder.c_str(), 01777);  // sticky: other users cannot replace the file
     CHECK(program.judge().status == CheckStatus::healthy);
     ::chmod(folder.c_str(), 0700);
     if (::geteuid() != 0) return;
     REQUIRE(::chown(program.file.c_str(), 12345, 0) == 0);
     finding = program.judge();
-    CHECK(finding.detail.find("is owned by uid 12345; mend it with: chown root:root ") != std::string::npos);
+    CHECK(finding.detail.find("is owned by uid 12345; fix it with: chown root:root ") != std::string::npos);
 }
 
 TEST_CASE("a program without an absolute path is refused at start", "[plugins][health-exec]") {
@@ -137,5 +136,5 @@ TEST_CASE("a program without an absolute path is refused at start", "[plugins][h
     auto instance = world.make("health-exec", "io.conductord.exec", {words("command", {"check"})});
     const auto opened = world.open(*instance);
     REQUIRE_FALSE(opened.has_value());
-    CHECK(opened.error().text == "command: the program is an absolute path");
+    CHECK(opened.error().text == "command: the program must be an absolute path");
 }

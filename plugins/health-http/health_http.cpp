@@ -1,5 +1,4 @@
-// Whether an HTTP page answers as it should: the simplest way to make a service that already knows how it is a
-// gate of leadership.
+// Checks an HTTP health endpoint, so that leadership can depend on any service that has one.
 #include <conductor/cpp/health_check.hpp>
 
 #include <algorithm>
@@ -7,20 +6,20 @@
 
 using conductor::Finding;
 
-/// Unhealthy when the page does not answer, with another status, or without a text.
+/// Unhealthy if there is no response, the status is unexpected, or the body lacks the configured text.
 class Http final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"io.conductord.http", "HTTP page", "0.1.0",
                                             "An HTTP page answers with the right status and text"};
     static constexpr std::array options{
-        conductor::required(conductor::option_endpoint("endpoint", nullptr, "whom to ask")),
+        conductor::required(conductor::option_endpoint("endpoint", nullptr, "the endpoint to query")),
         conductor::live(
             conductor::option_string("path", "", "appended to the endpoint's URL; begins with / or ?")),
         conductor::live(conductor::list_of(
-            conductor::option_integer("healthy", "200", 100, 599, "status codes of health"))),
+            conductor::option_integer("healthy", "200", 100, 599, "status codes that mean healthy"))),
         conductor::live(conductor::list_of(conductor::option_integer(
-            "degraded", nullptr, 100, 599, "status codes that count as healthy and are shown amber"))),
-        conductor::live(conductor::option_string("contains", "", "text that the body of a good answer holds"))};
+            "degraded", nullptr, 100, 599, "status codes that mean degraded, which counts as healthy"))),
+        conductor::live(conductor::option_string("contains", "", "text that the body must contain"))};
     static constexpr std::array<const char*, 5> reasons{"http.down", "http.status", "http.body",
                                                         "http.degraded", nullptr};
     static constexpr std::array metrics{conductor::gauge("status", "HTTP status of the last answer")};
@@ -47,7 +46,7 @@ public:
         if (!good && !holds(degraded_, page.http_status))
             return Finding::unhealthy("http.status", "status " + std::to_string(page.http_status));
         if (page.body.find(contains_) == std::string::npos)
-            return Finding::unhealthy("http.body", "the answer does not hold \"" + contains_ + "\"");
+            return Finding::unhealthy("http.body", "the response does not contain \"" + contains_ + "\"");
         if (good) return Finding::healthy();
         return Finding::degraded("http.degraded", "status " + std::to_string(page.http_status));
     }

@@ -43,7 +43,7 @@ TEST_CASE("a page is healthy with 200, unhealthy with another status and without
     CHECK(page.nodes.asked().back() == "node GET /healthz");
 }
 
-TEST_CASE("the configuration says which status is good and which is amber", "[plugins][health-http]") {
+TEST_CASE("healthy and degraded status codes are configurable", "[plugins][health-http]") {
     Page page{{code_list("healthy", {200, 204}), code_list("degraded", {206})}};
     for (const auto status : {204, 206, 201}) page.nodes.page("", {status, ""});
     CHECK(page.judge().status == CheckStatus::healthy);
@@ -61,7 +61,7 @@ TEST_CASE("a good status without the wanted text is unhealthy", "[plugins][healt
     CHECK(page.judge().reason == "http.body");
 }
 
-TEST_CASE("a page too long to be read is a fault of the probe, a path to nowhere is refused at start",
+TEST_CASE("an oversized page gives an unknown result, and an invalid path is refused at the start",
           "[plugins][health-http]") {
     Page page{{}};
     page.nodes.fails("GET ", {HttpError::Kind::too_large, "answer above 4 MiB"});

@@ -1,6 +1,6 @@
-// The two checks of the consensus node that every conductor runs (conductor.md 4.2, rows 1 to 4): is it
-// reachable and how old are its heads, and how many peers has it. Two ids, so that the configuration may put
-// another check between. Texts and keys of the log lines are op-conductor's: operators alert on them.
+// The two default checks of the consensus node: the age of its heads and its peer count
+// (docs/design/sequencer-node.md#health-checks). They have separate ids, so that another check can be
+// configured between them. The log lines match op-conductor's, because operators alert on them.
 #include <conductor/cpp/health_check.hpp>
 #include <optional>
 
@@ -51,7 +51,7 @@ public:
         conductor::consensus_node,
         conductor::live(conductor::required(conductor::option_duration(
             "unsafe_interval", nullptr, 0, longest_ns, "unhealthy when the unsafe head is older"))),
-        conductor::live(conductor::option_bool("safe_enabled", "false", "judge the safe head too")),
+        conductor::live(conductor::option_bool("safe_enabled", "false", "also check the safe head")),
         conductor::live(conductor::option_duration("safe_interval", "20m", 0, longest_ns,
                                                    "unhealthy when the safe head is older")),
         conductor::option_duration("empty_head_timeout", "5s", 0, longest_ns,
@@ -68,7 +68,7 @@ public:
           unsafe_interval_ns_{host.integer("unsafe_interval")},
           safe_interval_ns_{host.integer("safe_interval")},
           empty_timeout_ns_{host.natural("empty_head_timeout")},
-          judges_safe_{host.boolean("safe_enabled")} {}
+          checks_safe_{host.boolean("safe_enabled")} {}
 
     Finding judge(const conductor_call& call) override {
         last_ = check(call);
@@ -83,7 +83,7 @@ private:
             return Finding::unhealthy("node.down", answer.why(), CONDUCTOR_NODE_DOWN);
         }
         if (is_empty(answer, "unsafe_l2")) return empty_head("unsafe_l2");
-        const bool safe_empty = judges_safe_ && is_empty(answer, "safe_l2");
+        const bool safe_empty = checks_safe_ && is_empty(answer, "safe_l2");
         if (!safe_empty) empty_since_ns_.reset();
 
         const auto now_s = static_cast<std::uint64_t>(host_.unix_ns() / second_ns);
@@ -100,7 +100,7 @@ private:
                        {"cur_unsafe_time_diff", std::to_string(unsafe_age)}});
             return stale("unsafe.old", "unsafe head", unsafe, unsafe_age, unsafe_interval_ns_);
         }
-        if (!judges_safe_) return Finding::healthy();
+        if (!checks_safe_) return Finding::healthy();
         if (safe_empty) return empty_head("safe_l2");
 
         const auto safe = read_head(answer, "safe_l2");
@@ -131,7 +131,7 @@ private:
                                what + " " + std::to_string(head.number) + " is " + std::to_string(age) +
                                    " s old, at most " + std::to_string(interval_ns / second_ns) + " s",
                                CONDUCTOR_STALE);
-        // A head that was never set would say 1970, and that nothing was ever right.
+        // A timestamp of 0 would be shown as "unhealthy since 1970".
         if (head.timestamp_s != 0)
             finding.since_unix_ns = static_cast<std::int64_t>(head.timestamp_s) * second_ns + interval_ns;
         return finding;
@@ -142,7 +142,7 @@ private:
     std::int64_t unsafe_interval_ns_;
     std::int64_t safe_interval_ns_;
     std::uint64_t empty_timeout_ns_;
-    bool judges_safe_;
+    bool checks_safe_;
     std::optional<std::uint64_t> empty_since_ns_;
     Finding last_{Finding::unknown("head.empty", "the node has not reported a head yet")};
 };

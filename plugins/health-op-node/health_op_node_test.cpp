@@ -20,7 +20,7 @@ struct Check {
     Finding judge() { return world.judge(*instance); }
 };
 
-/// The recorded status, seen `later_s` seconds after its unsafe head's time.
+/// A check whose node returns the recorded sync status.
 struct Sync : Check {
     explicit Sync(const std::string& flavour, std::vector<TomlEntry> more = {})
         : Check{"io.conductord.op-node-sync", with_interval(std::move(more))} {
@@ -70,7 +70,7 @@ TEST_CASE("an unsafe head older than the interval is stale since the interval pa
     CHECK(sync.world.metrics->gauges.at("unsafe_head_age_seconds/") == 13);
 }
 
-TEST_CASE("the safe head is judged only where the configuration says so", "[plugins][health-op-node]") {
+TEST_CASE("the safe head is checked only with safe_enabled", "[plugins][health-op-node]") {
     // The devnet had no batcher: its safe head stands at genesis.
     Sync without{"okx"};
     CHECK(without.at(without.unsafe_s).status == CheckStatus::healthy);
@@ -141,8 +141,7 @@ TEST_CASE("a node that does not answer, or answers with an error, is down", "[pl
     CHECK(finding.detail == "the method admin_foo does not exist/is not available");
 }
 
-TEST_CASE("an answer that lacks its number is a fault of the probe, not a verdict",
-          "[plugins][health-op-node]") {
+TEST_CASE("a response without the number gives an unknown result", "[plugins][health-op-node]") {
     Check sync{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
     sync.nodes.result("optimism_syncStatus", "{}");
     CHECK(probe_failed(sync.judge()));

@@ -1,6 +1,6 @@
-// Whether rollup-boost has its builder and its fallback (conductor.md 4.5, 4.6): by status code, or in its
-// newer dialect by a word in JSON. Log lines are op-conductor's; a partial failure that is tolerated is no
-// error.
+// Checks that rollup-boost reaches its builder and its fallback execution client
+// (docs/design/sequencer-node.md#rollup-boost). The log lines are op-conductor's. A tolerated partial failure
+// is not logged as an error.
 #include <conductor/cpp/health_check.hpp>
 
 #include "plugins/health-rollup-boost/tolerance.hpp"
@@ -16,7 +16,7 @@ enum class Boost : std::uint8_t { healthy, partial, down };
 
 }  // namespace
 
-/// Unhealthy when rollup-boost does not answer, has lost both sides, or has lost its builder too often.
+/// Unhealthy if rollup-boost does not respond, builder and fallback are down, or the builder is down too often.
 class RollupBoost final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"io.conductord.rollup-boost", "rollup-boost", "0.1.0",
@@ -27,9 +27,9 @@ public:
                                  "standard: status code of /healthz below the endpoint; next: JSON of its URL"),
         conductor::live(
             conductor::option_integer("tolerance_limit", "0", 0, INT64_MAX,
-                                      "partial failures that are let pass within tolerance_interval")),
+                                      "partial failures that are tolerated within tolerance_interval")),
         conductor::live(
-            conductor::option_duration("tolerance_interval", "0s", 0, INT64_MAX, "a span that slides"))};
+            conductor::option_duration("tolerance_interval", "0s", 0, INT64_MAX, "a sliding window"))};
     static constexpr std::array<const char*, 4> reasons{"boost.unreachable", "boost.partial", "boost.down",
                                                         nullptr};
 
@@ -65,7 +65,7 @@ public:
 
 private:
     Finding partial() {
-        if (tolerance_.lets_pass(host_.monotonic_ns())) {
+        if (tolerance_.tolerates(host_.monotonic_ns())) {
             host_.log(CONDUCTOR_LOG_DEBUG, "Rollup boost partial unhealthiness failure tolerated",
                       {{"currentValue", std::to_string(tolerance_.count())},
                        {"limit", std::to_string(tolerance_.limit())}});
@@ -110,7 +110,7 @@ private:
             throw Failure(CONDUCTOR_REMOTE_ERROR, "failed to decode response: longer than 1 MiB");
         try {
             const auto json = host_.json(body);
-            // A key that is not there is the empty word to Go.
+            // op-conductor reads a missing key as an empty string.
             if (json.kind("/rollup_boost_health") == CONDUCTOR_JSON_MISSING) return {};
             return json.string("/rollup_boost_health");
         } catch (const Failure& failure) {

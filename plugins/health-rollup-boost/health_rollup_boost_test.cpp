@@ -64,7 +64,8 @@ TEST_CASE("the standard variant reads the status code of /healthz", "[plugins][h
     CHECK(boost.nodes.asked().front() == "execution GET /healthz");
 }
 
-TEST_CASE("the next variant reads a word of the JSON behind its URL", "[plugins][health-rollup-boost]") {
+TEST_CASE("the next variant reads rollup_boost_health from the JSON response",
+          "[plugins][health-rollup-boost]") {
     Boost boost{"next"};
     for (const auto* health : {"Healthy", "PartialContent", "ServiceUnavailable"})
         boost.nodes.page("", {200, word(health)});
@@ -74,7 +75,8 @@ TEST_CASE("the next variant reads a word of the JSON behind its URL", "[plugins]
     CHECK(boost.nodes.asked().front() == "execution GET ");
 }
 
-TEST_CASE("what the next variant cannot read is no connection, as in Go", "[plugins][health-rollup-boost]") {
+TEST_CASE("an unreadable response of the next variant counts as unreachable, as in op-conductor",
+          "[plugins][health-rollup-boost]") {
     Boost boost{"next"};
     const std::vector<std::pair<HttpReply, std::string>> cases{
         {{200, word("Fine")}, "unexpected rollup_boost_health: \"Fine\""},
@@ -82,7 +84,7 @@ TEST_CASE("what the next variant cannot read is no connection, as in Go", "[plug
         {{503, word("ServiceUnavailable")}, "unexpected status code: 503"},
         {{200, "<html>"}, "failed to decode response: cannot read \"/rollup_boost_health\" of the answer"},
         {{200, R"({"rollup_boost_health":7})"},
-         "failed to decode response: \"/rollup_boost_health\" of the answer is missing or of another kind"},
+         "failed to decode response: \"/rollup_boost_health\" of the answer is missing or has another type"},
         {{200, word(std::string(1 << 20, 'x'))}, "failed to decode response: longer than 1 MiB"}};
     for (const auto& [reply, why] : cases) boost.nodes.page("", reply);
     for (const auto& [reply, why] : cases) check_unreachable(boost, why);
@@ -94,7 +96,7 @@ TEST_CASE("rollup-boost that does not listen is unreachable", "[plugins][health-
 }
 
 TEST_CASE("partial answers within the tolerance are degraded and no error, one more is",
-          "[plugins][health-rollup-boost][4.6]") {
+          "[plugins][health-rollup-boost]") {
     Boost boost{"standard", {raw("tolerance_limit", std::int64_t{2}), raw("tolerance_interval", "10s")}};
     boost.nodes.page("/healthz", {206, ""});
     auto finding = boost.at(100);
@@ -111,12 +113,11 @@ TEST_CASE("partial answers within the tolerance are degraded and no error, one m
     CHECK(boost.at(119).status == CheckStatus::degraded);
 }
 
-TEST_CASE("a burst across the edge of a window passes once, not twice",
-          "[plugins][health-rollup-boost][4.6.2]") {
+TEST_CASE("a burst across the edge of a window passes once, not twice", "[plugins][health-rollup-boost]") {
     constexpr std::uint64_t second = 1'000'000'000;
     Tolerance tolerance{3, 10 * second};
     int passed = 0;
-    for (std::uint64_t at = 8; at < 14; ++at) passed += tolerance.lets_pass(at * second) ? 1 : 0;
+    for (std::uint64_t at = 8; at < 14; ++at) passed += tolerance.tolerates(at * second) ? 1 : 0;
     CHECK(passed == 3);
-    CHECK(Tolerance{0, 10 * second}.lets_pass(second) == false);
+    CHECK(Tolerance{0, 10 * second}.tolerates(second) == false);
 }

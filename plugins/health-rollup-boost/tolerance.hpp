@@ -1,5 +1,5 @@
-// How many partial findings are let pass within any span of time (conductor.md 4.6). The span slides: a burst
-// across the edge of a fixed window would be let pass twice. Pure; one thread at a time.
+// Counts tolerated failures in a sliding window. Fixed windows would tolerate twice the limit at a boundary.
+// Pure; one thread at a time.
 #pragma once
 
 #include <cstdint>
@@ -7,17 +7,17 @@
 
 class Tolerance {
 public:
-    /// `limit` 0: nothing is let pass.
+    /// With `limit` 0, no failure is tolerated.
     Tolerance(std::uint64_t limit, std::uint64_t span_ns) : limit_{limit}, span_ns_{span_ns} {}
 
-    /// Whether one more passes now; if so it is counted.
-    bool lets_pass(std::uint64_t now_ns) {
+    /// Returns true and counts the failure if it is within the limit.
+    bool tolerates(std::uint64_t now_ns) {
         while (!passed_.empty() && now_ns - passed_.front() >= span_ns_) passed_.pop_front();
         if (passed_.size() >= limit_) return false;
         passed_.push_back(now_ns);
         return true;
     }
-    /// Let pass within the span that ends at the last call.
+    /// Tolerated failures in the window that ends at the last call.
     [[nodiscard]] std::uint64_t count() const noexcept { return passed_.size(); }
     [[nodiscard]] std::uint64_t limit() const noexcept { return limit_; }
 

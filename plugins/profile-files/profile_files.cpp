@@ -1,5 +1,5 @@
-// Networks as files: the operator's first, then what a package has brought. A file's name is the network's, its
-// text the profile; whether it makes sense is for the reader to find out.
+// Provides network profiles from files named NAME.toml, first from the operator's directory, then from the
+// packaged one. The daemon validates their content.
 #include <conductor/cpp/network_profile.hpp>
 
 #include <algorithm>
@@ -24,14 +24,14 @@ std::string lower(std::string_view text) {
     return out;
 }
 
-/// The network that a file is of; empty: it is of none.
+/// The network name of a profile file; empty for any other file.
 std::string network_of(const fs::path& file) {
     if (file.extension() != ending || file.filename().string().front() == '.') return {};
     return lower(file.stem().string());
 }
 
-/// What lies in a directory, in order; one that is not there holds nothing. One that cannot be read may hold
-/// what the operator wants, so it is no such one.
+/// The sorted profile files of a directory. A missing directory counts as empty. An unreadable one is an error,
+/// because it may contain the requested profile.
 std::vector<fs::path> files_in(const std::string& directory) {
     std::vector<fs::path> files;
     std::error_code error;
@@ -50,7 +50,7 @@ std::string read(const fs::path& file) {
     std::error_code error;
     const bool regular = fs::is_regular_file(file, error);
     if (error) throw cannot(error.message());
-    if (!regular) throw cannot("it is no regular file");  // a pipe would be waited for
+    if (!regular) throw cannot("it is not a regular file");  // reading a pipe would block
     errno = 0;
     std::ifstream in{file, std::ios::binary};
     if (!in.is_open()) throw cannot(std::strerror(errno));
@@ -67,10 +67,10 @@ std::string read(const fs::path& file) {
 class ProfileFiles final : public conductor::NetworkProfile {
 public:
     static constexpr conductor::About about{"io.conductord.profile-files", "Network files", "0.1.0",
-                                            "Profiles of networks that lie in directories, one file each"};
+                                            "Network profiles from one file per network"};
     static constexpr std::array options{
-        conductor::option_string("directory", "/etc/conductord/networks.d", "asked first: the operator's"),
-        conductor::option_string("shipped", "/usr/share/conductord/networks.d", "asked then: a package's")};
+        conductor::option_string("directory", "/etc/conductord/networks.d", "searched first"),
+        conductor::option_string("shipped", "/usr/share/conductord/networks.d", "searched second")};
 
     explicit ProfileFiles(conductor::Host host)
         : directories_{host.string("directory"), host.string("shipped")} {}
@@ -82,7 +82,7 @@ public:
         return {names.begin(), names.end()};
     }
 
-    // Names are compared with what is there, never made into a path.
+    // The name is compared with the listing and never used as a path, so it cannot escape the directory.
     std::optional<std::string> resolve(const conductor_call&, std::string_view name) override {
         const auto wanted = lower(name);
         for (const auto& directory : directories_)

@@ -18,8 +18,7 @@ struct Files {
 
 }  // namespace
 
-TEST_CASE("a network is a file of its name; the operator's counts before a package's",
-          "[plugins][profile-files]") {
+TEST_CASE("the operator's profile file takes precedence over a packaged one", "[plugins][profile-files]") {
     Files files;
     files.own.write("ours.toml", "own");
     files.shipped.write("ours.toml", "shipped");
@@ -39,7 +38,7 @@ TEST_CASE("a name never leads out of the directories", "[plugins][profile-files]
         CHECK(files.provider.resolve(name) == std::nullopt);
 }
 
-TEST_CASE("directories that are not there hold nothing", "[plugins][profile-files]") {
+TEST_CASE("a missing directory counts as empty", "[plugins][profile-files]") {
     Providing provider{"profile-files",
                        "io.conductord.profile-files",
                        {raw("directory", "/nowhere/a"), raw("shipped", "/nowhere/b")}};
@@ -57,7 +56,7 @@ TEST_CASE("a directory that cannot be read is not taken for an empty one", "[plu
     CHECK(answer.error().text == file + " cannot be read: Not a directory");
 }
 
-TEST_CASE("a file that is too long, or no file, is refused by name", "[plugins][profile-files]") {
+TEST_CASE("an oversized or irregular file is refused by name", "[plugins][profile-files]") {
     Files files;
     files.own.write("long.toml", std::string(256 * 1024 + 1, '#'));
     auto answer = files.provider.asked("long");
@@ -68,12 +67,12 @@ TEST_CASE("a file that is too long, or no file, is refused by name", "[plugins][
     answer = files.provider.asked("folder");
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().text ==
-          (files.own.path() / "folder.toml").string() + " cannot be read: it is no regular file");
+          (files.own.path() / "folder.toml").string() + " cannot be read: it is not a regular file");
     fs::create_symlink("nowhere", files.own.path() / "dangling.toml");
     answer = files.provider.asked("dangling");
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().text ==
           (files.own.path() / "dangling.toml").string() + " cannot be read: No such file or directory");
     REQUIRE(::mkfifo((files.own.path() / "pipe.toml").c_str(), 0600) == 0);
-    CHECK_FALSE(files.provider.asked("pipe").has_value());  // and nobody waits for its writer
+    CHECK_FALSE(files.provider.asked("pipe").has_value());  // without blocking on the pipe
 }

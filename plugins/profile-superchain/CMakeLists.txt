@@ -1,4 +1,4 @@
-# The table of networks becomes text inside the library: one file, no parser at build time.
+# Embeds networks.toml in the library as a string, without parsing it at build time.
 set(table ${CMAKE_CURRENT_SOURCE_DIR}/networks.toml)
 set(embedded ${CMAKE_CURRENT_BINARY_DIR}/networks.cpp)
 add_custom_command(OUTPUT ${embedded}

@@ -22,7 +22,7 @@ std::string lower(std::string_view text) {
     return out;
 }
 
-// The value behind `key = `, quotes off; empty where there is none.
+// The value of `key` without quotes; empty if the key is missing.
 std::string_view value_of(std::string_view lines, std::string_view key) {
     while (!lines.empty()) {
         auto line = lines.substr(0, lines.find('\n'));
@@ -38,7 +38,7 @@ std::string_view value_of(std::string_view lines, std::string_view key) {
     return {};
 }
 
-// Lines without what only the table's readers need: comments and blank lines.
+// Removes comments and blank lines.
 std::string without_comments(std::string_view lines) {
     std::string out;
     while (!lines.empty()) {
@@ -50,8 +50,8 @@ std::string without_comments(std::string_view lines) {
     return out;
 }
 
-// Where a file says nothing else: seconds, from the block time t. The unsafe interval must exceed a whole
-// failover, because when it passes all members turn unhealthy together.
+// Default limits in seconds, derived from the block time. The unsafe interval must be longer than a failover,
+// because all members become unhealthy together when it expires.
 std::string policy(std::uint64_t block_time_s) {
     return "[policy]\n"
            "healthcheck.interval = 1\n"

@@ -1,4 +1,4 @@
-// The networks that are compiled in, cut out of the table's text: no TOML library in a plugin. Pure.
+// Extracts the built-in profiles from the text of networks.toml, without a TOML library. Pure.
 #pragma once
 
 #include <map>

@@ -61,7 +61,7 @@ TEST_CASE("an alias, and a name in any case, lead to the network", "[plugins][pr
     CHECK(provider.resolve("base-mainnet"));
 }
 
-TEST_CASE("a network that is not its own is left to the next provider", "[plugins][profile-superchain]") {
+TEST_CASE("an unknown network is left to the next provider", "[plugins][profile-superchain]") {
     Provider provider;
     for (const auto* name : {"", "op", "op-mainne", "aliases", "networks.op-mainnet", "op-mainnet.forks"})
         CHECK(provider.resolve(name) == std::nullopt);

@@ -1,5 +1,5 @@
-// Who is fit to lead, from what the members say of themselves (conductor.md 5.8.3, P-9, P-13, P-47). Silence is
-// no consent: an unknown member is never named, and with nobody to name consensus chooses.
+// Ranks transfer targets by the state that they report. A member with an unknown state is never listed. If the
+// list is empty, Raft chooses the target.
 #include <conductor/cpp/leader_transfer.hpp>
 
 #include <algorithm>
@@ -8,8 +8,8 @@
 
 namespace {
 
-/// Best first. A stalled member is fit, only its head ages because the chain stands still; a degraded one lacks
-/// its builder.
+/// Best first. A stalled member is fit, but its head is old because the chain has stopped. A degraded member
+/// lacks its builder.
 enum class Fitness : std::uint8_t { healthy, stalled, degraded, unfit };
 
 Fitness fitness_of(const conductor_member& member) {
@@ -30,7 +30,7 @@ struct Candidate {
     bool failed;  ///< a transfer to it failed a short while ago
     Fitness fitness;
     std::uint64_t lag;         ///< blocks; an unknown head comes last
-    std::uint32_t behind_own;  ///< places behind the leader, so that equals are not always met in one order
+    std::uint32_t behind_own;  ///< distance after the leader, so that ties rotate
 
     [[nodiscard]] auto key() const { return std::tie(failed, fitness, lag, behind_own); }
 };
@@ -46,7 +46,7 @@ public:
                                                   "blocks that a member's execution layer may be behind")),
         conductor::live(
             conductor::option_duration("failure_memory", "30s", 0, INT64_MAX,
-                                       "a member that did not take leadership so lately comes last"))};
+                                       "a member comes last for this time after a failed transfer"))};
 
     explicit HealthAware(conductor::Host host)
         : max_lag_{host.natural("max_lag")}, failure_memory_ns_{host.natural("failure_memory")} {}
@@ -70,7 +70,7 @@ public:
 private:
     static constexpr std::uint64_t unknown_lag = UINT64_MAX;
 
-    // A Go member cannot say whether it is ready, and whether it is overridden only while it leads.
+    // op-conductor never reports readiness, and reports an override only while it is the leader.
     static bool may_lead(const conductor_member& member) {
         return member.voter != 0 && fitness_of(member) != Fitness::unfit && member.paused == CONDUCTOR_NO &&
                member.overridden != CONDUCTOR_YES && member.ready != CONDUCTOR_NO;

@@ -21,7 +21,7 @@ TransferMember fit(const std::string& id, Health health = Health::healthy, std::
 struct HealthAware : Strategy {
     explicit HealthAware(std::vector<TomlEntry> options = {})
         : Strategy{"transfer-health-aware", "io.conductord.health-aware", std::move(options)} {}
-    /// Of a leader `a` at block 100 whose others are these.
+    /// The ranking of these members by leader `a` at block 100.
     Names order(std::vector<TransferMember> others) {
         others.push_back(voter("a"));
         return ranked("a", std::move(others), BlockNumber{100});
@@ -31,14 +31,13 @@ struct HealthAware : Strategy {
 }  // namespace
 
 TEST_CASE("healthy members come first, then stalled, then degraded, and no others",
-          "[plugins][transfer-health-aware][P-13][P-47]") {
+          "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     CHECK(strategy.order({fit("b", Health::degraded), fit("c", Health::unhealthy), fit("d", Health::stalled),
                           fit("e", Health::healthy), fit("f", Health::unknown)}) == Names{"e", "d", "b"});
 }
 
-TEST_CASE("silence is no consent: who is unknown is not named, and nobody is when all are",
-          "[plugins][transfer-health-aware][P-9]") {
+TEST_CASE("a member with an unknown state is never listed", "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     CHECK(strategy.order({voter("b"), voter("c")}).empty());
     auto silent_on_pause = fit("b");
@@ -60,7 +59,7 @@ TEST_CASE("paused, overridden and unready members and non-voters are passed over
     CHECK(strategy.order({paused, overridden, unready, learner}).empty());
 }
 
-TEST_CASE("a member that cannot say whether it is ready or overridden may lead, as a Go one must",
+TEST_CASE("an op-conductor member qualifies although readiness and override are unknown",
           "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     auto go = fit("b");
@@ -68,8 +67,8 @@ TEST_CASE("a member that cannot say whether it is ready or overridden may lead, 
     CHECK(strategy.order({go}) == Names{"b"});
 }
 
-TEST_CASE("a member that did not take leadership lately comes last, until that is forgotten",
-          "[plugins][transfer-health-aware][P-9]") {
+TEST_CASE("after a failed transfer a member comes last for failure_memory",
+          "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     auto failed = fit("b");
     failed.failure_age = 29s;
@@ -82,7 +81,7 @@ TEST_CASE("a member that did not take leadership lately comes last, until that i
 }
 
 TEST_CASE("fewer blocks behind is better, too many is no candidate, an unknown head is last",
-          "[plugins][transfer-health-aware][P-47]") {
+          "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     auto headless = fit("b");
     headless.head.reset();
@@ -93,7 +92,7 @@ TEST_CASE("fewer blocks behind is better, too many is no candidate, an unknown h
     CHECK(strict.order({fit("b", Health::stalled, 99), fit("c", Health::stalled, 100)}) == Names{"c"});
 }
 
-TEST_CASE("equals come by id, starting behind the leader", "[plugins][transfer-health-aware]") {
+TEST_CASE("ties are ordered by id, starting after the leader", "[plugins][transfer-health-aware]") {
     HealthAware strategy;
     CHECK(strategy.ranked("b", {fit("a"), voter("b"), fit("c"), fit("d")}, {}) == Names{"c", "d", "a"});
 }

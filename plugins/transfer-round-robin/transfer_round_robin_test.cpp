@@ -11,8 +11,8 @@ struct RoundRobin : Strategy {
 
 }  // namespace
 
-TEST_CASE("each other voter is named once, by id as bytes, starting behind the leader",
-          "[plugins][transfer-round-robin][5.7.1]") {
+TEST_CASE("each other voter is named once, by id as bytes, starting after the leader",
+          "[plugins][transfer-round-robin]") {
     RoundRobin strategy;
     auto learner = voter("seq-3");
     learner.voter = false;
@@ -22,7 +22,7 @@ TEST_CASE("each other voter is named once, by id as bytes, starting behind the l
     CHECK(strategy.ranked("seq-2", members, {}) == std::vector<std::string>{"Seq-9", "seq-1", "seq-10"});
 }
 
-TEST_CASE("round-robin asks nobody how he is", "[plugins][transfer-round-robin]") {
+TEST_CASE("round-robin ignores health", "[plugins][transfer-round-robin]") {
     RoundRobin strategy;
     auto sick = voter("b");
     sick.health = Health::unhealthy;
@@ -30,8 +30,8 @@ TEST_CASE("round-robin asks nobody how he is", "[plugins][transfer-round-robin]"
     CHECK(strategy.ranked("a", {voter("a"), sick}, {}) == std::vector<std::string>{"b"});
 }
 
-TEST_CASE("a leader that is no voter is refused, a sole voter names nobody",
-          "[plugins][transfer-round-robin][5.7.2][P-7]") {
+TEST_CASE("a non-voting leader gets an error, and a sole voter an empty list",
+          "[plugins][transfer-round-robin]") {
     RoundRobin strategy;
     auto self = voter("a");
     CHECK(strategy.ranked("a", {self}, {}).empty());

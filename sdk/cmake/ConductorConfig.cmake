@@ -1,5 +1,5 @@
-# find_package(Conductor): the target Conductor::sdk and conductor_add_plugin(). The files beside this one and the headers
-# three directories up belong together; the whole may be moved.
+# For find_package(Conductor): defines Conductor::sdk and conductor_add_plugin(). All paths are relative to this
+# file, so the installation can be moved.
 if(NOT TARGET Conductor::sdk)
   get_filename_component(conductor_prefix ${CMAKE_CURRENT_LIST_DIR}/../../.. ABSOLUTE)
   add_library(Conductor::sdk INTERFACE IMPORTED)

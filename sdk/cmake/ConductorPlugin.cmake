@@ -1,8 +1,9 @@
-# conductor_add_plugin(NAME SOURCES a.cpp … [LINK targets …] [OUTPUT_DIRECTORY dir] [VALIDATE key=value …]): the library
-# NAME.so, in C++ or C, which exports conductor_plugin_v1 and nothing else. It lands in OUTPUT_DIRECTORY, else beside the
-# bundled plugins (in conductord's own tree) or in the build directory, and is then installed where the daemon looks:
-# <prefix>/lib/conductord/plugins, component `plugins`. Outside of that tree, and where conductorctl is installed, it has
-# a test as well, NAME.validate: `conductorctl plugin validate`, with the options of VALIDATE.
+# conductor_add_plugin(NAME SOURCES a.cpp … [LINK targets …] [OUTPUT_DIRECTORY dir] [VALIDATE key=value …])
+#
+# Builds NAME.so from C++ or C, exporting only conductor_plugin_v1. Without OUTPUT_DIRECTORY the library is
+# built in the build directory (in conductord's own tree: with the bundled plugins), and the component `plugins`
+# installs it in <prefix>/lib/conductord/plugins. Outside conductord's tree, if conductorctl is installed, the
+# test NAME.validate runs `conductorctl plugin validate` with the options of VALIDATE.
 include_guard(GLOBAL)
 
 # Without it GCC marks some template statics "unique", and such a library could never be unmapped, nor live beside
@@ -13,14 +14,14 @@ if(CXX IN_LIST conductor_languages)
   check_cxx_compiler_flag(-fno-gnu-unique CONDUCTOR_HAS_NO_GNU_UNIQUE)
 endif()
 
-# A library that is instrumented by its author's own flags finds the sanitizer in the program that loads it.
+# A sanitized library gets the sanitizer's symbols from the program that loads it.
 set(conductor_flags_of_all "${CMAKE_C_FLAGS} ${CMAKE_CXX_FLAGS} ${CMAKE_MODULE_LINKER_FLAGS}")
 set(CONDUCTOR_PLUGINS_INSTRUMENTED OFF CACHE INTERNAL "")
 if(CONDUCTOR_SANITIZE OR conductor_flags_of_all MATCHES "-fsanitize=")
   set(CONDUCTOR_PLUGINS_INSTRUMENTED ON CACHE INTERNAL "")
 endif()
 if(NOT CONDUCTOR_PLUGIN_OUTPUT_DIRECTORY AND NOT CMAKE_CROSSCOMPILING)
-  find_program(CONDUCTORCTL conductorctl DOC "judges plugins")
+  find_program(CONDUCTORCTL conductorctl DOC "validates plugins")
 endif()
 
 function(conductor_add_plugin name)
@@ -53,7 +54,7 @@ function(conductor_add_plugin name)
   if(NOT CONDUCTOR_PLUGINS_INSTRUMENTED)
     target_link_options(${name} PRIVATE "LINKER:--no-undefined")
   endif()
-  # An instrumented library wants a conductorctl that is instrumented as well, which only conductord's own build has.
+  # A sanitized library needs a sanitized conductorctl, which only conductord's own build has.
   if(CONDUCTORCTL AND (CONDUCTOR_SANITIZE OR NOT CONDUCTOR_PLUGINS_INSTRUMENTED))
     set(options)
     foreach(option IN LISTS arg_VALIDATE)

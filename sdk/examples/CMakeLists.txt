@@ -1,7 +1,7 @@
 cmake_minimum_required(VERSION 3.16)
 project(conductor-examples LANGUAGES C CXX)
 find_package(Conductor REQUIRED)
-enable_testing()  # `ctest` lets conductorctl judge each, where it is installed
+enable_testing()  # `ctest` validates each plugin if conductorctl is installed
 
 conductor_add_plugin(health-disk-space SOURCES disk_space.cpp VALIDATE path=/)
 conductor_add_plugin(health-node-peers SOURCES node_peers.cpp)
@@ -10,7 +10,7 @@ conductor_add_plugin(driver-memory SOURCES memory_driver.cpp)
 conductor_add_plugin(transfer-preferred SOURCES preferred.cpp)
 conductor_add_plugin(profile-devnet SOURCES devnet.cpp)
 
-# What they say, and the same suite once more, where Catch2 is installed.
+# Unit tests and the conformance suite, if Catch2 is installed.
 find_package(Catch2 QUIET)
 if(Catch2_FOUND)
   add_executable(examples_test examples_test.cpp)

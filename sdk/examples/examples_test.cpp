@@ -1,5 +1,4 @@
-// How a plugin is tested without a daemon: the suite that each should pass, and what it says of a scripted
-// node.
+// Shows how to test a plugin without a daemon: with the conformance suite and with a scripted node.
 #if __has_include(<catch2/catch_all.hpp>)
 #include <catch2/catch_all.hpp>
 #else

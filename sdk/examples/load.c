@@ -27,7 +27,7 @@ static conductor_status judge(void* self, const conductor_call* call, conductor_
         finding->verdict = CONDUCTOR_HEALTHY;
         return CONDUCTOR_OK;
     }
-    finding->verdict = CONDUCTOR_UNHEALTHY; /* its class stays as it came: HARD */
+    finding->verdict = CONDUCTOR_UNHEALTHY; /* the class keeps its default, HARD */
     (void)snprintf(detail, sizeof detail, "load is %.2f, at most %.2f", now, mine->max);
     say(&finding->reason, "load.high");
     say(&finding->detail, detail);
@@ -85,7 +85,7 @@ static conductor_status create(const char* id, const conductor_host* host, const
     made->table.self = made;
     made->table.start = start;
     made->table.stop = stop;
-    made->table.destroy = free; /* of `self`, which is what calloc gave */
+    made->table.destroy = free; /* `self` is the pointer from calloc */
     made->table.extension = extension;
     *out = &made->table;
     return CONDUCTOR_OK;

@@ -1,10 +1,10 @@
 #include <conductor/cpp/sequencer_driver.hpp>
 
-/// A driver over a chain that exists in memory alone: what each member owes its caller, to begin a real one
-/// from. Its sequencer builds nothing; payloads that extend the head become the head.
+/// A template for drivers, with a chain in memory. Its sequencer builds no blocks; a posted payload that
+/// extends the head becomes the head.
 class MemoryDriver final : public conductor::SequencerDriver {
 public:
-    static constexpr conductor::About about{"org.example.memory", "Memory", "1.0.0", "A sequencer of nothing"};
+    static constexpr conductor::About about{"org.example.memory", "Memory", "1.0.0", "A chain in memory"};
 
     explicit MemoryDriver(conductor::Host host) : host_{host} {}
 
@@ -12,7 +12,7 @@ public:
                                        const std::optional<conductor::Hash>& head) override {
         if (!head) throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "the hash to build on is missing");
         if (running_) return conductor::Outcome::already;
-        // Another head may be ours a moment later: the core tries again.
+        // The head may still arrive, so return an error that the host retries.
         if (*head != hash_of(head_))
             throw conductor::Failure(CONDUCTOR_REMOTE_ERROR, "the head is block " + std::to_string(head_));
         running_ = true;
@@ -48,7 +48,7 @@ public:
 private:
     static conductor::Hash hash_of(std::uint64_t number) {
         conductor::Hash hash{};
-        hash[0] = 0xb1;  // no block has a hash of zeros, nor has the first
+        hash[0] = 0xb1;  // the host rejects a zero hash, also for block 0
         for (std::size_t i = 0; i < 8; ++i) hash[31 - i] = static_cast<std::uint8_t>(number >> (8 * i));
         return hash;
     }

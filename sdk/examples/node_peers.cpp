@@ -1,7 +1,7 @@
 #include <conductor/cpp/health_check.hpp>
 
-/// Unhealthy when the consensus node has fewer than `min` connected peers, or does not answer. Asks through the
-/// host, which brings deadline, credentials and a reader of JSON.
+/// Unhealthy if the consensus node has fewer than `min` peers or does not respond. The host handles the
+/// deadline, credentials and JSON parsing.
 class NodePeers final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"org.example.node-peers", "Node peers", "1.0.0",

@@ -1,7 +1,6 @@
 #include <conductor/cpp/leader_transfer.hpp>
 
-/// The members of `order`, as far as they are fit to lead, and nobody else. From memory: the host has asked
-/// them.
+/// Lists those members of `order` that are fit to lead. The host has already polled their state.
 class Preferred final : public conductor::LeaderTransfer {
 public:
     static constexpr conductor::About about{"org.example.preferred", "Preferred", "1.0.0",
@@ -15,11 +14,11 @@ public:
         for (const auto& id : order_)
             for (std::uint32_t i = 0; i < transfer.size(); ++i)
                 if (conductor::view(transfer.member(i).id) == id && fit(transfer.member(i)))
-                    (void)transfer.emit(i);  // the host passes over the leader itself, and who is no voter
+                    (void)transfer.emit(i);  // the host skips the leader and non-voters
     }
 
 private:
-    // Zero is "not known", which is no consent.
+    // Zero means unknown, which must not count as healthy or unpaused.
     static bool fit(const conductor_member& member) {
         return member.health == CONDUCTOR_HEALTHY && member.paused == CONDUCTOR_NO &&
                member.ready != CONDUCTOR_NO;

@@ -1,6 +1,7 @@
 #!/bin/sh
-# Headers of earlier ABIs as they were: they still compile to the layout that was promised, and as long as the number in
-# plugin.h is theirs the layout of today is no other. usage: frozen.sh SDK_DIRECTORY SIZES_C
+# Checks that the frozen headers of each ABI version still compile to their recorded layout, and that the
+# current headers have the layout of their version.
+# usage: frozen.sh SDK_DIRECTORY SIZES_C
 set -eu
 sdk=$1 program=$2
 number() { sed -n "s/^#define CONDUCTOR_ABI_$1 *\([0-9]*\).*/\1/p" "$sdk/include/conductor/plugin.h"; }

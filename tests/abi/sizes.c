@@ -1,4 +1,4 @@
-/* Prints every size and offset of the border, one a line: the layout as a list that can be compared. */
+/* Prints every size and offset of the ABI, one per line. */
 #include <conductor/services.h>
 #include <stdio.h>
 

@@ -1,6 +1,6 @@
 #!/bin/sh
-# The layout that was compiled against the one that is committed. A line that differs is a break of the ABI, or, at the
-# end of a struct and under a raised minor, an addition: then the committed list is changed in the same commit.
+# Compares the compiled layout with the committed list. A difference breaks the ABI, unless it appends to a
+# struct in a new minor version. In that case update the list in the same commit.
 # usage: sizes.sh PROGRAM LIST
 set -eu
-"$1" | diff -u "$2" - || { echo "the layout of the border has changed"; exit 1; }
+"$1" | diff -u "$2" - || { echo "the layout of the ABI has changed"; exit 1; }

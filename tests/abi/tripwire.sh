@@ -1,6 +1,6 @@
 #!/bin/sh
-# What a list of sizes cannot see: a parameter or a member that became another type of the same size. The types of today
-# against the description that each frozen ABI left (sdk/abi/<version>/types.abi, made by `tripwire.sh SDK TYPES_C freeze`).
+# Detects a parameter or member that changed to another type of the same size. Compares the current types with
+# sdk/abi/<version>/types.abi, which the argument `freeze` writes.
 # usage: tripwire.sh SDK_DIRECTORY TYPES_C [freeze]
 set -eu
 sdk=$1 program=$2
@@ -17,10 +17,10 @@ fi
 for frozen in "$sdk"/abi/[0-9]*.[0-9]*; do
   version=${frozen##*/} difference=0
   abidiff "$frozen/types.abi" "$work/types.so" > "$work/difference" || difference=$?
-  # 4: something differs, perhaps only at the end of a table; 8: nobody built before can live with it.
+  # abidiff sets 4 for any difference, also an appended member, and 8 for an incompatible one.
   if [ "$version" = "$today" ] && [ $difference -ne 0 ] || [ $((difference & ~4)) -ne 0 ]; then
     cat "$work/difference"
-    echo "the border is not what ABI $version promised"
+    echo "the types differ from ABI $version"
     exit 1
   fi
 done

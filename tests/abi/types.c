@@ -1,4 +1,4 @@
-/* Every type of the border as something that a tool which reads debug information can reach. */
+/* References every type of the ABI, so that all appear in the debug information. */
 #include <conductor/services.h>
 
 const conductor_entry* abi_entry;

@@ -1,6 +1,6 @@
-// What plugins cost the host. A verdict: from the question on the core thread to its answer there, of a check
-// that says "healthy" at once, beside the bare way to another thread and back. A hung plugin: commits on a node
-// with a check that never comes back, beside the same node without it, one by one in turn.
+// Measures the overhead of the plugin host. It compares the round trip of a trivial health check with a bare
+// round trip to another thread. It also compares commits on a node with a hanging check and on one without,
+// alternating between the two.
 //   bench_plugins [ROUNDS]     default 7; one JSON line a case, then a table
 #include <sched.h>
 
@@ -33,14 +33,14 @@ using namespace conductor::test;
 using namespace std::chrono_literals;
 using Clock = std::chrono::steady_clock;
 
-constexpr int verdicts = 5000;  // a round
-constexpr int commits = 60;     // a round
+constexpr int verdicts = 5000;  // per round
+constexpr int commits = 60;     // per round
 
 double ms_since(Clock::time_point start) {
     return std::chrono::duration<double, std::milli>(Clock::now() - start).count();
 }
 
-/// A thread that takes a function and runs it: what any host must have at least.
+/// The baseline: a thread that runs a posted function.
 class BareWorker {
 public:
     ~BareWorker() {
@@ -104,8 +104,8 @@ plugin::Admitted second_sample() {
     fail("the library has no such plugin");
 }
 
-/// While it lives, this thread and those that it starts share one processor. Else it is a matter of luck, for
-/// rounds on end, whether a hand-over wakes a sleeping processor, which a virtual machine is slow to do.
+/// Pins this thread and its new threads to one processor. Otherwise the result depends on whether a thread
+/// switch wakes a sleeping processor, which is slow in a virtual machine.
 class OneProcessor {
 public:
     OneProcessor() {

@@ -1,5 +1,5 @@
-// A daemon with one health check more, out of a directory of good and bad libraries; what it is told of that
-// check may change while it runs. Blocking; one thread.
+// A daemon with one additional health check from the test libraries. Its configuration file can be rewritten
+// while it runs. Blocking; one thread.
 #pragma once
 
 #include <unistd.h>
@@ -34,15 +34,15 @@ public:
     SequencingHost& operator*() { return host_; }
     SequencingHost* operator->() { return &host_; }
 
-    /// What the file says from now on; `more` are keys of the check and further tables. Options stand in line
-    /// 7, or behind the lines of `keys`.
+    /// Rewrites the file. `keys` are further keys of the check, and `more` is appended. The options are in line
+    /// 7, or after the lines of `keys`.
     void write(const std::string& options, const std::string& keys = {}, const std::string& more = {}) {
         std::ofstream{config_} << "[plugins]\ntrust = \"user\"\ndirectories = [\"" << directory_.string()
                                << "\"]\n[[health]]\nname = \"extra\"\nplugin = \"" << id_ << "\"\n"
                                << keys << (options.empty() ? "" : "options = { " + options + " }\n") << more;
     }
 
-    /// Starts it and waits for its end: what it has said.
+    /// Starts the daemon, waits for its exit, and returns its output.
     std::string refusal(int code) {
         host_.daemon().start();
         CHECK(host_.daemon().process().wait(std::chrono::seconds{15}) == code);

@@ -1,5 +1,4 @@
-// What a check may do wrong inside a daemon that leads: what the operator reads, what the verdict becomes, and
-// that blocks go on.
+// Faulty health checks in a leading daemon: the log, the resulting verdict, and continued block production.
 
 #include <catch2/catch.hpp>
 #include <csignal>
@@ -14,9 +13,9 @@ namespace {
 
 struct Fault {
     const char* mode;
-    const char* log;      ///< what the log has to say; null: nothing
+    const char* log;      ///< expected log text, or null
     const char* verdict;  ///< of the check, in conductor_healthReport
-    const char* detail;   ///< likewise; empty: not looked at
+    const char* detail;   ///< in the same report; empty: not checked
 };
 
 constexpr const char* cannot_look = "msg=\"health check cannot look\" check=extra err=";
@@ -32,7 +31,7 @@ const std::vector<Fault> faults{
     {"long", "reason=sample.bad", "\"unhealthy\"", "xxxxxxxx"},
     {"leak", nullptr, "\"healthy\"", ""},
     {"leaves-thread", nullptr, "\"healthy\"", ""},
-    {"take-handler", "has taken the handler of SIGTERM in judge, which is put back", "\"healthy\"", ""},
+    {"take-handler", "replaced the handler of SIGTERM in judge, which is now restored", "\"healthy\"", ""},
     {"chatter", nullptr, "\"healthy\"", ""},
 };
 
@@ -44,7 +43,7 @@ std::string extra_in(SequencingHost& host) {
 
 }  // namespace
 
-TEST_CASE("whatever a check does wrong is said, becomes a verdict, and no block waits for it",
+TEST_CASE("each fault of a check is logged and gives a verdict without delaying blocks",
           "[sequencing][plugins][faults]") {
     const auto fault = GENERATE(from_range(faults));
     CAPTURE(fault.mode);
@@ -63,8 +62,7 @@ TEST_CASE("whatever a check does wrong is said, becomes a verdict, and no block 
     CHECK(host->daemon().stop(time_limit) == 0);
 }
 
-TEST_CASE("a gate that cannot look holds its verdict for a while and is unhealthy then",
-          "[sequencing][plugins][faults]") {
+TEST_CASE("a gate that keeps failing is unhealthy after hold_for", "[sequencing][plugins][faults]") {
     PluginHost host{"fault-gate", "org.example.sample"};
     host.write("mode = \"throw\"", "hold_for = \"3s\"\ninterval = \"200ms\"\n");
     REQUIRE(host->start_daemon());
@@ -75,8 +73,7 @@ TEST_CASE("a gate that cannot look holds its verdict for a while and is unhealth
     CHECK(host->logged(holds) == 0);
 }
 
-TEST_CASE("a check that hangs for good goes out of service, is shown so, and is left behind at the end",
-          "[sequencing][plugins][faults]") {
+TEST_CASE("a hanging check blocks neither sequencing nor shutdown", "[sequencing][plugins][faults]") {
     const std::string mode = GENERATE("hang", "hang-in-stop", "hang-in-destroy");
     CAPTURE(mode);
     PluginHost host{"fault-" + mode, "org.example.sample"};
@@ -84,18 +81,17 @@ TEST_CASE("a check that hangs for good goes out of service, is shown so, and is 
     REQUIRE(host->sequence(1));
     CHECK(host->produces(2));
     CHECK(host->daemon().stop(time_limit) == 0);
-    CHECK(host->logged("msg=\"plugin does not end, leaving without it\" plugin=extra id=org.example.sample") ==
-          1);
+    CHECK(host->logged("msg=\"plugin did not stop, exiting anyway\" plugin=extra id=org.example.sample") == 1);
 }
 
-TEST_CASE("a library that is replaced on the disk judges on as it was mapped, also after a reload",
+TEST_CASE("a library that is replaced on disk keeps running, also after a reload",
           "[sequencing][plugins][faults][reload]") {
     const TempDir plugins{"sequencing-replaced"};
     const auto file = plugins.path() / "sample.so";
     std::filesystem::copy_file(std::filesystem::path{CONDUCTOR_TEST_PLUGINS} / "sample.so", file);
     PluginHost host{"fault-replaced", "org.example.sample", "mode = \"healthy\"", plugins.path()};
     REQUIRE(host->sequence(1));
-    // As a package manager does it: another file under the same name. This one is no library at all.
+    // Replace the file as a package manager does, but with one that is not a library.
     std::ofstream{plugins.path() / "new"} << "#!/bin/sh\n";
     std::filesystem::rename(plugins.path() / "new", file);
     host.write("mode = \"degraded\"");
@@ -105,20 +101,19 @@ TEST_CASE("a library that is replaced on the disk judges on as it was mapped, al
                      [&] { return extra_in(*host).find("\"verdict\":\"degraded\"") != std::string::npos; }));
     CHECK(host->produces(3));
     CHECK(host->daemon().stop(time_limit) == 0);
-    // The next start meets what lies there.
-    CHECK(host.refusal(1).find("passed over: " + file.string() + ": not a shared library") !=
-          std::string::npos);
+    // The next start reads the new file.
+    CHECK(host.refusal(1).find("skipped: " + file.string() + ": not a shared library") != std::string::npos);
 }
 
 TEST_CASE("SIGTERM while a plugin hangs in its start ends the daemon with code 0, the plugin left behind",
-          "[sequencing][plugins][faults][2.4]") {
+          "[sequencing][plugins][faults]") {
     PluginHost host{"fault-hang-in-start", "org.example.sample",
                     "mode = \"hang-in-start\", release = \"/nowhere\""};
     host->daemon().start();
     REQUIRE(host->daemon().serves(time_limit));
     CHECK(host->status("/readyz") == 503);
     CHECK(host->daemon().stop(time_limit) == 0);
-    CHECK(host->logged("plugin does not end, leaving without it") == 1);
+    CHECK(host->logged("plugin did not stop, exiting anyway") == 1);
     CHECK(host->logged("Application failed") == 0);
 }
 
@@ -129,10 +124,10 @@ TEST_CASE("a plugin that ends the process is named in its last line and leaves a
         int code;
         const char* words;
     };
-    const auto end = GENERATE(
-        End{"exit", 1, "called exit in judge: leaving"},
-        End{"close-descriptors", 128 + SIGABRT, "closed descriptors that are not its own in judge: leaving"},
-        End{"segfault", 128 + SIGSEGV, "crashed in judge: segmentation fault"});
+    const auto end =
+        GENERATE(End{"exit", 1, "called exit in judge: exiting"},
+                 End{"close-descriptors", 128 + SIGABRT, "closed descriptors of the daemon in judge: exiting"},
+                 End{"segfault", 128 + SIGSEGV, "crashed in judge: segmentation fault"});
     CAPTURE(end.mode);
     PluginHost host{std::string{"fault-"} + end.mode, "org.example.sample",
                     std::string{"mode = \""} + end.mode + "\""};
@@ -151,6 +146,6 @@ TEST_CASE("a library whose code hangs while it is loaded is refused in bounded t
     const auto said = host.refusal(1);
     CHECK(said.find(".toml:6:10: plugin \\\"org.example.raw.hangs_in_describe\\\" cannot be loaded: its "
                     "constructors or "
-                    "describe() did not come back within 5 s") != std::string::npos);
+                    "describe() did not return within 5 s") != std::string::npos);
     CHECK(said.find("Application failed") != std::string::npos);
 }

@@ -1,4 +1,4 @@
-// A configuration that changes while the daemon leads (plugin-abi §11).
+// Reloading the configuration of a leading daemon (docs/plugins.md#reload).
 
 #include <catch2/catch.hpp>
 #include <csignal>
@@ -24,7 +24,7 @@ std::string row_of_extra(PluginHost& host) {
 bool shows(PluginHost& host, const std::string& state) {
     return eventually(time_limit, [&] { return row_of_extra(host).find(state) != std::string::npos; });
 }
-/// Since when the file's check says what it says.
+/// The time since which the extra check has had its verdict.
 std::string since_of_extra(PluginHost& host) {
     const auto report = host->ask("conductor_healthReport");
     const auto at = report.find("\"sinceUnixMs\":", report.find("{\"instance\":\"extra\""));
@@ -33,7 +33,7 @@ std::string since_of_extra(PluginHost& host) {
 
 }  // namespace
 
-TEST_CASE("SIGHUP lets a changed option count while blocks go on", "[sequencing][reload]") {
+TEST_CASE("SIGHUP applies a changed option while blocks are produced", "[sequencing][reload]") {
     PluginHost host{"reload-hup", sample, "mode = \"healthy\""};
     REQUIRE(host->sequence(1));
     REQUIRE(shows(host, "\"state\":\"healthy, "));
@@ -47,7 +47,7 @@ TEST_CASE("SIGHUP lets a changed option count while blocks go on", "[sequencing]
     CHECK(host->daemon().stop() == 0);
 }
 
-TEST_CASE("conductor_reload says what became of each instance", "[sequencing][reload][3.4.9]") {
+TEST_CASE("conductor_reload reports the outcome for each instance", "[sequencing][reload]") {
     PluginHost host{"reload-rpc", sample, "mode = \"degraded\", min = 1", CONDUCTOR_TEST_PLUGINS, with_admin};
     REQUIRE(host->sequence(1));
     REQUIRE(shows(host, "\"state\":\"degraded, "));
@@ -76,8 +76,7 @@ TEST_CASE("conductor_reload says what became of each instance", "[sequencing][re
     CHECK(host->produces(1));
 }
 
-TEST_CASE("a bad configuration is refused with its places, and everything stays as it was",
-          "[sequencing][reload]") {
+TEST_CASE("a reload rejects a bad configuration with positions and changes nothing", "[sequencing][reload]") {
     PluginHost host{"reload-bad", sample, "mode = \"degraded\"", CONDUCTOR_TEST_PLUGINS, with_admin};
     REQUIRE(host->sequence(1));
     REQUIRE(shows(host, "\"state\":\"degraded, "));
@@ -98,7 +97,8 @@ TEST_CASE("a bad configuration is refused with its places, and everything stays 
     CHECK(host->produces(1));
 }
 
-TEST_CASE("a plugin that is never twice gives way and comes again", "[sequencing][reload]") {
+TEST_CASE("a CONDUCTOR_SINGLE plugin is replaced, or restored if the new instance fails",
+          "[sequencing][reload]") {
     PluginHost host{"reload-single", "org.example.single", "mode = \"healthy\"", CONDUCTOR_TEST_PLUGINS,
                     with_admin};
     REQUIRE(host->sequence(1));
@@ -130,7 +130,7 @@ TEST_CASE("any number of instances may change in one reload", "[sequencing][relo
     CHECK(shows(host, "\"state\":\"degraded, "));
 }
 
-TEST_CASE("instances that do not end are left behind, but not without number", "[sequencing][reload]") {
+TEST_CASE("reloads stop replacing instances after 8 have failed to stop", "[sequencing][reload]") {
     const auto hanging = [](int i) {
         return std::string{"release = \"/nowhere\", mode = \"hang-in-"} + (i % 2 == 0 ? "stop" : "destroy") +
                "\"";
@@ -143,13 +143,12 @@ TEST_CASE("instances that do not end are left behind, but not without number", "
     }
     host.write(hanging(9));
     CHECK(host->ask("conductor_reload").find(R"("kept":["extra"])") != std::string::npos);
-    CHECK(shows(host, "8 instances did not end, and another may not: restart conductord"));
+    CHECK(shows(host, "8 instances have failed to stop: restart conductord"));
     CHECK(host->produces(3));
     CHECK(host->daemon().stop() == 0);
 }
 
-TEST_CASE("conductor_effectiveConfig tells each option with whoever set it, and no secret",
-          "[sequencing][1.6.5][3.4.9]") {
+TEST_CASE("conductor_effectiveConfig shows the source of each option and no secret", "[sequencing]") {
     auto variables = with_admin;
     variables["OP_CONDUCTOR_STORAGE_LOCK_WAIT"] = "7s";
     variables["OP_CONDUCTOR_PEERS_RPC"] = "seq-2=http://someone:hidden@127.0.0.1:9";
@@ -164,8 +163,7 @@ TEST_CASE("conductor_effectiveConfig tells each option with whoever set it, and 
     CHECK(host.logs("method=conductor_effectiveConfig params=[] peer=127.0.0.1:"));
 }
 
-TEST_CASE("only a daemon with rpc.enable-admin reloads, or tells its configuration, for whoever asks by RPC",
-          "[sequencing][reload][P-39]") {
+TEST_CASE("conductor_reload and conductor_effectiveConfig need rpc.enable-admin", "[sequencing][reload]") {
     PluginHost host{"reload-no-admin", sample};
     REQUIRE(host->start_daemon());
     CHECK(host->ask("conductor_effectiveConfig").find("conductor_effectiveConfig does not exist") !=

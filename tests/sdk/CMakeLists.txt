@@ -1,5 +1,5 @@
-# An outsider's way: the SDK installed elsewhere, its examples built against that alone, with each compiler that is here,
-# loaded into the host and into the real daemon.
+# Uses the SDK like a third party: installs it, builds its examples with each available compiler, and loads them
+# into the host and the real daemon.
 conductor_test(sdk
   SOURCES sdk_test.cpp outside.cpp
   LINK conductor_test_support conductor_plugin

@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 constexpr auto script_limit = 240s;
 
-// Sanitized plugins go with a sanitized host: what they allocate is watched as well.
+// With a sanitized host the plugins are sanitized too, so that their allocations are checked.
 std::string sanitizer_flags() {
     const std::string sanitize{CONDUCTOR_SANITIZE};
     return sanitize.empty() ? "" : "-fsanitize=" + sanitize;
@@ -65,7 +65,7 @@ const fs::path& sdk_prefix() {
 
 std::vector<Compilers> compilers() {
     std::vector<Compilers> all{{"gcc", "g++"}};
-    // A library of another compiler brings another sanitizer's symbols.
+    // Another compiler would need another sanitizer runtime.
     if (sanitizer_flags().empty())
         for (const auto* version : {"-14", "-19"})
             all.push_back({std::string{"clang"} + version, std::string{"clang++"} + version});

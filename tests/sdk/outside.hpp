@@ -1,5 +1,5 @@
-// The SDK as a stranger has it: installed into a directory of its own, with the examples built against that
-// alone. Both are made once a process. Blocking; one thread.
+// Installs the SDK in a temporary directory and builds the examples against that installation, each once per
+// process. Blocking; one thread.
 #pragma once
 
 #include <filesystem>
@@ -17,16 +17,16 @@ struct Compilers {
     std::string c;
     std::string cxx;
 };
-/// Those of which this machine has both; gcc first.
+/// The installed pairs, gcc first.
 [[nodiscard]] std::vector<Compilers> compilers();
 
-/// The examples built with these; the directory of the libraries.
+/// Builds the examples and returns the directory of the libraries.
 [[nodiscard]] const std::filesystem::path& examples(const Compilers& with);
 /// The same with the first pair.
 [[nodiscard]] const std::filesystem::path& examples();
 
 struct Ran {
-    int code{-1};  ///< of its exit; -1: it did not end in time
+    int code{-1};  ///< exit code; -1 after a timeout
     std::string output;
 };
 /// Runs a script of `sh -eu` in `directory`, with the SDK's prefix in the places where CMake and pkg-config

@@ -24,7 +24,7 @@ namespace {
 const std::vector<std::string> example_files{"health-disk-space", "health-node-peers",  "health-load",
                                              "driver-memory",     "transfer-preferred", "profile-devnet"};
 
-/// The blocks of the README that are meant to be typed, one after another.
+/// The concatenated `sh` blocks of the README.
 std::string typed(const std::string& readme) {
     std::string script;
     const std::string begin{"\n```sh\n"};
@@ -89,7 +89,7 @@ TEST_CASE("the examples pass the suite of the test kit, and conductorctl's, buil
     }
 }
 
-TEST_CASE("the README leads from an empty folder to a judged check, command by command", "[sdk]") {
+TEST_CASE("the commands of the README lead from an empty folder to a running check", "[sdk]") {
     if (!installed("curl") || !installed("pkg-config")) {
         WARN("curl or pkg-config is not installed: the README was not tried");
         return;
@@ -115,7 +115,7 @@ TEST_CASE("the README leads from an empty folder to a judged check, command by c
     const auto line = ran.output.substr(listed + 1, ran.output.find('\n', listed + 1) - listed - 1);
     CHECK(line.find(" healthy, ") != std::string::npos);
     CHECK(line.ends_with(" ms"));
-    // The one made by pkg-config is no other.
+    // The library built with pkg-config has the same id.
     const auto notes = read_notes(folder.path() / "health-free-memory.so");
     REQUIRE(notes);
     CHECK(notes->front().id == "org.example.free-memory");
@@ -128,7 +128,7 @@ TEST_CASE("a check of the README has at most 30 lines", "[sdk]") {
     CHECK(std::ranges::count(code, '\n') + 1 <= 30);
 }
 
-TEST_CASE("the example checks judge", "[sdk]") {
+TEST_CASE("the example checks return the expected verdicts", "[sdk]") {
     Example disk{"health-disk-space", "org.example.disk-space", {raw("path", "/"), raw("min_free", "1B")}};
     CHECK(disk.world.judge(*disk.instance).status == CheckStatus::healthy);
     CHECK(disk.world.metrics->gauges.at("free_bytes/") > 1);

@@ -1,5 +1,5 @@
-// Compares the nodes with the network that they are configured for, once they answer: chain id and rollup
-// config. A difference is a warning for a person, never a reason to stop (plugin-abi §10). Core thread.
+// Compares the chain id and rollup config of the nodes with the configured network. A difference is logged as a
+// warning and never stops the daemon. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -17,17 +17,17 @@
 
 namespace conductor::daemon {
 
-/// `facts` of the network; where there are none, those of the rollup config that the settings name.
+/// `facts`, or those of `rollup.config` if `facts` is empty, with the fork overrides applied.
 [[nodiscard]] ChainFacts facts_for(const config::NetworkSettings& network, ChainFacts facts);
 
 class ChainCheck {
 public:
-    /// `facts` as for facts_for(). Reads whose certificates count, where a node is asked over https.
+    /// `facts` is passed to facts_for(). Reads the CA files of https endpoints.
     ChainCheck(boost::asio::io_context& core, const config::Settings& settings, ChainFacts facts);
 
-    /// Asks each node until it has answered, for a while. Without facts it asks nobody.
+    /// Queries each node until it responds, at most 20 times. Does nothing if no network is configured.
     void begin();
-    /// Before this object goes.
+    /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:

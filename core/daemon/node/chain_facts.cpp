@@ -59,12 +59,12 @@ std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts&
     std::vector<Mismatch> out;
     for (const auto& [fact, wanted] : configured) {
         const bool fork = fact.starts_with(fork_prefix);
-        const auto said =
+        const auto reported =
             node.find(fork ? std::string{fork_prefix} + plain(fact.substr(fork_prefix.size())) : fact);
-        if (said == node.end()) {
+        if (reported == node.end()) {
             if (fork && knows_forks) out.push_back({fact, wanted, "not scheduled"});
-        } else if (said->second != plain(wanted)) {
-            out.push_back({fact, wanted, said->second});
+        } else if (reported->second != plain(wanted)) {
+            out.push_back({fact, wanted, reported->second});
         }
     }
     return out;

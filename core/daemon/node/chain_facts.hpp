@@ -1,4 +1,4 @@
-// What a chain is, as a profile, a rollup config and the nodes themselves say it; and where they disagree.
+// Extracts the facts of a chain from a rollup config or a node's response, and compares two sets of facts.
 // Pure.
 #pragma once
 
@@ -9,21 +9,21 @@
 
 namespace conductor::daemon {
 
-/// As a profile names them: `chain_id`, `block_time_s`, `forks.canyon`; numbers in decimal.
+/// Keys as in a profile: `chain_id`, `block_time_s`, `forks.canyon`. Numbers are decimal.
 using ChainFacts = std::map<std::string, std::string, std::less<>>;
 
-/// Out of what `optimism_rollupConfig` answers, or a rollup.json. Empty where the text is none.
+/// From a result of `optimism_rollupConfig` or a rollup.json. Empty for any other text.
 [[nodiscard]] ChainFacts facts_in_rollup_config(std::string_view json);
-/// Out of what `eth_chainId` answers.
+/// From a result of `eth_chainId`.
 [[nodiscard]] ChainFacts facts_in_chain_id(std::string_view json);
 
 struct Mismatch {
     std::string fact;
     std::string configured;
-    std::string node;  ///< `not scheduled` for a fork that it does not know
+    std::string node;  ///< `not scheduled` if the node lacks the fork
 };
-/// Facts of `configured` that the node contradicts. What it does not say, and what is configured nowhere, is
-/// none; only a fork is contradicted by silence, if the node speaks of others.
+/// The facts that have different values on the two sides. A fact that one side lacks is ignored, except for a
+/// configured fork that the node lacks although it reports other forks.
 [[nodiscard]] std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts& node);
 
 }  // namespace conductor::daemon

@@ -1,5 +1,5 @@
-// The newest block of the own execution layer, asked for without holding the core thread: for whoever asks how
-// this node is. Says "unknown" rather than keeping anybody waiting. Core thread.
+// Queries the latest block of the local execution client for status responses. The query is asynchronous, and
+// after an error or timeout the head is unknown. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -20,13 +20,13 @@ class ExecutionHead {
 public:
     using Done = std::function<void(std::optional<peer_status::Head>)>;
 
-    /// A node that cannot be dialled has no head. `limit` bounds each question.
+    /// If `node` is an error, the head is always unknown. `limit` is the timeout of each query.
     ExecutionHead(boost::asio::io_context& core, Result<http::Endpoint, ErrorText> node, Duration limit)
         : core_{core}, node_{std::move(node)}, limit_{limit} {}
 
-    /// Whoever asks while a question is under way gets its answer.
+    /// Concurrent callers share one query.
     void ask(Done done);
-    /// Before this object goes; nobody who waits is answered any more.
+    /// Must complete before this object is destroyed. Waiting callers get no callback.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
@@ -41,7 +41,7 @@ private:
     TaskGroup tasks_;
 };
 
-/// The block that `eth_getBlockByNumber` has answered with; nothing where there is none in it.
+/// Parses a result of `eth_getBlockByNumber`. Empty if it has no valid number and hash.
 [[nodiscard]] std::optional<peer_status::Head> head_in(std::string_view block);
 
 }  // namespace conductor::daemon

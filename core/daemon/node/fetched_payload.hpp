@@ -1,4 +1,4 @@
-// Where the payload that the node's lane has fetched waits until the group's lane commits it. At most one. Core
+// Holds one payload between NodePort, which fetches it from the node, and its commit to the Raft log. Core
 // thread.
 #pragma once
 
@@ -13,7 +13,7 @@ namespace conductor::daemon {
 class FetchedPayload {
 public:
     void put(payload::Envelope envelope) { envelope_ = std::move(envelope); }
-    /// The payload of exactly this block, if it lies here; the shelf is empty afterwards.
+    /// Removes the stored payload, and returns it if it belongs to `block`.
     [[nodiscard]] std::optional<payload::Envelope> take(const peer_status::Head& block) {
         auto envelope = std::exchange(envelope_, std::nullopt);
         if (envelope && (envelope->number != block.number || envelope->hash != block.hash)) envelope.reset();

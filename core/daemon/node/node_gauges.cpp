@@ -6,7 +6,7 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr auto young = std::chrono::seconds{10};
+constexpr auto max_gauge_age = std::chrono::seconds{10};
 constexpr const char* node_sync = "io.conductord.op-node-sync";
 constexpr const char* node_peers = "io.conductord.op-node-peers";
 constexpr const char* engine_peers = "io.conductord.el-peers";
@@ -33,7 +33,7 @@ void NodeGauges::gauge(const plugin::MetricSeries& series, double value) {
 
 std::optional<double> NodeGauges::level(Instant now, const char* id, const char* name) const {
     const auto found = levels_.find({id, name});
-    if (found == levels_.end() || now - found->second.at > young) return std::nullopt;
+    if (found == levels_.end() || now - found->second.at > max_gauge_age) return std::nullopt;
     return found->second.value;
 }
 

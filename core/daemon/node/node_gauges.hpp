@@ -1,6 +1,5 @@
-// What the bundled checks measure of the node, as the levels of 7.3: head, ages, peers. Everything that plugins
-// measure goes on to where it is served. A level that its check has not renewed for ten seconds is unknown. Any
-// thread.
+// Forwards all plugin metrics, and keeps the head number, head ages and peer counts of the bundled checks for
+// the daemon's own gauges. A value that is older than ten seconds is unknown. Any thread.
 #pragma once
 
 #include <map>
@@ -19,7 +18,7 @@ class NodeGauges final : public plugin::PluginMetrics {
 public:
     explicit NodeGauges(std::shared_ptr<plugin::PluginMetrics> next) : next_{std::move(next)} {}
 
-    /// Before plugins run: the instance is one of the bundled plugin `id`.
+    /// Registers an instance of the bundled plugin `id`. Call before plugins run.
     void know(const std::string& instance, const std::string& id) { ids_[instance] = id; }
 
     void gauge(const plugin::MetricSeries& series, double value) override;
@@ -27,7 +26,7 @@ public:
         next_->count(series, delta);
     }
 
-    /// Adds to `chain` what is known at `now`.
+    /// Sets the fields of `chain` to the values that are current at `now`.
     void show(Instant now, metrics::ChainFigures& chain) const;
 
 private:
@@ -39,7 +38,7 @@ private:
 
     std::shared_ptr<plugin::PluginMetrics> next_;
     std::map<std::string, std::string> ids_;
-    mutable std::mutex mutex_;  // workers measure, core shows
+    mutable std::mutex mutex_;  // workers write, the core thread reads
     std::map<std::pair<std::string, std::string>, Level> levels_;
 };
 

@@ -52,13 +52,14 @@ Answer head_of(const Result<plugin::Block, plugin::CallError>& block) {
     return control::HeadIs{{block->number, block->hash}};
 }
 
-// The payload of `block`, or what is wrong with what the node gave for it: its hash is computed, not believed.
+// Decodes the payload and verifies by computing its hash that it is `block`.
 Result<payload::Envelope, ErrorText> checked_payload(const std::string& json, const peer_status::Head& block) {
     const auto envelope = payload::envelope_from_json(json, {});
     if (!envelope) return ErrorText{envelope.error().message};
     if (const auto honest = payload::check_block_hash(*envelope); !honest) return honest.error();
     if (envelope->number != block.number || envelope->hash != block.hash)
-        return ErrorText{"the node gave block " + to_hex(envelope->hash) + ", asked was " + to_hex(block.hash)};
+        return ErrorText{"the node returned block " + to_hex(envelope->hash) + ", expected " +
+                         to_hex(block.hash)};
     return *envelope;
 }
 
@@ -122,7 +123,7 @@ void NodePort::abandon(control::Call call) {
     std::erase_if(waiting_, [&](const QueuedCall& asked) { return asked.call == call; });
     if (!current_ || current_->call != call) return;
     current_->abandoned = true;
-    // A disk may hang for as long as it likes; the node is not asked yet, and the next call need not wait.
+    // The log read may hang indefinitely. The driver was not called yet, so the next call can start now.
     if (reading_) return ended(control::Failed{});
     deps_.driver.cancel();
 }
@@ -131,7 +132,7 @@ Duration NodePort::left() const {
     return std::max(current_->until - deps_.core.now(), Duration{std::chrono::milliseconds{1}});
 }
 
-/// Puts each task to the driver. What comes back ends the current call, if the port still lives.
+/// Passes a task to the driver. The result completes the current call, unless the port has been destroyed.
 struct NodePort::Perform {
     NodePort& port;
     Duration limit;
@@ -152,7 +153,7 @@ struct NodePort::Perform {
         port.driver_.start(ask.head, limit, ending(&done_of));
     }
     void operator()(const control::StopSequencer&) const { port.driver_.stop(limit, ending(&done_of)); }
-    // The group's lane has these.
+    // These tasks go to Raft and never reach this port.
     void operator()(const control::ConfirmLead&) const { CONDUCTOR_CHECK(false); }
     void operator()(const control::CommitPayload&) const { CONDUCTOR_CHECK(false); }
     void operator()(const control::RankTargets&) const { CONDUCTOR_CHECK(false); }

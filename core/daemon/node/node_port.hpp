@@ -1,6 +1,6 @@
-// Calls to the sequencer's node: one at a time, through the driver plugin and its lane. A call that was given
-// up is cancelled, but its lane is free only when it has ended; the next one waits for that here, within its
-// own limit, so that a stop is not refused because a question was still on its way. Core thread.
+// Makes the calls to the sequencer's node through the driver plugin, one at a time. An abandoned call is
+// cancelled, but occupies the driver until it returns. The next call waits here within its own time limit, so
+// that a stop does not fail only because a query is still running. Core thread.
 #pragma once
 
 #include <deque>
@@ -15,7 +15,7 @@
 
 namespace conductor::daemon {
 
-/// What the control loop makes of a driver's failure.
+/// Converts a plugin's error for the control loop.
 [[nodiscard]] control::Failed failure_of(const plugin::CallError& error);
 
 class NodePort final : public control::CallPort {
@@ -24,11 +24,11 @@ public:
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
     struct Dependencies {
         control::CoreLoop& core;
-        plugin::Instance& driver;  ///< opened; outlives this object, as does every call on it
+        plugin::Instance& driver;  ///< open; must outlive this object and its calls
         FetchedPayload& fetched_payload;
-        /// A payload of the ring as JSON envelope; comes back on core.
+        /// Reads a recent payload from the log as a JSON envelope. Calls back on the core thread.
         std::function<void(BlockNumber, JsonDone)> ring_payload;
-        /// Runs work on a thread that may be busy for long: decoding and hashing a block.
+        /// Runs slow work, such as decoding and hashing a block, on another thread.
         std::function<void(std::function<void()>)> worker;
     };
     explicit NodePort(Dependencies deps);
@@ -36,11 +36,11 @@ public:
     void make(const control::Action& action, std::function<void(control::Answer)> done) override;
     void abandon(control::Call call) override;
 
-    /// Whether the node lets a conductor decide (2.2): ActiveIs, or Failed, of the kind `unsupported` where it
-    /// cannot tell. Takes its turn on the same lane; one at a time.
+    /// Asks whether the node has its conductor enabled. `done` gets ActiveIs, or Failed, with the kind
+    /// `unsupported` if the node lacks the method. Queued like other calls; at most one probe at a time.
     void probe(Duration limit, std::function<void(control::Answer)> done);
-    /// The payload of the node's newest block, which must be `hash`; its own hash is checked. Takes its turn on
-    /// the same lane; one at a time.
+    /// Fetches and verifies the payload of the node's latest block, which must be `hash`. Queued like other
+    /// calls; at most one at a time.
     void newest_payload(BlockHash hash, Duration limit, PayloadDone done);
 
 private:
@@ -48,8 +48,8 @@ private:
     enum class Kind : std::uint8_t { call, probe, newest };
     struct QueuedCall {
         Kind kind{Kind::call};
-        control::Call call;                 ///< 0 unless it is a call
-        std::optional<control::Task> task;  ///< empty unless it is a call
+        control::Call call;                 ///< only for Kind::call
+        std::optional<control::Task> task;  ///< only for Kind::call
         Instant until;
         Done done;
         bool abandoned{false};
@@ -68,12 +68,12 @@ private:
 
     Dependencies deps_;
     plugin::SequencerDriver driver_;
-    std::optional<QueuedCall> current_;  ///< on the lane, perhaps given up
-    std::deque<QueuedCall> waiting_;     ///< until that one has ended: one of each kind
-    std::uint64_t reads_{0};             ///< payloads asked of the log, the last of them perhaps being read
+    std::optional<QueuedCall> current_;  ///< running, possibly abandoned
+    std::deque<QueuedCall> waiting_;     ///< at most one of each kind
+    std::uint64_t reads_{0};             ///< counts log reads, to recognise an outdated result
     bool reading_{false};                ///< the current call waits for the log, not for the node
-    BlockHash newest_;                   ///< that newest_payload() wants
-    FetchedPayload newest_fetched_;      ///< where its payload waits for whoever asked
+    BlockHash newest_;                   ///< argument of newest_payload()
+    FetchedPayload newest_fetched_;      ///< result of newest_payload()
     std::shared_ptr<NodePort*> self_;
 };
 

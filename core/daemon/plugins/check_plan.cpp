@@ -8,7 +8,7 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr int intervals_a_verdict_is_held = 3;
+constexpr int default_hold_intervals = 3;
 
 control::OnUnknown on_unknown_of(const std::optional<std::string>& word) {
     if (word == "healthy") return control::OnUnknown::healthy;
@@ -36,7 +36,7 @@ control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin:
         times(instance.failures_to_unhealthy.value_or(health.failures_to_unhealthy));
     settings.successes_to_healthy = times(instance.successes_to_healthy.value_or(health.successes_to_healthy));
     settings.on_unknown = on_unknown_of(instance.on_unknown);
-    settings.hold_for = instance.hold_for.value_or(intervals_a_verdict_is_held * plan.interval);
+    settings.hold_for = instance.hold_for.value_or(default_hold_intervals * plan.interval);
     settings.fault_cooldown = instance.fault_cooldown.value_or(settings.fault_cooldown);
     return plan;
 }

@@ -1,4 +1,4 @@
-// What plugins log, among our own lines. Any thread.
+// Writes the log lines of plugins to the daemon's log. Any thread.
 #pragma once
 
 #include <span>
@@ -9,7 +9,7 @@
 
 namespace conductor::daemon {
 
-/// The border carries texts alone. What is a number becomes one again, as JSON lines of op-conductor have it.
+/// The ABI passes only text. Decimal numbers are converted back, so that JSON logs match op-conductor's.
 [[nodiscard]] logging::Value number_or_text(std::string_view text);
 
 class PluginLines final : public plugin::PluginLog {

@@ -22,13 +22,13 @@ namespace {
 
 constexpr auto open_limit = 5s;
 constexpr std::size_t left_behind_limit = 8;  // each holds a thread
-constexpr auto close_limit = 2s;              // twice, one after the other: 5 s in all are promised
+constexpr auto close_limit = 2s;              // applies twice in a row; the total must stay below 5 s
 
 std::filesystem::path mark_file(const config::Settings& settings) {
     return std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
 }
 
-/// Without a place for the marks crashes are named, but not counted.
+/// If the mark file is not writable, crashes are still reported but not counted.
 void watch_for_crashes(const std::filesystem::path& marks) {
     if (plugin::install_crash_handler(marks)) return;
     logging::warn("crashes of plugins cannot be counted", {{"file", marks.string()}});
@@ -40,7 +40,7 @@ std::int64_t unix_seconds() {
         .count();
 }
 
-/// Calls `done` once `count` have answered, with whether all of them said yes.
+/// Returns a callback. After `count` calls it calls `done` with true if all arguments were true.
 std::function<void(bool)> after(std::size_t count, std::function<void(bool)> done) {
     struct Waiting {
         std::size_t left;
@@ -71,7 +71,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (purpose == Purpose::start) {
         watch_for_crashes(marks);
         plugin::arm_process_guard([](const std::string& line) {
-            logging::error("plugin meddles with the process", {{"err", line}, {"event", "plugin_meddles"}});
+            logging::error("plugin replaced a signal handler", {{"err", line}, {"event", "plugin_meddles"}});
         });
     } else {
         (void)plugin::install_crash_handler({});
@@ -91,7 +91,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(ports), std::move(*plan)}};
     manager->gauges_ = gauges;
     manager->http_ = std::move(*http);
-    // Checks come first: seat and plan of a check have the same place.
+    // Checks come first, so that a check has the same index in `slots_`, `checks_` and `plans_`.
     for (auto& check : manager->plan_.checks) {
         const auto& wanted = check.request.instance;
         manager->plans_.push_back(plan_of(wanted, check.admitted, settings.health));
@@ -140,7 +140,7 @@ void PluginManager::close(std::function<void(bool)> done) {
     const auto close_one = [](plugin::Instance& one, std::function<void(bool)> closed) {
         one.close(close_limit, [&one, closed = std::move(closed)](bool ended) {
             if (!ended)
-                logging::warn("plugin does not end, leaving without it",
+                logging::warn("plugin did not stop, exiting anyway",
                               {{"plugin", one.name()}, {"id", one.descriptor().id}, {"event", "plugin_left"}});
             closed(ended);
         });
@@ -160,16 +160,16 @@ void PluginManager::close(std::function<void(bool)> done) {
 // ---- reload ------------------------------------------------------------------------------------------------
 
 struct PluginManager::Round {
-    Round(std::function<void(control::ReloadReport)> whom, std::size_t behind)
-        : left_behind{behind}, done{std::move(whom)} {}
+    Round(std::function<void(control::ReloadReport)> callback, std::size_t behind)
+        : left_behind{behind}, done{std::move(callback)} {}
     Round(const Round&) = delete;
     Round& operator=(const Round&) = delete;
     void ended() {
         if (--waited_for == 0) done(std::move(report));
     }
 
-    std::size_t waited_for{1};      ///< one for whoever begins the others
-    const std::size_t left_behind;  ///< of earlier rounds: any number may change in one
+    std::size_t waited_for{1};      ///< running rebuilds, plus one for take_over() itself
+    const std::size_t left_behind;  ///< instances of earlier reloads that have not stopped
     control::ReloadReport report;
     std::function<void(control::ReloadReport)> done;
 };
@@ -195,7 +195,7 @@ void PluginManager::take_over(PluginPlan plan, std::function<void(control::Reloa
         report.problems.push_back(renewed.error().text);
         return round->ended();
     }
-    plan_.endpoints.insert(plan.endpoints.begin(), plan.endpoints.end());  // those that are new
+    plan_.endpoints.insert(plan.endpoints.begin(), plan.endpoints.end());  // adds only new endpoints
     const auto waiting = moved(plan_, plan);
     const auto waits = [&](const std::string& name) {
         return std::ranges::find(waiting, name) != waiting.end();
@@ -238,8 +238,7 @@ void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const st
         round->ended();
     };
     if (round->left_behind >= left_behind_limit)
-        return ended(std::to_string(round->left_behind) +
-                     " instances did not end, and another may not: restart conductord");
+        return ended(std::to_string(round->left_behind) + " instances have failed to stop: restart conductord");
     const auto place = static_cast<std::size_t>(&slot - slots_.data());
     auto* port = place < checks_.size() ? checks_[place].get() : nullptr;
     Rebuild::Place there{*slot.instance, port,
@@ -255,7 +254,7 @@ void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const st
     Rebuild::begin(core_, std::move(there), was, is.options, ended);
 }
 
-// ---- what is shown -----------------------------------------------------------------------------------------
+// ---- status ------------------------------------------------------------------------------------------------
 
 std::vector<control::PluginRow> PluginManager::rows() const {
     std::vector<control::PluginRow> out;

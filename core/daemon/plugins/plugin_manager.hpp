@@ -1,6 +1,5 @@
-// The plugins of this daemon: found, judged and mapped before anything else runs; then opened, each on its own
-// lane, rebuilt when their options change, and closed at the end. Owns their instances and what they reach the
-// world through. Core thread.
+// Owns the daemon's plugin instances and their services. It loads the libraries at the start, opens the
+// instances, replaces them when a reload changes their options, and closes them at shutdown. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -25,11 +24,11 @@ namespace conductor::daemon {
 
 class PluginManager {
 public:
-    /// To be opened, or only looked at: then a crash is named and not counted, and no file is made.
+    /// With `check` (--check-config), a crash is reported but not recorded on disk.
     enum class Purpose : std::uint8_t { start, check };
 
-    /// Maps what the configuration names; blocks on the disk, and runs the constructors of libraries.
-    ///   errors  everything that is wrong, one sentence each
+    /// Loads the configured libraries, which runs their constructors. Blocks on the disk. On failure it returns
+    /// all problems.
     [[nodiscard]] static Result<std::unique_ptr<PluginManager>, Problems> load(
         boost::asio::io_context& core, const config::Settings& settings,
         std::shared_ptr<metrics::Metrics> metrics, Purpose purpose = Purpose::start);
@@ -37,21 +36,22 @@ public:
     PluginManager(const PluginManager&) = delete;
     PluginManager& operator=(const PluginManager&) = delete;
 
-    /// Opens every instance. `done` gets what went wrong; bounded, whatever they do.
+    /// Opens every instance within a time limit. `done` gets the errors.
     void open(std::function<void(Problems)> done);
-    /// Cancels what they do and stops every instance whose call comes back, the driver last. Bounded; `done`
-    /// gets whether all have ended: where one has not, code of a plugin may still run.
+    /// Cancels running calls and stops all instances within a time limit, the driver last. If `all_ended` is
+    /// false, plugin code may still be running.
     void close(std::function<void(bool all_ended)> done);
 
-    /// Libraries at work.
+    /// The libraries in use.
     [[nodiscard]] KnownPlugins known() const;
-    /// Rebuilds what may change at work and differs from `plan`, takes over tokens of endpoints, and remembers
-    /// what waits for a restart. One at a time, after open(). `done` comes once, unless close() does first.
+    /// Applies a reloaded plan: replaces instances whose live options changed, updates the tokens of endpoints,
+    /// and notes changes that need a restart. Call after open(), one at a time. `done` is called once, unless
+    /// close() comes first.
     void take_over(PluginPlan plan, std::function<void(control::ReloadReport)> done);
 
     [[nodiscard]] plugin::Instance& driver() { return *driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
-    /// A gate is left out because it crashes: production is not to begin without a person's word.
+    /// True if a gate check was left out after crashes. Sequencing must then wait for the operator.
     [[nodiscard]] bool gate_missing() const { return plan_.gate_missing; }
     /// Every instance; checks first, in the order of `plans()`.
     [[nodiscard]] std::vector<control::PluginRow> rows() const;
@@ -60,16 +60,16 @@ public:
     [[nodiscard]] const std::vector<control::CheckPlan>& plans() const { return plans_; }
     /// The id of each check's plugin, in the order of `plans()`.
     [[nodiscard]] std::vector<std::string> check_plugins() const;
-    /// What the bundled checks measure of the node.
+    /// The node's figures as measured by the bundled checks.
     [[nodiscard]] const NodeGauges& gauges() const { return *gauges_; }
 
 private:
     PluginManager(boost::asio::io_context& core, plugin::Ports ports, PluginPlan plan);
-    /// Where one plugin works: his handle stays, whoever works behind it.
+    /// One configured instance. `instance` keeps its address when a reload replaces the plugin in it.
     struct PluginSlot {
         ResolvedPlugin* resolved;  ///< in `plan_`
         std::unique_ptr<plugin::Instance> instance;
-        std::string note;  ///< what a person should know besides its state
+        std::string note;  ///< shown after the state in `conductor_plugins`
     };
     struct Round;  ///< one take_over()
 
@@ -84,9 +84,9 @@ private:
     std::shared_ptr<plugin::TimerThread> timer_;
     std::shared_ptr<plugin::BlockingHttp> http_;
     std::shared_ptr<NodeGauges> gauges_;
-    PluginPlan plan_;  ///< as they are at work
+    PluginPlan plan_;  ///< the plan that is in effect
     std::vector<PluginSlot> slots_;
-    std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< on their way to a seat, or from one
+    std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< being started or stopped by a reload
     plugin::Instance* driver_{nullptr};
     std::optional<plugin::LeaderTransfer> transfer_;
     std::vector<std::unique_ptr<plugin::HealthCheck>> checks_;

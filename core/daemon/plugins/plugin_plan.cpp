@@ -24,7 +24,7 @@ std::string token_line(const std::string& file) {
     return line;
 }
 
-/// Those of the flags unless the file says otherwise.
+/// The endpoints from the flags and from the file. The file takes precedence.
 Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings) {
     plugin::HttpEndpoints out;
     for (const auto& flag : endpoints_of_flags(settings)) out[flag.name] = {flag.url, flag.timeout, {}, {}};
@@ -96,7 +96,7 @@ private:
             plugin::check_options(out.request.subject, out.request.instance.place, *admitted->descriptor,
                                   out.request.instance.options.entries, endpoints_);
         if (!options) {
-            const auto wrong = options.error();  // a copy at each call: its ends must be those of one
+            const auto wrong = options.error();  // error() returns a new copy each time
             problems_.insert(problems_.end(), wrong.begin(), wrong.end());
             return std::nullopt;
         }
@@ -112,8 +112,7 @@ private:
         for (const auto* request : all) {
             const auto lookup = lookup_of(*request);
             const auto found = registry_.vet(lookup);
-            if (found && found->bundled)
-                (void)map(lookup, *found);  // what is wrong with it is said in its turn
+            if (found && found->bundled) (void)map(lookup, *found);  // library_of() reports errors later
         }
     }
 
@@ -140,8 +139,8 @@ private:
         return std::nullopt;
     }
 
-    // Mapping runs constructors and describe(), which may never come back; nor would anybody else be mapped
-    // then.
+    // Constructors and describe() may hang, so they run on a separate thread. A hanging library holds the
+    // loader's lock, and no other library can be loaded afterwards.
     Result<plugin::Admitted, ErrorText> map(const plugin::Request& request, const plugin::Installed& found) {
         auto work = std::make_shared<std::packaged_task<Result<plugin::Admitted, ErrorText>()>>(
             [request, found] { return plugin::Registry::map(request, found); });
@@ -154,15 +153,15 @@ private:
         thread.detach();  // tidy: the start is refused, the process leaves by _exit
         hung_ = true;
         return ErrorText{plugin::to_prefix(request.place) + "plugin \"" + request.id +
-                         "\" cannot be loaded: its constructors or describe() did not come back within 5 s"};
+                         "\" cannot be loaded: its constructors or describe() did not return within 5 s"};
     }
 
-    // Refusing to start would leave the sequencer without any conductor for as long as the marks are fresh;
-    // only without a driver there is nothing to conduct.
+    // The daemon starts without the plugin, because refusing would leave the sequencer without a conductor for
+    // ten minutes. Only the driver is indispensable.
     void leave_out(const PluginRequest& request) {
         const auto text = plugin::to_prefix(request.instance.plugin_place) + request.subject + ": plugin \"" +
                           request.instance.plugin +
-                          "\" brought the daemon down twice within ten minutes and is left out";
+                          "\" crashed the daemon twice within ten minutes and is left out";
         if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) {
             problems_.push_back(text);
             return;
@@ -188,7 +187,7 @@ bool same_instance(const config::PluginInstance& a, const config::PluginInstance
            a.successes_to_healthy == b.successes_to_healthy && a.sha256 == b.sha256;
 }
 
-/// Names of those that both orders have, as `plan` lists them.
+/// The checks of `plan` that are in `names`, in the order of `plan`.
 std::vector<std::string> common(const PluginPlan& plan, const std::set<std::string>& names) {
     std::vector<std::string> out;
     for (const auto& check : plan.checks)
@@ -202,9 +201,9 @@ std::set<std::string> names_of(const PluginPlan& plan) {
     return out;
 }
 
-/// Whether an endpoint that the instance names is not where it was.
-bool asks_elsewhere(const ResolvedPlugin& one, const plugin::HttpEndpoints& was,
-                    const plugin::HttpEndpoints& is) {
+/// True if the URL, timeout or CA of an endpoint that the instance uses has changed.
+bool endpoint_changed(const ResolvedPlugin& one, const plugin::HttpEndpoints& was,
+                      const plugin::HttpEndpoints& is) {
     if (one.admitted.descriptor == nullptr) return false;
     for (const auto& spec : one.admitted.descriptor->options) {
         const auto values = one.options.values.find(spec.key);
@@ -278,7 +277,7 @@ std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is) {
     for (std::size_t i = 0; i < std::min(old_places.size(), new_places.size()); ++i)
         if (old_places[i] != new_places[i]) out.insert({old_places[i], new_places[i]});
     for (const auto* one : is.all())
-        if (asks_elsewhere(*one, was.endpoints, is.endpoints)) out.insert(one->request.instance.name);
+        if (endpoint_changed(*one, was.endpoints, is.endpoints)) out.insert(one->request.instance.name);
     return {out.begin(), out.end()};
 }
 

@@ -1,6 +1,5 @@
-// What a configuration asks for, judged: each plugin with the library that serves it and the options that it
-// takes. Judging touches nothing that is at work, so a bad configuration is refused before anything changes; it
-// blocks on the disk.
+// Resolves the configured plugins to libraries and validated options, and compares two such plans. Running
+// instances are not touched, so a bad configuration is rejected before anything changes. Blocks on the disk.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -18,13 +17,12 @@
 
 namespace conductor::daemon {
 
-using Problems = std::vector<std::string>;  ///< one sentence each, with file, line and column where there are
+using Problems = std::vector<std::string>;  ///< each begins with file, line and column if they are known
 
-/// One plugin to be at work.
 struct ResolvedPlugin {
     PluginRequest request;
-    plugin::Admitted admitted;     ///< no library: it may be loaded, and will be at the next start
-    plugin::OptionValues options;  ///< empty where there is no library to ask
+    plugin::Admitted admitted;     ///< empty if the library is accepted but not loaded until a restart
+    plugin::OptionValues options;  ///< empty if the library is not loaded
 };
 
 struct PluginPlan {
@@ -41,24 +39,23 @@ struct PluginPlan {
 /// Libraries that are mapped already, by the id of their plugin.
 using KnownPlugins = std::map<std::string, plugin::Admitted>;
 
-/// At start: maps what is named. Says in the log which plugins are left out.
-///   errors  everything that is wrong
+/// For the start: loads the libraries and logs which plugins are left out. On failure it returns all problems.
 [[nodiscard]] Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
                                                            const plugin::CrashMarks& crashes);
-/// In a process at work: code is not exchanged, so `known` serve as they are, nobody foreign is mapped. What a
-/// library that is not mapped takes for options shows at the next start; all else of it is judged now.
+/// For a reload: reuses the `known` libraries and loads no third-party library. A new third-party library is
+/// checked on disk, but its options can only be validated at the next start.
 [[nodiscard]] Result<PluginPlan, Problems> resolve_again(const config::Settings& settings,
                                                          const KnownPlugins& known);
 
-/// What separates two orders of one instance.
+/// How the configuration of one instance has changed.
 enum class Difference : std::uint8_t {
     none,
-    live,     ///< only options that may change at work: marked LIVE, or secrets
+    live,     ///< only in secrets or in options marked LIVE
     restart,  ///< anything else
 };
 [[nodiscard]] Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is);
 
-/// Names of instances that come, go, change their place, or ask an endpoint that has moved.
+/// The instances that were added, removed or reordered, or that use a changed endpoint.
 [[nodiscard]] std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is);
 
 }  // namespace conductor::daemon

@@ -36,7 +36,7 @@ void Rebuild::open(const plugin::OptionValues& options, Opened then) {
                        });
 }
 
-// ---- one beside the other ----------------------------------------------------------------------------------
+// ---- the new instance starts next to the old one -----------------------------------------------------------
 
 void Rebuild::opened_beside(std::string failure) {
     if (failure.empty()) return when_free(&Rebuild::exchange);
@@ -44,16 +44,16 @@ void Rebuild::opened_beside(std::string failure) {
     end(std::move(failure));
 }
 
-// Between two calls: nothing that is asked of the old one is lost, and nothing is asked of both.
+// Runs between two calls, so that no call is lost or sent to both instances.
 void Rebuild::exchange() {
     place_.slot.swap(*replacement_);
     close_replacement();
     end({});
 }
 
-// ---- never two at once -------------------------------------------------------------------------------------
+// ---- CONDUCTOR_SINGLE: the old instance stops first --------------------------------------------------------
 
-// What falls due in the gap is skipped, not answered: a reload is no reason for a verdict.
+// Checks that are due in the gap are skipped, so that a reload does not change the health status.
 void Rebuild::old_goes_first() {
     if (place_.port != nullptr) place_.port->hold(true);
     place_.slot.close(limits_.stop, [self = shared_from_this()](bool ended) {
@@ -62,7 +62,7 @@ void Rebuild::old_goes_first() {
 }
 
 void Rebuild::old_gone(bool ended) {
-    if (!ended) return end("the old one did not end, and is not asked any more");
+    if (!ended) return end("the old instance did not stop and is no longer called");
     open(is_, &Rebuild::opened_alone);
 }
 
@@ -79,13 +79,13 @@ void Rebuild::opened_alone(std::string failure) {
 void Rebuild::opened_again(std::string failure) {
     if (!failure.empty()) {
         close_replacement();
-        return end(failure_ + "; nor could the old one be made again: " + failure);
+        return end(failure_ + "; the old instance could not be restored: " + failure);
     }
     swap_in();
     end(std::move(failure_));
 }
 
-// The seat is empty: whoever sat there has been closed.
+// The old instance is already closed.
 void Rebuild::swap_in() {
     place_.slot.swap(*replacement_);
     place_.dismiss(*std::exchange(replacement_, nullptr));
@@ -99,15 +99,15 @@ void Rebuild::when_free(Then then) {
     time_limit_.async_wait([self = shared_from_this()](const auto& error) {
         if (error || !std::exchange(self->waits_, false) || self->place_.over()) return;
         if (self->replacement_ != nullptr) self->close_replacement();
-        self->end("its last call still runs");
+        self->end("its previous call is still running");
     });
-    look_free(then);
+    poll_free(then);
 }
 
-void Rebuild::look_free(Then then) {
+void Rebuild::poll_free(Then then) {
     place_.slot.when_free([self = shared_from_this(), then] {
         if (!self->waits_ || self->place_.over()) return;
-        if (self->place_.slot.busy()) return self->look_free(then);
+        if (self->place_.slot.busy()) return self->poll_free(then);
         self->waits_ = false;
         self->time_limit_.cancel();
         (*self.*then)();
@@ -120,7 +120,7 @@ void Rebuild::close_replacement() {
         if (self->place_.over()) return;
         if (ended) return self->place_.dismiss(replacement);
         logging::warn(
-            "plugin does not end, and is left behind",
+            "plugin did not stop and is abandoned",
             {{"plugin", replacement.name()}, {"id", replacement.descriptor().id}, {"event", "plugin_left"}});
     });
 }

@@ -1,7 +1,7 @@
-// One instance gives way to another of its name with other options (plugin-abi §11): the new one is created and
-// started, takes the place between two calls, and the old one is stopped and destroyed. If the new one fails
-// the old one stays. Where there may never be two at once the old one goes first, and comes again if the new
-// one fails. Waits on nobody's thread; every step is bounded. Core thread.
+// Replaces an instance by one with new options (docs/plugins.md#reload). The new instance starts, takes over
+// between two calls, and the old one is stopped. If the new one fails, the old one stays. With CONDUCTOR_SINGLE
+// the old one stops first, and is created again if the new one fails. Every step is asynchronous and has a time
+// limit. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -17,7 +17,7 @@ namespace conductor::daemon {
 
 struct RebuildLimits {
     std::chrono::milliseconds open{5000};
-    std::chrono::milliseconds free{5000};  ///< until the call in flight has come back
+    std::chrono::milliseconds free{5000};  ///< wait for the running call to return
     std::chrono::milliseconds stop{2000};
 };
 
@@ -25,16 +25,16 @@ class Rebuild : public std::enable_shared_from_this<Rebuild> {
 public:
     struct Place {
         plugin::Instance& slot;
-        plugin::HealthCheck* port;  ///< of a check; null for others
-        /// An instance that nobody has opened; it lives until `dismiss`.
+        plugin::HealthCheck* port;  ///< null unless the plugin is a health check
+        /// Creates an unopened instance, which lives until `dismiss`.
         std::function<plugin::Instance&(const plugin::OptionValues&)> make;
         std::function<void(plugin::Instance&)> dismiss;
-        std::function<bool()> over;  ///< everything ends: nothing is begun any more
+        std::function<bool()> over;  ///< true during shutdown: no further step starts
     };
-    /// Why the old one stays; empty: the new one is at work.
+    /// Gets the error, or an empty string if the new instance is running.
     using Done = std::function<void(std::string)>;
 
-    /// Begins at once. `done` comes once, unless everything ends.
+    /// `done` is called once, unless the daemon shuts down first.
     static void begin(boost::asio::io_context& core, Place place, plugin::OptionValues was,
                       plugin::OptionValues is, Done done, RebuildLimits limits = {});
 
@@ -48,7 +48,7 @@ private:
     void run();
     void open(const plugin::OptionValues& options, Opened then);
     void when_free(Then then);
-    void look_free(Then then);
+    void poll_free(Then then);
     void opened_beside(std::string failure);
     void exchange();
     void old_goes_first();
@@ -67,7 +67,7 @@ private:
     boost::asio::steady_timer time_limit_;
     bool waits_{false};
     plugin::Instance* replacement_{nullptr};
-    std::string failure_;  ///< of the new one
+    std::string failure_;  ///< error of the new instance
 };
 
 }  // namespace conductor::daemon

@@ -25,10 +25,10 @@ constexpr const char* builder_id = "io.conductord.rollup-boost";
 constexpr const char* el_peers_endpoint = "execution-p2p";
 constexpr const char* builder_endpoint = "rollup-boost";
 
-// Each has a thread of its own (docs/adr/0005): far above what anybody has asked for, far below what hurts.
+// Each check has its own thread (docs/adr/0005-one-thread-per-plugin-instance.md).
 constexpr std::size_t checks_limit = 64;
 
-// What a plugin may need besides the exchange itself, so that the flag's time-out is that of the exchange.
+// Added to the time limit of the check, so that the HTTP request gets the whole timeout of its flag.
 constexpr auto answer_margin = std::chrono::milliseconds{100};
 
 /// A flag that sets an option of a bundled plugin.
@@ -97,8 +97,8 @@ PluginRequest request(config::PluginInstance instance, const char* kind, const s
     return {std::move(instance), kind, std::move(subject)};
 }
 
-/// In Go's order (conductor.md 4.2); an instance of the file that has such a name or plugin stands instead of
-/// it.
+/// The default checks in op-conductor's order, followed by those of the file. A check in the file replaces a
+/// default one with the same name or plugin.
 std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
     const auto& values = settings.values;
     std::vector<config::PluginInstance> checks{standard("op-node-sync", sync_id),
@@ -117,7 +117,7 @@ std::vector<config::PluginInstance> all_checks(const config::Settings& settings)
     return checks;
 }
 
-/// Nothing: consensus chooses, as in Go.
+/// Without a strategy Raft chooses the target, as in op-conductor.
 std::optional<config::PluginInstance> strategy(const config::Settings& settings) {
     if (settings.plugins.transfer) return settings.plugins.transfer;
     if (settings.values.flag("raft.round-robin-leader-transfer"))
@@ -151,7 +151,7 @@ Result<PluginRequests, std::vector<std::string>> plugin_requests(const config::S
         return ProblemList{plugin::to_prefix(checks[checks_limit].place) + "health \"" +
                            checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
                            " health checks are too many: at most " + std::to_string(checks_limit) +
-                           " have room, each on a thread of its own"};
+                           " are allowed, because each needs a thread"};
     for (const auto& instance : checks)
         out.checks.push_back(request(instance, CONDUCTOR_HEALTH_CHECK, "health", settings));
     out.driver = request(plugins.driver.value_or(standard("op-node", driver_id)), CONDUCTOR_SEQUENCER_DRIVER,

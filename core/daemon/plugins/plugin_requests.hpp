@@ -1,6 +1,5 @@
-// Which plugins a configuration asks for, in its order, and with which options: what the file names, or without
-// a word of it what op-conductor has (plugin-abi §1). Flags that say the same as an option of a bundled plugin
-// fill it in where the file does not. Pure.
+// Derives the list of plugins and their options from the configuration (docs/plugins.md#default-plugins). Flags
+// set those options of bundled plugins that the file leaves out. Pure.
 #pragma once
 
 #include <optional>
@@ -13,13 +12,13 @@
 
 namespace conductor::daemon {
 
-/// op-conductor's own strategy: it keeps op-conductor's words in the log, too.
+/// op-conductor's strategy. The daemon writes op-conductor's log lines when it is in use.
 inline constexpr const char* round_robin_id = "io.conductord.round-robin";
 
 struct PluginRequest {
     config::PluginInstance instance;
     std::string kind;
-    std::string subject;  ///< as messages name it: `health "data-disk"`
+    std::string subject;  ///< the instance in messages: `health "data-disk"`
 };
 
 struct PluginRequests {
@@ -28,7 +27,7 @@ struct PluginRequests {
     std::optional<PluginRequest> transfer;
 };
 
-/// An endpoint that the flags describe; one of that name in the file stands instead of it.
+/// An endpoint that is derived from flags. An `[endpoints.…]` table with the same name replaces it.
 struct RequestedEndpoint {
     std::string name;
     std::string url;
@@ -39,7 +38,7 @@ struct RequestedEndpoint {
 /// True for a flag that takes effect at a reload, because it sets a live option of a bundled plugin.
 [[nodiscard]] bool is_live_plugin_flag(std::string_view name);
 
-/// errors  options that are no options, one sentence each, with their place in front
+/// Fails if there are too many health checks.
 [[nodiscard]] Result<PluginRequests, std::vector<std::string>> plugin_requests(
     const config::Settings& settings);
 

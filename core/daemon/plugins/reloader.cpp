@@ -14,7 +14,7 @@ namespace conductor::daemon {
 
 namespace {
 
-void say(const control::ReloadReport& report) {
+void log_report(const control::ReloadReport& report) {
     for (const auto& problem : report.problems)
         logging::error("reload refused, everything stays as it was",
                        {{"err", problem}, {"event", "reload_refused"}});
@@ -28,7 +28,7 @@ void say(const control::ReloadReport& report) {
 
 }  // namespace
 
-/// What its thread and this object share; the thread may outlive the latter.
+/// Shared with the reading thread, which may outlive the reloader.
 struct DaemonReloader::Read {
     void post(std::function<void()> work) {
         const std::lock_guard lock{mutex};
@@ -36,8 +36,8 @@ struct DaemonReloader::Read {
     }
 
     std::mutex mutex;
-    boost::asio::io_context* core{nullptr};  ///< null: nobody waits for it any more
-    std::optional<Result<PluginPlan, Problems>> order;
+    boost::asio::io_context* core{nullptr};  ///< null once the reloader is destroyed
+    std::optional<Result<PluginPlan, Problems>> plan;
     std::vector<std::string> options;
 };
 
@@ -45,7 +45,7 @@ DaemonReloader::~DaemonReloader() {
     if (!thread_.joinable()) return;
     const std::lock_guard lock{read_->mutex};
     read_->core = nullptr;
-    thread_.detach();  // tidy: it may hang in the disk, and the process is about to end
+    thread_.detach();  // tidy: it may be blocked on the disk, and the process is about to exit
 }
 
 void DaemonReloader::reload(Done done) {
@@ -64,7 +64,7 @@ void DaemonReloader::begin() {
     if (!allowed_ || stopped_ || asked_.empty() || !waiting_.empty()) return;
     waiting_ = std::exchange(asked_, {});
     deps_.began();
-    if (thread_.joinable()) thread_.join();  // it has posted its last word
+    if (thread_.joinable()) thread_.join();  // it has already posted its result
     read_ = std::make_shared<Read>();
     read_->core = &deps_.core;
 
@@ -73,23 +73,23 @@ void DaemonReloader::begin() {
             auto now = ask();
             if (now) {
                 read->options = changed_options(was, now->effective);
-                read->order.emplace(resolve_again(now->settings, known));
+                read->plan.emplace(resolve_again(now->settings, known));
             } else {
-                read->order.emplace(now.error());
+                read->plan.emplace(now.error());
             }
-            read->post([self, read] { self->judged(read); });
+            read->post([self, read] { self->apply(read); });
         });
 }
 
-void DaemonReloader::judged(const std::shared_ptr<Read>& read) {
+void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
     if (stopped_) return;
-    auto& order = *read->order;
-    if (!order) {
+    auto& plan = *read->plan;
+    if (!plan) {
         control::ReloadReport refused;
-        refused.problems = order.error();
+        refused.problems = plan.error();
         return end(std::move(refused));
     }
-    deps_.plugins.take_over(std::move(*order), [this, read](control::ReloadReport report) {
+    deps_.plugins.take_over(std::move(*plan), [this, read](control::ReloadReport report) {
         report.options = read->options;
         end(std::move(report));
     });
@@ -97,7 +97,7 @@ void DaemonReloader::judged(const std::shared_ptr<Read>& read) {
 
 void DaemonReloader::end(control::ReloadReport report) {
     for (auto* list : {&report.reloaded, &report.kept, &report.needs_restart}) std::ranges::sort(*list);
-    say(report);
+    log_report(report);
     deps_.ended();
     for (const auto& done : std::exchange(waiting_, {})) done(report);
     begin();

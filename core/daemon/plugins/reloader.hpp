@@ -1,7 +1,6 @@
-// Reads the configuration again, judges it as a start would, and only if all of it is good lets the plugins
-// take over what may change at work (plugin-abi §11). Reading and judging block on the disk, so a thread of its
-// own does them; one reload at a time, and whoever asks meanwhile gets the next one. Core thread unless a
-// member says otherwise.
+// Reloads the configuration (docs/plugins.md#reload). A separate thread reads and validates it, because that
+// blocks on the disk. Only a completely valid configuration is applied. One reload runs at a time, and requests
+// that arrive meanwhile share the next one. Core thread; reload() may be called from any thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -22,8 +21,7 @@ struct Reread {
     config::Settings settings;
     std::string effective;  ///< as config::Loaded
 };
-/// Blocks on the disk.
-///   errors  everything that is wrong, as a start would say it
+/// Blocks on the disk. Fails with the same errors as a start.
 using ReadAgain = std::function<Result<Reread, Problems>()>;
 
 class DaemonReloader final : public control::ConfigReloader {
@@ -33,7 +31,7 @@ public:
         PluginManager& plugins;
         ReadAgain read;
         std::string effective;        ///< of the configuration that we have started with
-        std::function<void()> began;  ///< for whoever supervises us
+        std::function<void()> began;  ///< notifies the service manager
         std::function<void()> ended;
     };
     explicit DaemonReloader(Dependencies deps) : deps_{std::move(deps)} {}
@@ -42,29 +40,28 @@ public:
     DaemonReloader& operator=(const DaemonReloader&) = delete;
 
     void reload(std::function<void(control::ReloadReport)> done) override;
-    /// Plugins are open: what was asked before begins now.
+    /// Call when the plugins are open. Earlier requests are served now.
     void allow();
-    /// Nothing is begun any more.
+    /// No further reload starts.
     void stop() { stopped_ = true; }
 
 private:
     using Done = std::function<void(control::ReloadReport)>;
     struct Read;
     void begin();
-    void judged(const std::shared_ptr<Read>& read);
+    void apply(const std::shared_ptr<Read>& read);
     void end(control::ReloadReport report);
 
     Dependencies deps_;
     bool allowed_{false};
     bool stopped_{false};
-    std::vector<Done> asked_;    ///< for the next one
-    std::vector<Done> waiting_;  ///< for the one under way; not empty while there is one
+    std::vector<Done> asked_;    ///< requests for the next reload
+    std::vector<Done> waiting_;  ///< requests of the running reload; empty if none is running
     std::shared_ptr<Read> read_;
     std::thread thread_;
 };
 
-/// Options of the program whose value differs, but for those that only the plugins' own options repeat. Both
-/// texts as config::Loaded::effective. Pure.
+/// The changed options that need a restart. Both arguments are config::Loaded::effective. Pure.
 [[nodiscard]] std::vector<std::string> changed_options(std::string_view was, std::string_view is);
 
 }  // namespace conductor::daemon

@@ -1,5 +1,5 @@
-/* What a library in plain C needs besides its tables: the ELF note that says who it is before it is mapped, and
- * the mark of the one symbol it exports. The C++ layer makes both by itself. */
+/* Macros for plugins in plain C: the ELF note that identifies a plugin before it is loaded, and the attribute
+ * of the exported symbol. The C++ layer generates both. */
 #ifndef CONDUCTOR_NOTE_H
 #define CONDUCTOR_NOTE_H
 #include "plugin.h"

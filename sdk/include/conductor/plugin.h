@@ -1,11 +1,12 @@
-/* The border between conductord and a plugin: what a library exports, what an instance answers, for each kind
- * of question one table of functions. C11 and later, C++17 and later; includes nothing of ours; any thread may
- * include it.
+/* The C interface between conductord and a plugin: the exported symbol, the lifecycle of an instance, and one
+ * function table per plugin kind. Self-contained; for C11, C++17 and later.
  *
- * Rules that hold for every line: no exception and no C++ type crosses; no memory changes owner; every table
- * starts with the size its author compiled, and whoever reads or writes a member checks with CONDUCTOR_HAS that
- * it ends within that size; members are only ever appended; padding is declared and never read; zero is always
- * the harmless reading. docs/plugins.md says which thread calls what, and what happens to who is slow. */
+ * - No exception or C++ type crosses the interface, and no memory changes its owner.
+ * - Each table begins with the size for which it was compiled. Check with CONDUCTOR_HAS that a member lies
+ *   within that size before accessing it. New members are only appended.
+ * - Padding is explicit and never read. Zero is always the safe default.
+ *
+ * docs/design/plugin-contract.md describes threads and time limits. */
 #ifndef CONDUCTOR_PLUGIN_H
 #define CONDUCTOR_PLUGIN_H
 #include <stddef.h>
@@ -33,7 +34,7 @@ typedef struct conductor_text {
 /* The caller's buffer: the only way to return text. */
 typedef struct conductor_sink {
     void* self;
-    /* Copies. 1: all so far is whole; 0: cut at the bound, now or earlier. */
+    /* Copies the text. Returns 1, or 0 if this or an earlier call was truncated. */
     int32_t (*append)(void* self, conductor_text);
 } conductor_sink;
 
@@ -45,16 +46,16 @@ typedef struct conductor_block {  /* as the node states it */
 typedef int32_t conductor_status; /* negative: failed, and call->error says why */
 enum {
     CONDUCTOR_OK = 0,
-    CONDUCTOR_ALREADY = 1,      /* done; it was so before the call */
+    CONDUCTOR_ALREADY = 1,      /* success: it was already in that state */
     CONDUCTOR_BAD_CONFIG = -1,  /* an operator must change something */
     CONDUCTOR_UNSUPPORTED = -2, /* this plugin, host or node cannot do it */
     CONDUCTOR_TIMED_OUT = -3,
     CONDUCTOR_CANCELLED = -4,
-    CONDUCTOR_UNREACHABLE = -5,  /* nobody answered */
-    CONDUCTOR_REMOTE_ERROR = -6, /* answered with an error or nonsense; may be tried again */
+    CONDUCTOR_UNREACHABLE = -5,  /* no response */
+    CONDUCTOR_REMOTE_ERROR = -6, /* error or invalid response; may be retried */
     CONDUCTOR_INTERNAL = -7,
-    CONDUCTOR_TRUNCATED = -8, /* a sink was cut: what it holds is a prefix */
-    CONDUCTOR_REFUSED = -9,   /* answered no; the same call again is pointless */
+    CONDUCTOR_TRUNCATED = -8, /* the sink has only a prefix of the text */
+    CONDUCTOR_REFUSED = -9,   /* rejected; a retry would fail too */
     CONDUCTOR_NOT_FOUND = -10
 };
 
@@ -67,7 +68,7 @@ typedef struct conductor_call {
     conductor_sink error;                               /* the called thread only, like every sink */
 } conductor_call;
 
-/* What the host offers to one instance. Valid from create() until destroy() has returned. */
+/* The host of one instance. Valid from create() until destroy() has returned. */
 typedef struct conductor_host {
     uint32_t size;
     uint16_t abi_major, abi_minor;
@@ -106,7 +107,7 @@ typedef struct conductor_descriptor {
     const conductor_option* options;
     const conductor_metric* metrics;
     const char* const* reasons;       /* NULL-terminated slugs [a-z0-9._-]: the closed set of label values */
-    uint64_t interval_ns, timeout_ns; /* how often, how long it wants to run; 0: host's default */
+    uint64_t interval_ns, timeout_ns; /* requested schedule; 0: the host's default */
 } conductor_descriptor;
 
 typedef struct conductor_plugin { /* one instance */
@@ -134,7 +135,7 @@ enum {
     CONDUCTOR_UNHEALTHY = 2,
     CONDUCTOR_DEGRADED = 3,
     CONDUCTOR_STALLED = 4
-}; /* of members only: fit, but its head ages because the chain stands still */
+}; /* STALLED is only for members: fit, but the head is old because the chain has stopped */
 enum {
     CONDUCTOR_HARD = 0,
     CONDUCTOR_STALE = 1,
@@ -144,34 +145,36 @@ enum {
     CONDUCTOR_BUILDER_PARTIAL = 5,
     CONDUCTOR_BUILDER_DOWN = 6
 };
-typedef struct conductor_finding { /* arrives as UNKNOWN, HARD: who forgets to fill it in stops nothing */
+typedef struct conductor_finding { /* the host initialises it to UNKNOWN and HARD */
     uint32_t size, verdict, fault_class, reserved;
-    int64_t since_unix_ns;         /* so since when; 0: the host counts. Is shown, never decides */
+    int64_t since_unix_ns;         /* start of this state, for display only; 0: the host tracks it */
     conductor_sink reason, detail; /* a declared slug; free text for the log */
 } conductor_finding;
 
 typedef struct conductor_health_check {
     uint32_t size, reserved;
-    /* Judges the sequencer once, before the call's deadline. May block. Its own failures are UNKNOWN: a broken
-     * probe must not stop a good sequencer. [worker; one call at a time per `self`] */
+    /* Checks the sequencer once. May block until the deadline. If the check itself fails, the verdict is
+     * UNKNOWN, so that a broken check does not stop a good sequencer. [worker; one call at a time per
+     * `self`] */
     conductor_status (*judge)(void* self, const conductor_call*, conductor_finding*);
 } conductor_health_check;
 
 #define CONDUCTOR_SEQUENCER_DRIVER "conductor.sequencer-driver/1"
 enum { CONDUCTOR_NEEDS_NO_HEAD = 1 };
-/* Every member: on a worker, one call at a time, may block until its deadline (the core's; 10 s unless set),
- * then returns TIMED_OUT or CANCELLED within 50 ms. UNREACHABLE: nobody answered. REMOTE_ERROR: try again.
- * BAD_CONFIG: admin API off, sequencer not enabled, bad credentials. `out` and `head` are written on success
- * only. Nothing is remembered between calls. */
+/* All functions run on the worker, one at a time. A call may block until its deadline (10 s by default) and
+ * must then return TIMED_OUT or CANCELLED within 50 ms. UNREACHABLE means no response, and REMOTE_ERROR may be
+ * retried. BAD_CONFIG means a disabled admin API or sequencer, or bad credentials. `out` and `head` are written
+ * only on success. The driver must not cache the node's state. */
 typedef struct conductor_sequencer_driver {
     uint32_t size, flags;
-    /* Build on `head` (32 bytes). Running already, on whatever head: ALREADY, and nothing changed. The node's
-     * head is another block: REMOTE_ERROR; a node whose start takes no hash is asked for its head first. NULL:
-     * on the node's own head, an operator's wish; BAD_CONFIG unless `flags` has NEEDS_NO_HEAD. Failed or
-     * cancelled: outcome unknown, ask `active`. */
+    /* Starts building on `head` (32 bytes). If the sequencer is running, on any head, returns ALREADY and
+     * changes nothing. If the node has another head, returns REMOTE_ERROR; the driver must compare the heads if
+     * the node does not. A NULL `head` is an operator's request to use the node's own head, and gives
+     * BAD_CONFIG unless `flags` has NEEDS_NO_HEAD. After an error or cancellation the host queries `active`. */
     conductor_status (*start_sequencer)(void* self, const conductor_call*, const uint8_t* head);
-    /* Not running: ALREADY. `head`: hash of the newest block, zeros if not told. An error although it has
-     * stopped is the driver's to find out. Failed or cancelled: outcome unknown, ask `active`. */
+    /* Returns ALREADY if the sequencer is not running. Sets `head` to the latest block hash, or to zeros if the
+     * node does not report it. The driver must detect a stop that succeeded despite an error. After an error or
+     * cancellation the host queries `active`. */
     conductor_status (*stop_sequencer)(void* self, const conductor_call*, uint8_t* head);
     conductor_status (*active)(void* self, const conductor_call*,
                                int32_t* out); /* 1 or 0, asked of the node each time */
@@ -180,11 +183,12 @@ typedef struct conductor_sequencer_driver {
     /* The newest block of the execution layer, safe or not; the core keeps the sequencer stopped while it
      * fails. */
     conductor_status (*unsafe_head)(void* self, const conductor_call*, conductor_block* out);
-    /* The canonical block of that height; NOT_FOUND above the head or when pruned. Decides who is whose
-     * ancestor. */
+    /* The canonical block of that height; NOT_FOUND if it is above the head or pruned. The host uses it to
+     * check whether a block is an ancestor of the head. */
     conductor_status (*block_at)(void* self, const conductor_call*, uint64_t number, conductor_block* out);
-    /* Hand over a JSON envelope. OK: accepted, perhaps not yet head (poll unsafe_head). Known: OK or ALREADY.
-     * Too large or a bad hash: REFUSED, which ends the repair. Still resetting: REMOTE_ERROR. */
+    /* Posts a JSON envelope. OK means accepted, but possibly not yet the head (poll unsafe_head). A known block
+     * gives OK or ALREADY. An oversized block or bad hash gives REFUSED, and the host stops posting. A node
+     * that is still resetting gives REMOTE_ERROR. */
     conductor_status (*post_payload)(void* self, const conductor_call*, conductor_text envelope);
     /* Optional (NULL or UNSUPPORTED): the canonical payload of that height as JSON envelope, at most 32 MiB;
      * NOT_FOUND as above; TRUNCATED when the sink was cut. The core recomputes its hash before use. */
@@ -193,7 +197,7 @@ typedef struct conductor_sequencer_driver {
 
 #define CONDUCTOR_LEADER_TRANSFER "conductor.leader-transfer/1"
 #define CONDUCTOR_NEVER UINT64_MAX
-enum { CONDUCTOR_NO = 1, CONDUCTOR_YES = 2 }; /* 0 is CONDUCTOR_UNKNOWN here too: silence is no consent */
+enum { CONDUCTOR_NO = 1, CONDUCTOR_YES = 2 }; /* 0 is CONDUCTOR_UNKNOWN, which is neither */
 enum {
     CONDUCTOR_CAUSE_UNHEALTHY = 1,
     CONDUCTOR_CAUSE_SHUTDOWN = 2,
@@ -204,7 +208,7 @@ typedef struct conductor_member { /* walked with member_stride; from the host's 
     conductor_text id, address;
     uint32_t voter;                        /* 1 or 0, from the replicated membership */
     uint32_t health, paused, overridden;   /* a verdict; UNKNOWN, NO or YES */
-    uint32_t head_known, ready;            /* 0: head_number says nothing; UNKNOWN, NO or YES */
+    uint32_t head_known, ready;            /* 0: head_number is invalid; UNKNOWN, NO or YES */
     uint64_t head_number;                  /* of its execution layer */
     uint64_t heard_age_ns, failure_age_ns; /* since its last answer, since a transfer to it failed; or NEVER */
 } conductor_member;
@@ -214,20 +218,20 @@ typedef struct conductor_transfer {
     uint64_t head_number;                                               /* of the replicated value */
     const conductor_member* members;                                    /* by id, ascending as bytes */
     void* list;
-    int32_t (*emit)(void* list, uint32_t index); /* best first; 0: not a voter, itself, or said before */
+    int32_t (*emit)(void* list, uint32_t index); /* best first; 0: non-voter, the leader, or duplicate */
 } conductor_transfer;
 
-typedef struct conductor_leader_transfer { /* memory only, no I/O; emits nothing: consensus chooses */
+typedef struct conductor_leader_transfer { /* no I/O; if it emits no member, Raft chooses */
     uint32_t size, reserved;
     conductor_status (*rank)(void* self, const conductor_call*, const conductor_transfer*);
 } conductor_leader_transfer;
 
 #define CONDUCTOR_NETWORK_PROFILE "conductor.network-profile/1"
-typedef struct conductor_network_profile { /* cut answers are dropped whole */
+typedef struct conductor_network_profile { /* truncated results are discarded */
     uint32_t size, reserved;
     conductor_status (*list)(void* self, const conductor_call*, conductor_sink names); /* one per line */
     conductor_status (*resolve)(void* self, const conductor_call*, conductor_text name, conductor_sink profile);
-} conductor_network_profile; /* profile: same text as a profile file; NOT_FOUND: not mine */
+} conductor_network_profile; /* profile: text of a profile file; NOT_FOUND: unknown network */
 #ifdef __cplusplus
 }
 #endif

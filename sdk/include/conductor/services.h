@@ -1,6 +1,6 @@
-/* What the host offers to an instance: log, clock, metrics, its own options, JSON-RPC. Each is a table found by
- * id through conductor_host.service(); every function may be called from any thread from create() until
- * destroy() has returned. A NULL table is an answer, not an error: that service is not offered to this kind. */
+/* The host's services: log, clock, metrics, options and JSON-RPC. conductor_host.service() returns each table
+ * by id, or NULL if the host does not offer it to this kind of plugin. Any thread may call the functions from
+ * create() until destroy() has returned. */
 #ifndef CONDUCTOR_SERVICES_H
 #define CONDUCTOR_SERVICES_H
 #include "plugin.h"
@@ -67,15 +67,15 @@ typedef struct conductor_json {         /* the caller sets size and text, select
 
 typedef struct conductor_rpc {
     uint32_t size, reserved;
-    /* OK: the text of "result". Else {"code":…,"message":…,"http":…}: the node's own error object, or the
-     * host's words. */
+    /* On OK, `result` gets the text of "result". Otherwise it gets the node's error object, or one from the
+     * host: {"code":…,"message":…,"http":…}. */
     conductor_status (*json)(const conductor_host*, const conductor_call*, conductor_text endpoint,
                              conductor_text method, conductor_text params, conductor_sink result);
     conductor_status (*get)(const conductor_host*, const conductor_call*, conductor_text endpoint,
                             conductor_text path, int32_t* http_status,
                             conductor_sink body); /* OK: any HTTP status */
-    /* RFC 6901 pointer, "" is the whole. No such place: OK, MISSING. Not JSON: REMOTE_ERROR. Bad pointer:
-     * BAD_CONFIG. */
+    /* Looks up an RFC 6901 pointer; "" is the whole text. A missing value gives OK with the kind MISSING,
+     * invalid JSON gives REMOTE_ERROR, and an invalid pointer BAD_CONFIG. */
     conductor_status (*select)(const conductor_host*, conductor_text json, conductor_text pointer,
                                conductor_json* out);
 } conductor_rpc;

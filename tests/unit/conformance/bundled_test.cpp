@@ -1,10 +1,10 @@
-// Every bundled library keeps what the SDK's suite asks of a stranger's.
+// Runs the SDK's conformance suite on every bundled library.
 #include <catch2/catch.hpp>
 #include <conductor/testing/conformance.hpp>
 
 namespace {
 
-// What no value of the right type can stand for.
+// Options for which a generated value would not work.
 void set_up(const std::string& id, conductor::testing::Host& host) {
     if (id == "io.conductord.exec") host.option("command", std::string{"/bin/true"});
 }
@@ -24,7 +24,7 @@ CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/profile-superchain.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/transfer-health-aware.so", set_up)
 CONDUCTOR_CONFORMANCE(CONDUCTOR_PLUGINS "/transfer-round-robin.so", set_up)
 
-TEST_CASE("no bundled library goes without the suite", "[conformance]") {
+TEST_CASE("the suite covers all bundled libraries", "[conformance]") {
     int libraries = 0;
     for (const auto& file : std::filesystem::directory_iterator{CONDUCTOR_PLUGINS})
         libraries += file.path().extension() == ".so" ? 1 : 0;

@@ -16,7 +16,7 @@ const testing::Library& misbehaving() {
     return library;
 }
 
-/// What the rule of that beginning saw of the plugin in that mode.
+/// The result of the rule with that name prefix for the plugin in that mode.
 std::string seen(const std::string& rule, const std::string& mode) {
     const auto setup = [&mode](const std::string&, testing::Host& host) { host.option("mode", mode); };
     const testing::Subject subject{misbehaving(), *misbehaving().plugins().front(), setup};
@@ -26,7 +26,7 @@ std::string seen(const std::string& rule, const std::string& mode) {
     return {};
 }
 
-// What the rules have seen changed, one after the other.
+// Undo the changes that the plugin made to the process.
 void restore_the_process() {
     (void)std::signal(SIGUSR2, SIG_DFL);
     (void)::umask(022);
@@ -34,7 +34,7 @@ void restore_the_process() {
     ::unsetenv("CONDUCTOR_MISBEHAVED");
 }
 
-/// Asks for the peers of a node; what stands in for a plugin of an author.
+/// A sample plugin that queries the peer count of a node.
 class Peers final : public conductor::HealthCheck {
 public:
     explicit Peers(conductor::Host host) : host_{host} {}
@@ -146,12 +146,12 @@ TEST_CASE("a finding that is too short is not written to", "[sdk][kit][abi]") {
     CHECK(finding.verdict == 77);
 }
 
-TEST_CASE("each rule of conformance sees who breaks it, and nobody else", "[sdk][kit][conformance]") {
-    CHECK(seen("a thousand lives", "good").empty());
+TEST_CASE("each conformance rule detects its own violation and no other", "[sdk][kit][conformance]") {
+    CHECK(seen("a thousand instances", "good").empty());
     CHECK(seen("deadline", "good").empty());
     CHECK(seen("deadline", "deaf").find("judge came back ") == 0);
     const std::map<std::string, std::string> left{{"descriptor", " (/dev/null) is open"},
-                                                  {"thread", " threads run on"},
+                                                  {"thread", " threads are still running"},
                                                   {"handler", "the handler of signal 12 was changed"},
                                                   {"umask", "the umask was changed"},
                                                   {"directory", "the working directory was changed"},
@@ -159,17 +159,17 @@ TEST_CASE("each rule of conformance sees who breaks it, and nobody else", "[sdk]
                                                   {"environment", "the environment was changed"}};
     for (const auto& [mode, problem] : left) {
         CAPTURE(mode);
-        CHECK(seen("a thousand lives", mode).find(problem) != std::string::npos);
+        CHECK(seen("a thousand instances", mode).find(problem) != std::string::npos);
         restore_the_process();
     }
 }
 
-TEST_CASE("a driver that starts on whatever head there is has to say so", "[sdk][kit][conformance]") {
+TEST_CASE("a driver that starts without a head must declare it", "[sdk][kit][conformance]") {
     const testing::Subject subject{misbehaving(), *misbehaving().plugins().at(1), nullptr};
     CHECK(testing::detail::refuses_headless(subject).problem.find("a start without a head is status 0") == 0);
 }
 
-TEST_CASE("a plugin that cannot be made is judged by what can be known without", "[sdk][kit][conformance]") {
+TEST_CASE("if a plugin cannot be created, only the rules without an instance run", "[sdk][kit][conformance]") {
     std::vector<std::string> begun;
     std::map<std::string, std::string> problems;
     const auto setup = [](const std::string&, testing::Host& host) {
@@ -185,7 +185,7 @@ TEST_CASE("a plugin that cannot be made is judged by what can be known without",
     CHECK(problems["no option at all does no harm"].empty());
 }
 
-TEST_CASE("what is required and has no fallback gets a value of its type and bounds", "[sdk][kit]") {
+TEST_CASE("a required option without a default gets a value of its type and bounds", "[sdk][kit]") {
     const auto given = [](conductor_option option) { return testing::detail::plausible(option); };
     CHECK(std::get<std::string>(given(conductor::option_string("k", nullptr, ""))) == "x");
     CHECK(std::get<std::string>(given(conductor::option_choice("k", nullptr, "red|green", ""))) == "red");
@@ -194,7 +194,7 @@ TEST_CASE("what is required and has no fallback gets a value of its type and bou
     CHECK(std::get<double>(given(conductor::option_real("k", nullptr, ""))) == 1);
 }
 
-TEST_CASE("a table is looked at before anybody calls through it", "[sdk][kit][abi]") {
+TEST_CASE("a function table is validated before it is called", "[sdk][kit][abi]") {
     const conductor_health_check whole{
         sizeof whole, 0,
         [](void*, const conductor_call*, conductor_finding*) -> conductor_status { return CONDUCTOR_OK; }};
@@ -210,8 +210,8 @@ TEST_CASE("a table is looked at before anybody calls through it", "[sdk][kit][ab
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 // Sanitizers report the leak themselves, and count no bytes.
-TEST_CASE("memory that grows is seen", "[sdk][kit][conformance]") {
-    CHECK(seen("a thousand lives", "memory").find("the heap grows by ") == 0);
+TEST_CASE("a memory leak is detected", "[sdk][kit][conformance]") {
+    CHECK(seen("a thousand instances", "memory").find("the heap grows by ") == 0);
 }
 #endif
 

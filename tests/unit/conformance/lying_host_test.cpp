@@ -1,5 +1,5 @@
-// New plugins on a host that is older, or younger, than it should be: every bundled library meets tables that
-// end early, with nothing behind them that may be touched, and tables that go on with what it cannot know.
+// Simulates older and newer hosts: each bundled library gets tables that end early at a guard page, and tables
+// with unknown members appended.
 #include <sys/mman.h>
 #include <unistd.h>
 
@@ -13,11 +13,11 @@ namespace testing = conductor::testing;
 
 namespace {
 
-/// A table whose last byte is the last that may be read: behind it lies a page that nobody may touch.
+/// A table that is directly followed by an inaccessible page.
 template <class T>
 class AtEdge {
 public:
-    /// Beyond what `T` has come bytes that mean nothing yet.
+    /// Bytes beyond `T` stand for future members.
     AtEdge(const T& table, std::size_t size) : page_{static_cast<std::size_t>(::sysconf(_SC_PAGESIZE))} {
         base_ = static_cast<unsigned char*>(
             ::mmap(nullptr, 2 * page_, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
@@ -97,7 +97,7 @@ private:
     std::unique_ptr<AtEdge<conductor_rpc>> rpc_;
 };
 
-/// What a health check or a strategy is handed besides its call; the other kinds get no table.
+/// Calls a health check or strategy with a resized argument table. The other kinds have no such argument.
 void work(const LyingHost& host, std::string_view kind, const void* table, void* self,
           const conductor_call* call) {
     if (kind == CONDUCTOR_HEALTH_CHECK) {
@@ -121,7 +121,7 @@ void work(const LyingHost& host, std::string_view kind, const void* table, void*
     }
 }
 
-/// A whole life of the plugin with that host; whether it was made.
+/// Runs one instance from creation to destruction. False if it could not be created.
 bool lives(const testing::Library& library, const conductor_descriptor& plugin, LyingHost& host) {
     testing::fill_in(host, plugin);
     if (std::string_view{plugin.id} == "io.conductord.op-node-sync")
@@ -133,7 +133,7 @@ bool lives(const testing::Library& library, const conductor_descriptor& plugin, 
     conductor_call honest{real};
     honest.cancelled = [](const conductor_call*) -> std::int32_t {
         return 0;
-    };  // the kit's looks behind the table
+    };  // the kit's function would read beyond the table
     const AtEdge<conductor_call> call{honest, host.of(Which::call, sizeof(conductor_call))};
     const conductor_plugin* made = nullptr;
     if (library.entry().create(plugin.id, host.table(), call.get(), &made) < 0) return false;
@@ -147,9 +147,8 @@ bool lives(const testing::Library& library, const conductor_descriptor& plugin, 
 
 }  // namespace
 
-TEST_CASE("a new plugin touches nothing behind the end of a table, whoever says how long it is",
-          "[sdk][abi][lying]") {
-    constexpr std::size_t beyond = 64;  // of a host that is younger
+TEST_CASE("a plugin never accesses memory beyond the stated size of a table", "[sdk][abi][lying]") {
+    constexpr std::size_t beyond = 64;  // extra bytes of a newer host
     int refused = 0;
     for (const auto& file : std::filesystem::directory_iterator{CONDUCTOR_PLUGINS}) {
         if (file.path().extension() != ".so") continue;
@@ -160,8 +159,7 @@ TEST_CASE("a new plugin touches nothing behind the end of a table, whoever says 
                     CAPTURE(plugin->id, static_cast<int>(which), bytes);
                     LyingHost host{which, bytes};
                     const bool made = lives(library, *plugin, host);
-                    // What is there as it was, or with more behind it, serves; without a host or a call nothing
-                    // does.
+                    // Complete and longer tables must work. A short host or call table must be refused.
                     if (bytes >= whole) CHECK(made);
                     if (bytes < whole && (which == Which::host || which == Which::call)) CHECK_FALSE(made);
                     refused += made ? 0 : 1;
@@ -169,5 +167,5 @@ TEST_CASE("a new plugin touches nothing behind the end of a table, whoever says 
             }
         }
     }
-    CHECK(refused > 100);  // or nobody was lied to
+    CHECK(refused > 100);  // proves that short tables were really passed
 }

@@ -42,7 +42,7 @@ private:
     static inline std::atomic<bool> started_{false};
 };
 
-/// Starts on whatever head there is, and does not say so.
+/// Starts on any head without declaring CONDUCTOR_NEEDS_NO_HEAD.
 class Headless final : public conductor::SequencerDriver {
 public:
     static constexpr conductor::About about{"org.example.headless", "Headless", "1.0.0", "Breaks a rule"};

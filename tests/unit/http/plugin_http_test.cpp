@@ -75,7 +75,7 @@ TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, wh
     CHECK(std::chrono::steady_clock::now() - begun < 4s);
 }
 
-TEST_CASE("a cancelled call leaves at once", "[plugin][http]") {
+TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
     const auto http = to_port(peer.port(), 10s);
     auto call = call_to("node");
@@ -92,8 +92,7 @@ TEST_CASE("a cancelled call leaves at once", "[plugin][http]") {
     CHECK(answer.error().kind == Kind::cancelled);
 }
 
-TEST_CASE("of too many exchanges at once the last fail at once, and their places come free again",
-          "[plugin][http]") {
+TEST_CASE("requests above the concurrency limit fail immediately until others complete", "[plugin][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
     const auto http = to_port(peer.port(), 1s);
     std::atomic<int> late{0};
@@ -107,13 +106,13 @@ TEST_CASE("of too many exchanges at once the last fail at once, and their places
             const auto answer = http->post(call_to("node"));
             if (answer) return;
             if (answer.error().kind == Kind::timed_out) ++late;
-            if (answer.error().text == "too many exchanges under way") ++turned_away;
+            if (answer.error().text == "too many concurrent requests") ++turned_away;
         });
     for (auto& caller : callers) caller.join();
     CHECK(late + turned_away == static_cast<int>(callers.size()));
     CHECK(turned_away > 0);
 
-    // An answer is handed over before its place is free.
+    // A caller may return before its request has left the count.
     auto again = http->post(call_to("node"));
     for (int tries = 0; tries < 500 && !again.has_value() && again.error().kind != Kind::timed_out; ++tries) {
         std::this_thread::sleep_for(10ms);
@@ -123,7 +122,7 @@ TEST_CASE("of too many exchanges at once the last fail at once, and their places
     CHECK(again.error().kind == Kind::timed_out);
 }
 
-TEST_CASE("each failure of an exchange has the kind that plugins know", "[plugin][http]") {
+TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
         line.say(test::ok(std::string(2000, 'x')));
@@ -160,7 +159,7 @@ TEST_CASE("a path cannot take the credentials to another host", "[plugin][http]"
     CHECK(answer.error().text.find("refused") == std::string::npos);
 }
 
-TEST_CASE("an endpoint that cannot be asked is named at start-up", "[plugin][http]") {
+TEST_CASE("an invalid endpoint is named at the start", "[plugin][http]") {
     HttpEndpoint odd;
     odd.url = "gopher://node";
     const auto made = BlockingHttp::make({{"el", odd}});
@@ -169,8 +168,7 @@ TEST_CASE("an endpoint that cannot be asked is named at start-up", "[plugin][htt
     CHECK(made.error().text.find("must begin with http://") != std::string::npos);
 }
 
-TEST_CASE("a renewed endpoint gives its new credentials, and one that has moved stays where it was",
-          "[plugin][http]") {
+TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin][http]") {
     std::vector<std::string> requests;
     const auto note = [&](Line& line) {
         requests.push_back(line.read_request());

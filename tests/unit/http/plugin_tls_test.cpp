@@ -1,4 +1,4 @@
-// Plugins' way to nodes behind TLS, against a real server with certificates made for the test.
+// HTTPS requests of plugins to a real server with generated certificates.
 #include <signal.h>
 #include <sys/eventfd.h>
 #include <unistd.h>
@@ -58,14 +58,14 @@ bool comes_true(const std::function<bool()>& what) {
     return what();
 }
 
-std::string complaint(const std::string& url, const std::string& ca) {
+std::string error_for(const std::string& url, const std::string& ca) {
     const auto made = BlockingHttp::make({{"node", HttpEndpoint{url, 5s, {}, ca}}});
     return made ? "taken" : made.error().text;
 }
 
 }  // namespace
 
-TEST_CASE("an https endpoint is asked with its credentials where its own authority vouches for it",
+TEST_CASE("an https endpoint with a trusted certificate receives the request and credentials",
           "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1,DNS:localhost"};
     TlsServer server{certificate, yes};
@@ -80,7 +80,7 @@ TEST_CASE("an https endpoint is asked with its credentials where its own authori
     CHECK(server.request.ends_with("\r\n\r\n{}"));
 }
 
-TEST_CASE("whom no known authority vouches for is told nothing", "[plugin][tls]") {
+TEST_CASE("a server with an untrusted certificate receives no request", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     const Certificate other{"IP:127.0.0.1"};
     TlsServer server{certificate, yes};
@@ -94,7 +94,7 @@ TEST_CASE("whom no known authority vouches for is told nothing", "[plugin][tls]"
     CHECK(server.request.empty());
 }
 
-TEST_CASE("a certificate for another name is none", "[plugin][tls]") {
+TEST_CASE("a certificate for another name is rejected", "[plugin][tls]") {
     const Certificate certificate{"DNS:elsewhere.example"};
     TlsServer server{certificate, yes};
     const auto http = to(server.url(), certificate.file());
@@ -103,8 +103,7 @@ TEST_CASE("a certificate for another name is none", "[plugin][tls]") {
     CHECK(answer.error().text.find("mismatch") != std::string::npos);
 }
 
-TEST_CASE("a server that does not greet is given up at the endpoint's timeout, or when the call is cancelled",
-          "[plugin][tls]") {
+TEST_CASE("a stalled handshake ends at the timeout or on cancellation", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes, {.silent = true}};
     {
@@ -117,7 +116,7 @@ TEST_CASE("a server that does not greet is given up at the endpoint's timeout, o
     ::close(cancel);
 }
 
-TEST_CASE("an answer over TLS has the bounds of any other", "[plugin][tls]") {
+TEST_CASE("oversized and truncated responses over TLS are errors", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     SECTION("too large") {
         TlsServer server{certificate,
@@ -153,7 +152,7 @@ TEST_CASE("a connection that the server does not keep is not kept here", "[plugi
     CHECK(server.accepted == 2);
 }
 
-TEST_CASE("a kept connection that the server has closed meanwhile is not asked", "[plugin][tls]") {
+TEST_CASE("an idle connection that the server closed is not reused", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes, {.answers = 1}};
     const auto http = to(server.url(), certificate.file());
@@ -164,8 +163,7 @@ TEST_CASE("a kept connection that the server has closed meanwhile is not asked",
     CHECK(server.accepted == 3);
 }
 
-TEST_CASE("what may have been carried out over a kept connection is not asked twice, a question is",
-          "[plugin][tls]") {
+TEST_CASE("after a reused connection fails, a GET is repeated and a POST is not", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes, {.answers = 1, .falls_mute = true}};
     const auto http = to(server.url(), certificate.file());
@@ -207,12 +205,12 @@ TEST_CASE("an endpoint with another CA does not reuse a verified connection", "[
     CHECK(server.accepted == 2);
 }
 
-TEST_CASE("what is wrong with an endpoint's authority is said with its name", "[plugin][tls]") {
-    CHECK(complaint("https://127.0.0.1:1", "/no/such.pem")
+TEST_CASE("an invalid CA or URL is reported with the name of the endpoint", "[plugin][tls]") {
+    CHECK(error_for("https://127.0.0.1:1", "/no/such.pem")
               .starts_with("endpoints.node: ca /no/such.pem cannot be"));
-    CHECK(complaint("http://127.0.0.1:1", "/no/such.pem").starts_with("endpoints.node.ca: the url is http"));
-    CHECK(complaint("https://", "").starts_with("endpoints.node.url: "));
-    CHECK(complaint("gopher://x", "").starts_with("endpoints.node.url: "));
+    CHECK(error_for("http://127.0.0.1:1", "/no/such.pem").starts_with("endpoints.node.ca: the url is http"));
+    CHECK(error_for("https://", "").starts_with("endpoints.node.url: "));
+    CHECK(error_for("gopher://x", "").starts_with("endpoints.node.url: "));
 }
 
 TEST_CASE("https without a port means 443", "[plugin][tls]") {

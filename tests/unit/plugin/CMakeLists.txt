@@ -1,5 +1,4 @@
-# Real libraries, good and bad, to load; they land in a directory of their own, laid out as an installation, so that
-# none is ever taken for a bundled plugin.
+# Valid and faulty libraries for the tests. They have their own directory, so that none counts as bundled.
 set(CONDUCTOR_TEST_PLUGINS ${CMAKE_CURRENT_BINARY_DIR}/libraries)
 
 function(test_library name)
@@ -22,7 +21,7 @@ target_compile_definitions(test_plugin PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCT
 
 test_library(sample SOURCES libraries/sample.cpp)
 test_library(memory SOURCES libraries/memory.c)
-# The same against the headers as they were frozen: what was built then still works.
+# The same source with the frozen headers, to test binary compatibility.
 test_library(memory-frozen SOURCES libraries/memory.c)
 target_include_directories(memory-frozen BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/sdk/abi/0.1)
 test_library(hangs SOURCES libraries/hangs.cpp)
@@ -33,7 +32,7 @@ foreach(variant IN ITEMS other_abi other_minor bad_magic short_entry unlike_note
   string(REPLACE "_" "-" name ${variant})
   test_library(${name} SOURCES libraries/raw.cpp VARIANT ${variant})
 endforeach()
-# One calls a function that nobody has, the other needs a library that nobody finds where it is loaded.
+# One calls an undefined function. The other needs a library that the loader cannot find.
 target_link_options(misses-symbol PRIVATE "LINKER:--unresolved-symbols=ignore-all")
 add_library(absent SHARED libraries/absent.c)
 target_link_libraries(needs-absent PRIVATE absent)

@@ -22,7 +22,7 @@ struct Ended {
     int code{0};
 };
 
-// Runs `body` in a child whose standard error is ours to read. It must not come back.
+// Runs `body` in a child process and captures its standard error.
 Ended in_child(const std::function<void()>& body) {
     int pipe_fds[2];
     REQUIRE(::pipe(pipe_fds) == 0);
@@ -49,14 +49,14 @@ Ended in_child(const std::function<void()>& body) {
             WIFSIGNALED(status) ? WTERMSIG(status) : 0, WIFEXITED(status) ? WEXITSTATUS(status) : 0};
 }
 
-// A sanitizer has words of its own after ours.
+// Sanitizers print their own report after the daemon's last line.
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 constexpr bool sanitized = true;
 #else
 constexpr bool sanitized = false;
 #endif
 
-void judge_in_mode(const std::string& mode, const fs::path& mark) {
+void check_in_mode(const std::string& mode, const fs::path& mark) {
     (void)install_crash_handler(mark);
     World world;
     const auto instance = world.sample(mode);
@@ -69,7 +69,7 @@ CrashMarks marks_of(const TemporaryDirectory& directory, const std::string& text
 
 }  // namespace
 
-TEST_CASE("the last line of a daemon that a constructor brought down names the library", "[plugin][crash]") {
+TEST_CASE("a crash in a library's constructor names the library", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
     const auto ended = in_child([&] {
@@ -88,7 +88,7 @@ TEST_CASE("the last line of a daemon that a constructor brought down names the l
 TEST_CASE("a crash in a call names the instance and the call, and leaves a mark", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "new/directory/crashes";
-    const auto ended = in_child([&] { judge_in_mode("abort", mark); });
+    const auto ended = in_child([&] { check_in_mode("abort", mark); });
     CHECK(ended.signal == SIGABRT);
     CHECK(ended.last_line.starts_with("conductord: plugin \"test\" (org.example.sample, "));
     CHECK(ended.last_line.ends_with(") crashed in judge: abort"));
@@ -96,11 +96,11 @@ TEST_CASE("a crash in a call names the instance and the call, and leaves a mark"
 }
 
 TEST_CASE("a crash in a thread that a plugin has made names its library", "[plugin][crash]") {
-    if (sanitized) return;  // it has a handler of its own, and the last word
+    if (sanitized) return;  // sanitizers handle SIGSEGV themselves
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
     const auto ended = in_child([&] {
-        judge_in_mode("segfault-in-thread", mark);
+        check_in_mode("segfault-in-thread", mark);
         ::pause();
     });
     const auto path = library("sample").string();
@@ -110,18 +110,18 @@ TEST_CASE("a crash in a thread that a plugin has made names its library", "[plug
     CHECK(content(mark).ends_with(" org.example.sample\n"));
 }
 
-TEST_CASE("exit in a thread that a plugin has made ends the process without its code", "[plugin][crash]") {
+TEST_CASE("exit() in a plugin's thread ends the process with code 1", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto ended = in_child([&] {
-        judge_in_mode("exit-in-thread", directory.path() / "crashes");
+        check_in_mode("exit-in-thread", directory.path() / "crashes");
         ::pause();
     });
     CHECK(ended.signal == 0);
     CHECK(ended.code == 1);
-    CHECK(ended.last_line == "conductord: a thread that a plugin has made called exit: leaving");
+    CHECK(ended.last_line == "conductord: a plugin's thread called exit: exiting");
 }
 
-TEST_CASE("exit by whoever has begun the process is his own affair", "[plugin][crash]") {
+TEST_CASE("exit() on the main thread keeps its exit code", "[plugin][crash]") {
     const auto ended = in_child([] {
         (void)install_crash_handler({});
         std::exit(7);
@@ -131,21 +131,20 @@ TEST_CASE("exit by whoever has begun the process is his own affair", "[plugin][c
 }
 
 TEST_CASE("a segmentation fault in a call is named as such", "[plugin][crash]") {
-    if (sanitized) return;  // it has a handler of its own, and the last word
+    if (sanitized) return;  // sanitizers handle SIGSEGV themselves
     const TemporaryDirectory directory;
-    const auto ended = in_child([&] { judge_in_mode("segfault", directory.path() / "crashes"); });
+    const auto ended = in_child([&] { check_in_mode("segfault", directory.path() / "crashes"); });
     CHECK(ended.signal == SIGSEGV);
     CHECK(ended.last_line.ends_with(") crashed in judge: segmentation fault"));
 }
 
-TEST_CASE("a plugin that calls exit is named, marked, and ends the process without its code",
-          "[plugin][crash]") {
+TEST_CASE("exit() in a plugin call is reported, counted, and ends the process with code 1", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
-    const auto ended = in_child([&] { judge_in_mode("exit", mark); });
+    const auto ended = in_child([&] { check_in_mode("exit", mark); });
     CHECK(ended.signal == 0);
     CHECK(ended.code == 1);
-    CHECK(ended.last_line.ends_with(") called exit in judge: leaving"));
+    CHECK(ended.last_line.ends_with(") called exit in judge: exiting"));
     CHECK(content(mark).ends_with(" org.example.sample\n"));
 }
 
@@ -161,12 +160,11 @@ TEST_CASE("a plugin that closes descriptors which are not its own is named, mark
         (void)world.judge(*instance);
     });
     CHECK(ended.signal == SIGABRT);
-    CHECK(ended.last_line.find(") closed descriptors that are not its own in judge: leaving") !=
-          std::string::npos);
+    CHECK(ended.last_line.find(") closed descriptors of the daemon in judge: exiting") != std::string::npos);
     CHECK(content(mark).ends_with(" org.example.sample\n"));
 }
 
-TEST_CASE("closed descriptors that a call of a bundled plugin finds are the deed of the guest inside a call",
+TEST_CASE("closed descriptors are blamed on a running third-party plugin before a bundled one",
           "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
@@ -174,28 +172,28 @@ TEST_CASE("closed descriptors that a call of a bundled plugin finds are the deed
     const auto ended = in_child([&] {
         (void)install_crash_handler(mark);
         arm_process_guard([](const std::string&) {});
-        const CrashLabel guest{"extra", "org.example.sample", "/sample.so"};
+        const CrashLabel other{"extra", "org.example.sample", "/sample.so"};
         const CrashLabel ours{"sync", "io.conductord.op-node-sync", "/sync.so", true};
         std::promise<void> entered;
         std::thread calls{[&] {
             std::optional<CrashScope> scope;
-            if (inside) scope.emplace(guest, "judge");
+            if (inside) scope.emplace(other, "judge");
             entered.set_value();
             ::pause();
         }};
         entered.get_future().wait();
         for (int fd = 0; fd <= 100; ++fd) (void)::close(fd);
         const CrashScope scope{ours, "probe"};
-        look_after_descriptors(ours, "probe");
+        verify_descriptors(ours, "probe");
     });
     CHECK(ended.signal == SIGABRT);
     const std::string who =
         inside ? "plugin \"extra\" (org.example.sample, /sample.so) closed" : "plugin \"sync\"";
     CHECK(ended.last_line.find(who) != std::string::npos);
-    CHECK(ended.last_line.find(inside ? " in judge: leaving" : " in probe: leaving") != std::string::npos);
+    CHECK(ended.last_line.find(inside ? " in judge: exiting" : " in probe: exiting") != std::string::npos);
 }
 
-TEST_CASE("what a library does to the process while it is mapped is seen as well", "[plugin][crash]") {
+TEST_CASE("damage to the process is also detected while a library is loaded", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mapping = [&](const std::string& name) {
         return in_child([&] {
@@ -209,15 +207,15 @@ TEST_CASE("what a library does to the process while it is mapped is seen as well
     };
     const auto closed = mapping("closes-in-constructor");
     CHECK(closed.signal == SIGABRT);
-    CHECK(closed.last_line.find(") closed descriptors that are not its own in its constructors: leaving") !=
+    CHECK(closed.last_line.find(") closed descriptors of the daemon in its constructors: exiting") !=
           std::string::npos);
     CHECK(content(directory.path() / "crashes").ends_with(" org.example.raw.closes_in_constructor\n"));
     const auto taken = mapping("takes-in-describe");
     CHECK(taken.signal == SIGTERM);
-    CHECK(taken.last_line.ends_with(") has taken the handler of SIGTERM in describe, which is put back"));
+    CHECK(taken.last_line.ends_with(") replaced the handler of SIGTERM in describe, which is now restored"));
 }
 
-TEST_CASE("a signal handler that a plugin takes is put back, and the plugin named", "[plugin][crash]") {
+TEST_CASE("a replaced signal handler is restored, and the plugin is named", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto ended = in_child([&] {
         (void)install_crash_handler(directory.path() / "crashes");
@@ -226,17 +224,17 @@ TEST_CASE("a signal handler that a plugin takes is put back, and the plugin name
         World world;
         const auto instance = world.sample("take-handler");
         const bool healthy = world.judge(*instance).status == CheckStatus::healthy;
-        world.close(*instance);  // its worker looks when the answer has left
+        world.close(*instance);  // the worker checks the handlers after delivering the result
         if (healthy) ::raise(SIGTERM);
     });
     CHECK(ended.signal == SIGTERM);
-    CHECK(ended.last_line.ends_with(") has taken the handler of SIGTERM in judge, which is put back"));
+    CHECK(ended.last_line.ends_with(") replaced the handler of SIGTERM in judge, which is now restored"));
 }
 
-TEST_CASE("an overflown stack is named too", "[plugin][crash]") {
-    if (sanitized) return;  // its frames are too large, and the stack it watches is its own
+TEST_CASE("a stack overflow is reported", "[plugin][crash]") {
+    if (sanitized) return;  // sanitizers use larger frames and their own signal stack
     const TemporaryDirectory directory;
-    const auto ended = in_child([&] { judge_in_mode("overflow", directory.path() / "crashes"); });
+    const auto ended = in_child([&] { check_in_mode("overflow", directory.path() / "crashes"); });
     CHECK(ended.signal == SIGSEGV);
     CHECK(ended.last_line.ends_with(") crashed in judge: segmentation fault"));
 }
@@ -265,7 +263,7 @@ TEST_CASE("two crashes within ten minutes leave a plugin out at the next start",
     CHECK_FALSE(CrashMarks::read(directory.path() / "absent", 0).excluded("a"));
 }
 
-TEST_CASE("a mark file that cannot be opened is said at start", "[plugin][crash]") {
+TEST_CASE("an unwritable mark file is reported at the start", "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.write("file", "") / "crashes";
     const auto result = install_crash_handler(mark);
@@ -275,7 +273,7 @@ TEST_CASE("a mark file that cannot be opened is said at start", "[plugin][crash]
 
 TEST_CASE("without a crash, neither the mark file nor its directory is created", "[plugin][crash]") {
     const TemporaryDirectory directory;
-    const auto ended = in_child([&] { judge_in_mode("healthy", directory.path() / "data/crashes"); });
+    const auto ended = in_child([&] { check_in_mode("healthy", directory.path() / "data/crashes"); });
     CHECK(ended.signal == 0);
     CHECK(fs::is_empty(directory.path()));
 }

@@ -26,7 +26,7 @@ CallError refused(const std::string& file, const std::string& id, std::vector<To
 
 }  // namespace
 
-TEST_CASE("verdict, class, reason and detail of a check arrive as it said them", "[plugin][health]") {
+TEST_CASE("verdict, class, reason and detail of a check are passed on", "[plugin][health]") {
     const auto healthy = found("healthy");
     CHECK(healthy.status == CheckStatus::healthy);
     CHECK(healthy.reason.empty());
@@ -45,21 +45,20 @@ TEST_CASE("a reason outside the declared set becomes other", "[plugin][health]")
     CHECK(found("long-reason").reason == "other");
 }
 
-TEST_CASE("detail is bounded and mended before anyone reads it", "[plugin][health]") {
+TEST_CASE("the detail is truncated and made printable", "[plugin][health]") {
     CHECK(found("malformed-utf8").detail == "a\xef\xbf\xbd\xef\xbf\xbd( z");
     CHECK(found("long").detail.size() == detail_bound);
     CHECK(found("long").status == CheckStatus::unhealthy);
 }
 
-TEST_CASE("a secret that a check tells is struck out", "[plugin][health]") {
+TEST_CASE("a secret in the detail is masked", "[plugin][health]") {
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2").string();
     const auto token = raw("token", secret_from("file", file));
     CHECK(found("tell-secret", {token}).detail == "token is ***");
 }
 
-TEST_CASE("a verdict that does not exist is a fault of the probe, a class that does not exist is hard",
-          "[plugin][health]") {
+TEST_CASE("an invalid verdict becomes unknown, and an invalid class becomes hard", "[plugin][health]") {
     const auto odd = found("odd-verdict");
     CHECK(odd.status == CheckStatus::unknown);
     CHECK(probe_failed(odd));
@@ -68,7 +67,7 @@ TEST_CASE("a verdict that does not exist is a fault of the probe, a class that d
     CHECK(found("odd-class").status == CheckStatus::unhealthy);
 }
 
-TEST_CASE("whatever judge throws is a fault of the probe, and the host goes on", "[plugin][health]") {
+TEST_CASE("an exception from judge gives an unknown result", "[plugin][health]") {
     CHECK(found("throw").detail == "judge threw");
     CHECK(found("throw").status == CheckStatus::unknown);
     CHECK(found("throw-int").detail == "unknown exception");
@@ -112,7 +111,7 @@ TEST_CASE("a check that polls its descriptor ends with its deadline", "[plugin][
     world.close(*instance);
 }
 
-TEST_CASE("what create cannot do is said in its own words", "[plugin][health]") {
+TEST_CASE("a failed create reports the plugin's error", "[plugin][health]") {
     const auto threw = refused("sample", "org.example.sample", {raw("mode", "throw-in-create")});
     CHECK(threw.text == "cannot be created");
     CHECK(threw.status == CONDUCTOR_INTERNAL);
@@ -122,15 +121,14 @@ TEST_CASE("what create cannot do is said in its own words", "[plugin][health]") 
     CHECK(refused("throws-in-create", raw_id("throws_in_create")).text == "an exception left the plugin");
 }
 
-TEST_CASE("tables that are missing or too short are refused before anyone calls through them",
-          "[plugin][health]") {
+TEST_CASE("missing or short function tables are rejected before use", "[plugin][health]") {
     CHECK(refused("short-table", raw_id("short_table")).text.find("missing, too short") != std::string::npos);
     CHECK(refused("no-table", raw_id("no_table")).text.find("missing, too short") != std::string::npos);
     CHECK(refused("empty-instance", raw_id("empty_instance")).text.find("empty or too short") !=
           std::string::npos);
 }
 
-TEST_CASE("a create that hangs does not hold the daemon", "[plugin][health]") {
+TEST_CASE("a hanging create times out", "[plugin][health]") {
     World world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
@@ -141,7 +139,7 @@ TEST_CASE("a create that hangs does not hold the daemon", "[plugin][health]") {
     CHECK(opened.error().outcome == CallOutcome::late);
     std::ofstream{release} << "";
     while (instance->busy()) std::this_thread::sleep_for(1ms);
-    world.close(*instance);  // what was made too late is destroyed all the same
+    world.close(*instance);  // also destroys an instance that was created late
 }
 
 TEST_CASE("an instance may be closed without having been opened, and calls after that fail",
@@ -163,8 +161,7 @@ TEST_CASE("two instances of one library live side by side", "[plugin][health]") 
     world.close(*b);
 }
 
-TEST_CASE("an instance that is closed while it judges is cancelled, stopped and destroyed",
-          "[plugin][health]") {
+TEST_CASE("closing an instance cancels its running call, then stops and destroys it", "[plugin][health]") {
     World world;
     const auto instance = world.sample("wait");
     std::optional<Finding> found;
@@ -177,8 +174,7 @@ TEST_CASE("an instance that is closed while it judges is cancelled, stopped and 
     CHECK(probe_failed(*found));
 }
 
-TEST_CASE("an instance whose call never comes back is neither stopped nor destroyed, and says so",
-          "[plugin][health]") {
+TEST_CASE("closing an instance with a hanging call reports that it has not ended", "[plugin][health]") {
     World world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
@@ -192,19 +188,19 @@ TEST_CASE("an instance whose call never comes back is neither stopped nor destro
     while (instance->busy()) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("two instances of one name can change places between two calls", "[plugin][health]") {
+TEST_CASE("two instances of the same name can be swapped between calls", "[plugin][health]") {
     World world;
-    const auto seat = world.sample("healthy");
-    const auto guest = world.sample("unhealthy");
-    seat->swap(*guest);
-    CHECK(world.judge(*seat).status == CheckStatus::unhealthy);
-    CHECK(world.judge(*guest).status == CheckStatus::healthy);
-    world.close(*guest);
-    CHECK(world.judge(*seat).status == CheckStatus::unhealthy);
-    world.close(*seat);
+    const auto slot = world.sample("healthy");
+    const auto other = world.sample("unhealthy");
+    slot->swap(*other);
+    CHECK(world.judge(*slot).status == CheckStatus::unhealthy);
+    CHECK(world.judge(*other).status == CheckStatus::healthy);
+    world.close(*other);
+    CHECK(world.judge(*slot).status == CheckStatus::unhealthy);
+    world.close(*slot);
 }
 
-TEST_CASE("a start, a stop or a destruction that hangs does not hold the daemon", "[plugin][health]") {
+TEST_CASE("a hanging start, stop or destroy times out", "[plugin][health]") {
     const std::string mode = GENERATE("hang-in-start", "hang-in-stop", "hang-in-destroy");
     CAPTURE(mode);
     World world;
@@ -223,7 +219,7 @@ TEST_CASE("a start, a stop or a destruction that hangs does not hold the daemon"
     while (instance->busy()) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("what could not start is stopped before it is destroyed", "[plugin][health]") {
+TEST_CASE("after a failed start the plugin is stopped before it is destroyed", "[plugin][health]") {
     World world;
     const auto instance = world.make("sample", "org.example.sample", {raw("mode", "throw-in-start")});
     CHECK_FALSE(world.open(*instance));
@@ -233,7 +229,7 @@ TEST_CASE("what could not start is stopped before it is destroyed", "[plugin][he
     CHECK(world.log->lines.size() == 1);
 }
 
-TEST_CASE("what start throws is said, what stop throws ends nothing else", "[plugin][health]") {
+TEST_CASE("an exception from start is reported, and one from stop is ignored", "[plugin][health]") {
     CHECK(refused("sample", "org.example.sample", {raw("mode", "throw-in-start")}).text == "cannot be started");
     World world;
     const auto instance = world.sample("throw-in-stop");

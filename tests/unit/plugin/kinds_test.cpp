@@ -12,7 +12,7 @@ using conductor::ServerId;
 
 namespace {
 
-/// A plugin in plain C at work: a chain of ten blocks in memory.
+/// A driver in plain C with a chain of ten blocks in memory.
 struct Chain {
     World world;
     std::unique_ptr<Instance> instance;
@@ -62,7 +62,7 @@ TransferMember member(const std::string& id, Health health = Health::healthy, Tr
 
 }  // namespace
 
-TEST_CASE("a driver in plain C starts, stops and says what it stands on", "[plugin][driver]") {
+TEST_CASE("a driver in plain C starts, stops and reports its head", "[plugin][driver]") {
     const std::string library = GENERATE("memory", "memory-frozen");
     Chain chain{library};
     const auto head = chain.ask<Block>(&SequencerDriver::unsafe_head);
@@ -83,7 +83,7 @@ TEST_CASE("a driver in plain C starts, stops and says what it stands on", "[plug
     CHECK_FALSE(*chain.ask<bool>(&SequencerDriver::active));
 }
 
-TEST_CASE("what a driver refuses comes back with its status and words", "[plugin][driver]") {
+TEST_CASE("a driver's error keeps its status and text", "[plugin][driver]") {
     Chain chain;
     const auto mismatch = chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(9));
     REQUIRE_FALSE(mismatch);
@@ -97,7 +97,7 @@ TEST_CASE("what a driver refuses comes back with its status and words", "[plugin
           CONDUCTOR_NOT_FOUND);
 }
 
-TEST_CASE("a payload goes in and comes out again", "[plugin][driver]") {
+TEST_CASE("a posted payload can be read back", "[plugin][driver]") {
     Chain chain;
     const std::string next = R"({"executionPayload":{"blockNumber":"0xb"}})";
     CHECK_FALSE(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
@@ -126,8 +126,7 @@ TEST_CASE("a strategy sees members sorted by id and ranks those it thinks fit", 
     world.close(*instance);
 }
 
-TEST_CASE("each function of a driver, a strategy and a provider that hangs is given up at its limit",
-          "[plugin][driver][transfer]") {
+TEST_CASE("each hanging function of a driver, strategy or provider times out", "[plugin][driver][transfer]") {
     using Report = std::function<void(const CallError*)>;
     struct Asked {
         const char* id;
@@ -185,15 +184,14 @@ TEST_CASE("each function of a driver, a strategy and a provider that hangs is gi
             REQUIRE(world.core.run_until([&] { return text.has_value(); }));
             said.push_back(*text);
         }
-        CHECK(said == std::vector<std::string>{"no answer in time", "its last call still runs"});
+        CHECK(said == std::vector<std::string>{"no answer in time", "its previous call is still running"});
         std::ofstream{release} << "";
         while (instance->busy()) std::this_thread::sleep_for(1ms);
         world.close(*instance);
     }
 }
 
-TEST_CASE("a block that a driver has not filled in, or one of another height, is no answer",
-          "[plugin][driver]") {
+TEST_CASE("a zeroed block or one of the wrong height is an error", "[plugin][driver]") {
     World world;
     const auto instance = world.make("hangs", "org.example.hanging-driver", {raw("release", "/")});
     REQUIRE(world.open(*instance));
@@ -222,13 +220,13 @@ TEST_CASE("a driver that needs a head is never asked to start without one", "[pl
     SequencerDriver{*instance}.start(std::nullopt, 5s,
                                      [&](Result<conductor::control::Done, CallError> done) { got = done; });
     REQUIRE(world.core.run_until([&] { return got.has_value(); }));
-    REQUIRE_FALSE(*got);  // asked, it would have said that it is done
+    REQUIRE_FALSE(*got);  // the driver itself would have returned success
     CHECK(got->error().status == CONDUCTOR_BAD_CONFIG);
     CHECK(got->error().text == "the driver needs the hash to build on");
     world.close(*instance);
 }
 
-TEST_CASE("statuses of a younger plugin are read the harmless way", "[plugin][driver]") {
+TEST_CASE("unknown statuses of a newer plugin map to INTERNAL or OK", "[plugin][driver]") {
     CHECK(known_status(-99) == CONDUCTOR_INTERNAL);
     CHECK(known_status(5) == CONDUCTOR_OK);
     CHECK(known_status(CONDUCTOR_ALREADY) == CONDUCTOR_ALREADY);

@@ -19,7 +19,7 @@ std::string refusal(const fs::path& file) {
 
 }  // namespace
 
-TEST_CASE("a library says who it is before it is mapped, one note for each plugin", "[plugin][note]") {
+TEST_CASE("a library has one note per plugin, readable without loading it", "[plugin][note]") {
     const auto notes = read_notes(library("sample"));
     REQUIRE(notes);
     REQUIRE(notes->size() == 3);
@@ -33,7 +33,7 @@ TEST_CASE("a plugin in plain C has notes like any other", "[plugin][note]") {
     CHECK(notes->size() == 2);
 }
 
-TEST_CASE("what is no plugin library is refused with its path and the reason", "[plugin][note]") {
+TEST_CASE("a file that is not a plugin library is rejected with path and reason", "[plugin][note]") {
     const TemporaryDirectory directory;
     CHECK(refusal("/no/such/file.so") == "/no/such/file.so: No such file or directory");
     CHECK(refusal(directory.path()).ends_with(": not a regular file"));

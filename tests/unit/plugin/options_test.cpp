@@ -29,7 +29,7 @@ TomlEntry option(const std::string& key, T value) {
     return {key, {"conductord.toml", 12, 13}, {spot, std::move(value)}};
 }
 template <class T>
-std::string complaint(const std::string& key, T value) {
+std::string error_for(const std::string& key, T value) {
     const auto checked = check({option(key, std::move(value))});
     REQUIRE_FALSE(checked);
     REQUIRE(checked.error().size() == 1);
@@ -41,7 +41,7 @@ std::int64_t integer(const OptionValues& values, const std::string& key) {
 
 }  // namespace
 
-TEST_CASE("what the configuration leaves out takes the declared fallback", "[plugin][options]") {
+TEST_CASE("a missing option gets its default", "[plugin][options]") {
     const auto checked = check({});
     REQUIRE(checked);
     CHECK(integer(*checked, "min") == 1);
@@ -69,32 +69,31 @@ TEST_CASE("values of every type reach the instance in its unit", "[plugin][optio
     CHECK(checked->values.at("paths").size() == 2);
 }
 
-TEST_CASE("a wrong value is named with file, line, column, instance, option and what to write",
-          "[plugin][options]") {
-    CHECK(complaint("min_free", std::string{"50 gigs"}) ==
+TEST_CASE("the error for a wrong value has position, instance, option and expected form", "[plugin][options]") {
+    CHECK(error_for("min_free", std::string{"50 gigs"}) ==
           "conductord.toml:12:51: health \"data-disk\": min_free: \"50 gigs\" is not a size; write a number "
           "with B, "
           "KiB, MiB, GiB or TiB");
-    CHECK(complaint("min", std::int64_t{5000})
+    CHECK(error_for("min", std::int64_t{5000})
               .ends_with("min: 5000 is out of range; it must lie between 0 and 1000"));
-    CHECK(complaint("min", std::string{"x"}).ends_with("min: \"x\" is not a whole number"));
-    CHECK(complaint("time_limit", std::int64_t{5}).find("time_limit: 5 is not a duration; write") !=
+    CHECK(error_for("min", std::string{"x"}).ends_with("min: \"x\" is not a whole number"));
+    CHECK(error_for("time_limit", std::int64_t{5}).find("time_limit: 5 is not a duration; write") !=
           std::string::npos);
-    CHECK(complaint("time_limit", std::string{"2h"}).ends_with("it must lie between 0s and 3600s"));
-    CHECK(complaint("strict", std::string{"yes"}).ends_with("strict: \"yes\" is neither true nor false"));
-    CHECK(complaint("share", std::string{"half"}).ends_with("share: \"half\" is not a number"));
-    CHECK(complaint("colour", std::string{"gren"})
+    CHECK(error_for("time_limit", std::string{"2h"}).ends_with("it must lie between 0s and 3600s"));
+    CHECK(error_for("strict", std::string{"yes"}).ends_with("strict: \"yes\" is neither true nor false"));
+    CHECK(error_for("share", std::string{"half"}).ends_with("share: \"half\" is not a number"));
+    CHECK(error_for("colour", std::string{"gren"})
               .ends_with("colour: \"gren\" is not a valid choice; did you mean \"green\"? choose from: red, "
                          "green, blue"));
-    CHECK(complaint("node", std::string{"nod"})
+    CHECK(error_for("node", std::string{"nod"})
               .ends_with(
                   "node: \"nod\" is not an endpoint; did you mean \"node\"? choose from: node, execution"));
-    CHECK(complaint("mode", std::int64_t{1}).ends_with("mode: 1 is not text; write it in quotes"));
-    CHECK(complaint("paths", std::string{"/a"}).ends_with("paths: takes a list; write [ … ]"));
+    CHECK(error_for("mode", std::int64_t{1}).ends_with("mode: 1 is not text; write it in quotes"));
+    CHECK(error_for("paths", std::string{"/a"}).ends_with("paths: takes a list; write [ … ]"));
 }
 
-TEST_CASE("an unknown option names the near one and all that exist", "[plugin][options]") {
-    const auto why = complaint("mni", std::int64_t{1});
+TEST_CASE("the error for an unknown option suggests a name and lists all options", "[plugin][options]") {
+    const auto why = error_for("mni", std::int64_t{1});
     CHECK(why.starts_with(
         "conductord.toml:12:13: health \"data-disk\": unknown option \"mni\"; did you mean \"min\"? "
         "it accepts: mode, release, node, min"));
@@ -104,10 +103,10 @@ TEST_CASE("all problems are reported at once", "[plugin][options]") {
     const auto checked = check({option("min", std::int64_t{-1}), option("colour", std::string{"mauve"}),
                                 option("nonsense", true), option("min", std::int64_t{1})});
     REQUIRE_FALSE(checked);
-    CHECK(checked.error().size() == 5);  // the doubled key is said for each of its places
+    CHECK(checked.error().size() == 5);  // the duplicate key is reported at both positions
 }
 
-TEST_CASE("a required option that is missing says what it is for", "[plugin][options]") {
+TEST_CASE("the error for a missing required option includes its description", "[plugin][options]") {
     Descriptor descriptor;
     OptionSpec spec;
     spec.key = "path";
@@ -121,7 +120,7 @@ TEST_CASE("a required option that is missing says what it is for", "[plugin][opt
         "conductord.toml:10:1: health \"data-disk\": option \"path\" is required: any path on the file system");
 }
 
-TEST_CASE("a list that is required holds something", "[plugin][options]") {
+TEST_CASE("a required list must not be empty", "[plugin][options]") {
     Descriptor descriptor;
     OptionSpec spec;
     spec.key = "paths";
@@ -136,8 +135,7 @@ TEST_CASE("a list that is required holds something", "[plugin][options]") {
           "any path on each file system");
 }
 
-TEST_CASE("the bounds of an option hold for reals and secrets too, and no real is infinite or none",
-          "[plugin][options]") {
+TEST_CASE("bounds also apply to reals and secrets, and reals must be finite", "[plugin][options]") {
     Descriptor descriptor;
     OptionSpec share;
     share.key = "share";
@@ -182,16 +180,16 @@ TEST_CASE("a secret comes from a file or a variable, never from the configuratio
     REQUIRE(from_variable);
     CHECK(from_variable->secrets == std::vector<std::string>{"from-environment"});
 
-    CHECK(complaint("token", std::string{"hunter2"}).find("a secret must not be written here") !=
+    CHECK(error_for("token", std::string{"hunter2"}).find("a secret must not be written here") !=
           std::string::npos);
-    CHECK(complaint("token", std::string{"hunter2"}).find("hunter2") == std::string::npos);
-    CHECK(complaint("token", secret_from("file", "/no/such")).find("/no/such") != std::string::npos);
-    CHECK(complaint("token", secret_from("env", "CONDUCTOR_TEST_ABSENT")).find("is not set") !=
+    CHECK(error_for("token", std::string{"hunter2"}).find("hunter2") == std::string::npos);
+    CHECK(error_for("token", secret_from("file", "/no/such")).find("/no/such") != std::string::npos);
+    CHECK(error_for("token", secret_from("env", "CONDUCTOR_TEST_ABSENT")).find("is not set") !=
           std::string::npos);
-    CHECK(complaint("mode", secret_from("file", file)).find("is not a secret") != std::string::npos);
+    CHECK(error_for("mode", secret_from("file", file)).find("is not a secret") != std::string::npos);
 }
 
-TEST_CASE("a place is shown as far as it is known", "[plugin][options]") {
+TEST_CASE("a position omits its unknown parts", "[plugin][options]") {
     CHECK(to_prefix({"f.toml", 3, 9}) == "f.toml:3:9: ");
     CHECK(to_prefix({"f.toml", 0, 0}) == "f.toml: ");
     CHECK(to_prefix({}).empty());
@@ -233,8 +231,7 @@ TEST_CASE("durations have Go's syntax, and sizes need a binary unit", "[plugin][
         CHECK(value("min_free", bad) == -1);
 }
 
-TEST_CASE("how often and how long a plugin runs is its wish within bounds, or the host's choice",
-          "[plugin][options]") {
+TEST_CASE("a plugin's interval and timeout are clamped, and default to the host's", "[plugin][options]") {
     Descriptor descriptor;
     CHECK(descriptor.interval_or(7s) == 7s);
     CHECK(descriptor.timeout_or(5s) == 5s);

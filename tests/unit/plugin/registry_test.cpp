@@ -9,7 +9,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-/// An installation: bin/conductord and its bundled plugins, copied from what the build has made.
+/// A temporary installation with bin/conductord and copies of the test libraries.
 class Installation {
 public:
     Installation() {
@@ -53,7 +53,7 @@ std::string refusal(const Registry& registry, const Request& asked) {
     return admitted.error().text;
 }
 
-/// What admitting that variant of raw.cpp is refused with.
+/// The error for that variant of raw.cpp.
 std::string refused_variant(const std::string& file, const std::string& variant) {
     const Installation installation;
     (void)installation.install(installation.foreign(), file);
@@ -101,7 +101,7 @@ TEST_CASE("a listing reads notes and maps nothing", "[plugin][registry]") {
     CHECK(all[1].bundled);
 }
 
-TEST_CASE("an id that is not installed names the near one and where was searched", "[plugin][registry]") {
+TEST_CASE("the error for a missing plugin suggests an id and lists the directories", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "sample");
     const auto why = refusal(installation.registry(), request("org.example.smaple"));
@@ -111,7 +111,7 @@ TEST_CASE("an id that is not installed names the near one and where was searched
     CHECK(why.find(installation.bundled().string()) != std::string::npos);
 }
 
-TEST_CASE("files that look like libraries and are none are named to whoever misses one", "[plugin][registry]") {
+TEST_CASE("the error for a missing plugin lists the skipped files", "[plugin][registry]") {
     const Installation installation;
     const auto foreign = installation.install(installation.foreign(), "sample");
     {
@@ -119,9 +119,9 @@ TEST_CASE("files that look like libraries and are none are named to whoever miss
         file.seekp(18);                            // e_machine
         file.put(static_cast<char>(0xf3)).put(0);  // RISC-V
     }
-    CHECK(refusal(installation.registry(), request("org.example.sample"))
-              .ends_with("; passed over: " + foreign.string() + ": built for another machine, not " +
-                         own_machine()));
+    CHECK(
+        refusal(installation.registry(), request("org.example.sample"))
+            .ends_with("; skipped: " + foreign.string() + ": built for another machine, not " + own_machine()));
     for (const auto* name : {"t", "u", "v", "w", "x", "y"})
         std::ofstream{installation.foreign() / (std::string{name} + "\n.so")} << "no library";
     const auto why = refusal(installation.registry(), request("org.example.sample"));
@@ -129,7 +129,7 @@ TEST_CASE("files that look like libraries and are none are named to whoever miss
     CHECK(why.find('\n') == std::string::npos);
 }
 
-TEST_CASE("a library that is refused is kept, however often it is tried", "[plugin][registry]") {
+TEST_CASE("a rejected library stays loaded and gives the same error each time", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "unlike-note");
     const auto registry = installation.registry();
@@ -139,7 +139,7 @@ TEST_CASE("a library that is refused is kept, however often it is tried", "[plug
     CHECK(maps.find(installation.foreign().string() + "/unlike-note.so") != std::string::npos);
 }
 
-TEST_CASE("a near name of another kind is not what was meant", "[plugin][registry]") {
+TEST_CASE("a plugin of another kind is not suggested", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "sample");
     auto wanted = request("org.example.smaple");
@@ -149,30 +149,28 @@ TEST_CASE("a near name of another kind is not what was meant", "[plugin][registr
     CHECK(why.find("did you mean") == std::string::npos);
 }
 
-TEST_CASE("a library for another ABI is refused by its note, in words an operator can use",
-          "[plugin][registry]") {
+TEST_CASE("a library for another ABI is rejected by its note", "[plugin][registry]") {
     CHECK(refused_variant("other-abi", "other_abi") ==
           "conductord.toml:9:10: plugin \"org.example.raw.other_abi\" is installed as 1.0.0 for ABI 2.0; this "
           "conductord speaks ABI 0.1");
     CHECK(refused_variant("other-minor", "other_minor").find("for ABI 0.9;") != std::string::npos);
 }
 
-TEST_CASE("a library whose tables are unlike its promises is refused", "[plugin][registry]") {
+TEST_CASE("a library with invalid tables is rejected", "[plugin][registry]") {
     CHECK(refused_variant("bad-magic", "bad_magic").find("another magic number") != std::string::npos);
     CHECK(refused_variant("short-entry", "short_entry").find("its entry table has 8 bytes") !=
           std::string::npos);
-    CHECK(refused_variant("unlike-note", "unlike_note").find("is unlike its note") != std::string::npos);
+    CHECK(refused_variant("unlike-note", "unlike_note").find("differs from its note") != std::string::npos);
     CHECK(refused_variant("short-descriptor", "short_descriptor").find("descriptor has 16 bytes") !=
           std::string::npos);
-    CHECK(refused_variant("young-option", "young_option").find("has type 99, which needs a younger ABI") !=
+    CHECK(refused_variant("young-option", "young_option").find("has type 99, which needs a newer ABI") !=
           std::string::npos);
     CHECK(refused_variant("needs-younger", "needs_younger").find("it needs ABI 0.7") != std::string::npos);
     CHECK(refused_variant("no-symbol", "no_symbol").find("has no symbol conductor_plugin_v1") !=
           std::string::npos);
 }
 
-TEST_CASE("a library that calls what nobody has, or needs what nobody finds, is refused in the linker's words",
-          "[plugin][registry]") {
+TEST_CASE("a missing symbol or dependency is reported with the linker's message", "[plugin][registry]") {
     CHECK(refused_variant("misses-symbol", "misses_symbol")
               .find("undefined symbol: conductor_test_no_such_function") != std::string::npos);
     CHECK(
@@ -180,8 +178,7 @@ TEST_CASE("a library that calls what nobody has, or needs what nobody finds, is 
         std::string::npos);
 }
 
-TEST_CASE("a library that is replaced on the disk while it is mapped works on, and serves until a restart",
-          "[plugin][registry]") {
+TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.foreign(), "sample");
     const auto registry = installation.registry();
@@ -201,17 +198,16 @@ TEST_CASE("a library that is replaced on the disk while it is mapped works on, a
     world.close(instance);
 }
 
-TEST_CASE("a draft kind is let in only where drafts are", "[plugin][registry]") {
+TEST_CASE("a draft kind needs plugins.drafts", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "draft-kind");
     auto asked = request(raw_id("draft_kind"));
     asked.kind = "conductor.draft.thing/1";
-    CHECK(refusal(installation.registry(), asked).find("plugins.drafts = true lets it in") !=
-          std::string::npos);
+    CHECK(refusal(installation.registry(), asked).find("plugins.drafts = true allows it") != std::string::npos);
     CHECK(installation.registry({}, true).admit(asked));
 }
 
-TEST_CASE("a plugin of another kind cannot stand in", "[plugin][registry]") {
+TEST_CASE("a plugin of the wrong kind is rejected", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "memory");
     CHECK(refusal(installation.registry(), request("org.example.memory-driver"))
@@ -219,7 +215,7 @@ TEST_CASE("a plugin of another kind cannot stand in", "[plugin][registry]") {
                          "\"conductor.health-check/1\""));
 }
 
-TEST_CASE("an allow list shuts out foreign plugins, not bundled ones", "[plugin][registry]") {
+TEST_CASE("plugins.allow restricts only third-party plugins", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.foreign(), "sample");
     CHECK(refusal(installation.registry({"com.other.*"}), request("org.example.sample"))
@@ -232,14 +228,14 @@ TEST_CASE("an allow list shuts out foreign plugins, not bundled ones", "[plugin]
     CHECK(bundled.registry({"com.other.*"}).admit(request("org.example.sample")));
 }
 
-TEST_CASE("a library that a stranger could have written is never mapped", "[plugin][registry]") {
+TEST_CASE("a library that other users can modify is never loaded", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.foreign(), "crash-in-constructor");
     ::chmod(file.c_str(), 0777);
     ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
     const auto why = refusal(installation.registry(), request("org.example.unborn"));
     ::unsetenv("CONDUCTOR_TEST_CRASH");
-    CHECK(why.find("is not to be trusted: ") != std::string::npos);
+    CHECK(why.find("is not trusted: ") != std::string::npos);
     CHECK(why.find("chmod go-w '") != std::string::npos);
 }
 
@@ -248,10 +244,10 @@ TEST_CASE("a sha256 of the configuration must be the file's", "[plugin][registry
     (void)installation.install(installation.foreign(), "sample");
     auto asked = request("org.example.sample");
     asked.sha256 = std::string(64, '0');
-    CHECK(refusal(installation.registry(), asked).find("is another one: ") != std::string::npos);
+    CHECK(refusal(installation.registry(), asked).find("has a wrong checksum: ") != std::string::npos);
 }
 
-TEST_CASE("what is vetted is judged as what is admitted, and not mapped", "[plugin][registry]") {
+TEST_CASE("vet checks a library without loading it", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.foreign(), "crash-in-constructor");
     ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
@@ -260,7 +256,8 @@ TEST_CASE("what is vetted is judged as what is admitted, and not mapped", "[plug
     const auto vetted = installation.registry().vet(request("org.example.unborn"));
     ::unsetenv("CONDUCTOR_TEST_CRASH");
     REQUIRE_FALSE(vetted);
-    CHECK(vetted.error().text.starts_with("conductord.toml:9:10: plugin \"org.example.unborn\" is not to be"));
+    CHECK(
+        vetted.error().text.starts_with("conductord.toml:9:10: plugin \"org.example.unborn\" is not trusted"));
 }
 
 TEST_CASE("the executable this test runs is known", "[plugin][registry]") {

@@ -57,7 +57,7 @@ TEST_CASE("a short hex string is a number too, a hash is not", "[plugin][select]
     CHECK(select(R"("0x1g")", "").value.fits == 0);
 }
 
-TEST_CASE("the last of equal names counts", "[plugin][select]") {
+TEST_CASE("the last duplicate key counts", "[plugin][select]") {
     CHECK(select(document, "/a2").value.as_int64 == 2);
     CHECK(select(R"({"a":{"b":1},"a":{}})", "/a/b").value.kind == CONDUCTOR_JSON_MISSING);
 }
@@ -68,7 +68,7 @@ TEST_CASE("strings arrive unescaped", "[plugin][select]") {
     CHECK(select(R"("\ud800\u0041")", "").text == "\xef\xbf\xbd\x41");
 }
 
-TEST_CASE("no such place is an answer, not an error", "[plugin][select]") {
+TEST_CASE("a missing value is not an error", "[plugin][select]") {
     for (const auto* place : {"/a/b~1c/8", "/a/b~1c/00", "/a/x/y", "/nothing", "/a/b~1c/-"}) {
         CAPTURE(place);
         CHECK(select(document, place).status == CONDUCTOR_OK);
@@ -76,11 +76,11 @@ TEST_CASE("no such place is an answer, not an error", "[plugin][select]") {
     }
 }
 
-TEST_CASE("a bad pointer is a mistake of the plugin", "[plugin][select]") {
+TEST_CASE("an invalid pointer gives BAD_CONFIG", "[plugin][select]") {
     for (const auto* bad : {"a", "/~2", "/~"}) CHECK(select(document, bad).status == CONDUCTOR_BAD_CONFIG);
 }
 
-TEST_CASE("text that is not JSON is a remote error and leaves nothing behind", "[plugin][select]") {
+TEST_CASE("invalid JSON gives REMOTE_ERROR and no value", "[plugin][select]") {
     for (const auto* bad : {"", "{", "{\"a\":1", "[1,]", "01", "-", "nul", "\"\\x\"", "1 2", "\"a\nb\"", "1.",
                             "1e", "{\"a\" 1}", "{a:1}", "\"\\u12\"", "[1 2]"}) {
         CAPTURE(bad);

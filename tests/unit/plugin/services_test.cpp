@@ -49,7 +49,7 @@ struct Served {
     struct Batch {
         conductor_status status;
         std::string text;
-        std::vector<std::string> answers;  ///< place, status and text
+        std::vector<std::string> answers;  ///< index, status and text
     };
     Batch batch(const std::string& endpoint,
                 const std::vector<std::pair<std::string, std::string>>& calls) const {
@@ -92,7 +92,7 @@ TEST_CASE("a transfer strategy is offered no network", "[plugin][services]") {
     CHECK(strategy.services->service(strategy.services.get(), CONDUCTOR_CONFIG) != nullptr);
 }
 
-TEST_CASE("options are read by key and index, and only as what they are", "[plugin][services]") {
+TEST_CASE("options are read by key and index, and only with their own type", "[plugin][services]") {
     const Served served;
     const auto& config = served.table<conductor_config>(CONDUCTOR_CONFIG);
     const auto* host = served.services.get();
@@ -110,7 +110,7 @@ TEST_CASE("options are read by key and index, and only as what they are", "[plug
     CHECK(config.string(host, "node", 0, narrow.sink()) == CONDUCTOR_TRUNCATED);
 }
 
-TEST_CASE("an answer of the node is its result, or its own error object", "[plugin][services]") {
+TEST_CASE("an RPC call returns the node's result or error object", "[plugin][services]") {
     const Served served;
     served.answers(200, R"({"jsonrpc":"2.0","id":1,"result":{"a":[1]}})");
     CHECK(served.json("node", "m").status == CONDUCTOR_OK);
@@ -122,7 +122,7 @@ TEST_CASE("an answer of the node is its result, or its own error object", "[plug
     CHECK(served.json("node", "m").text == R"({"code":-32601,"message":"no such method"})");
 }
 
-TEST_CASE("what is no JSON-RPC is a remote error in the host's words", "[plugin][services]") {
+TEST_CASE("a response that is not JSON-RPC is a remote error", "[plugin][services]") {
     const Served served;
     served.answers(413, "Request Entity Too Large");
     CHECK(served.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
@@ -135,7 +135,7 @@ TEST_CASE("what is no JSON-RPC is a remote error in the host's words", "[plugin]
     }
 }
 
-TEST_CASE("a transport that fails keeps its kind", "[plugin][services]") {
+TEST_CASE("each transport error has its own status", "[plugin][services]") {
     const Served served;
     using Kind = HttpError::Kind;
     const std::pair<Kind, conductor_status> kinds[] = {{Kind::timed_out, CONDUCTOR_TIMED_OUT},
@@ -166,7 +166,7 @@ TEST_CASE("only endpoints that the instance's own options name can be asked", "[
     CHECK(served.world.http->asked.empty());
 }
 
-TEST_CASE("a batch is one request, and each answer finds its call by its number", "[plugin][services][batch]") {
+TEST_CASE("a batch is one request, and responses are matched by id", "[plugin][services][batch]") {
     const Served served;
     served.answers(200, R"([{"id":3,"result":[1, 2]},{"id":1,"error":{"code":-32000,"message":"no"}},)"
                         R"({"id":2,"error":null,"result":null}])");
@@ -180,8 +180,7 @@ TEST_CASE("a batch is one request, and each answer finds its call by its number"
                                          R"({"jsonrpc":"2.0","id":3,"method":"c"}])");
 }
 
-TEST_CASE("a batch that a node does not answer as one is an error with its words",
-          "[plugin][services][batch]") {
+TEST_CASE("a rejected batch returns the node's error", "[plugin][services][batch]") {
     const Served served;
     served.answers(200,
                    R"({"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"one by one, please"}})");
@@ -214,7 +213,7 @@ TEST_CASE("an answer that the plugin's sink cuts is truncated", "[plugin][servic
     CHECK(served.json("node", "m", "[]", 4).status == CONDUCTOR_TRUNCATED);
 }
 
-TEST_CASE("a plain page is read with whatever status it has", "[plugin][services]") {
+TEST_CASE("a GET succeeds with any HTTP status", "[plugin][services]") {
     const Served served;
     served.answers(503, "down");
     const auto& rpc = served.table<conductor_rpc>(CONDUCTOR_RPC);
@@ -226,8 +225,7 @@ TEST_CASE("a plain page is read with whatever status it has", "[plugin][services
     CHECK(out.text() == "down");
 }
 
-TEST_CASE("an exchange ends a little before its call, so that the plugin can still answer",
-          "[plugin][services]") {
+TEST_CASE("a request times out shortly before the deadline of its call", "[plugin][services]") {
     const auto now = std::chrono::steady_clock::now();
     CHECK(exchange_deadline(now + 10s, now) == now + 10s - 50ms);
     CHECK(exchange_deadline(now + 100ms, now) == now + 90ms);
@@ -277,13 +275,13 @@ TEST_CASE("log credit comes back with time", "[plugin][services]") {
     served.world.clock->monotonic += 1'000'000'000;
     for (int i = 0; i < 60; ++i) write();
     CHECK(served.world.log->lines.size() == 60);
-    // Nobody wonders where the others are.
+    // The next line reports the dropped ones.
     CHECK(served.world.log->lines[49].pairs.empty());
     CHECK(served.world.log->lines[50].pairs == std::vector<LogPair>{{"dropped_lines", "10"}});
     CHECK(served.world.log->lines[51].pairs.empty());
 }
 
-TEST_CASE("a line of a plugin is bounded in every part, and tells no secret", "[plugin][services]") {
+TEST_CASE("each part of a log line is limited in size, and secrets are masked", "[plugin][services]") {
     Served served;
     const auto& log = served.table<conductor_log>(CONDUCTOR_LOG);
     const std::string huge(1 << 20, 'x');
@@ -291,7 +289,7 @@ TEST_CASE("a line of a plugin is bounded in every part, and tells no secret", "[
                                     {as_slice("hunter2"), as_slice("hunter2")}};
     log.write(served.services.get(), 99, as_slice(huge), pairs, 2);
     const auto& line = served.world.log->lines.at(0);
-    CHECK(line.level == LogLevel::error);  // a level of a younger ABI is the loudest that there is
+    CHECK(line.level == LogLevel::error);  // a level of a newer ABI is clamped
     CHECK(line.message.size() == detail_bound);
     CHECK(line.pairs.at(0).first.size() == reason_bound);
     CHECK(line.pairs.at(0).second.size() == detail_bound);

@@ -11,7 +11,7 @@ std::int32_t append(const conductor_sink& sink, std::string_view text) {
 }
 }  // namespace
 
-TEST_CASE("a bounded text says from the first cut on that it is not whole", "[plugin][text]") {
+TEST_CASE("after a truncation every append reports it", "[plugin][text]") {
     BoundedText text{8};
     const auto sink = text.sink();
 
@@ -28,7 +28,7 @@ TEST_CASE("a bounded text is cut between characters, never inside one", "[plugin
     CHECK(text.text() == "ab");
 }
 
-TEST_CASE("an empty slice with a null pointer is whole", "[plugin][text]") {
+TEST_CASE("an empty slice may have a null pointer", "[plugin][text]") {
     BoundedText text{4};
     const auto sink = text.sink();
     CHECK(sink.append(sink.self, {nullptr, 0}) == 1);
@@ -40,14 +40,14 @@ TEST_CASE("malformed UTF-8 and control characters never reach a log", "[plugin][
     CHECK(mended("\xc3(") == "\xef\xbf\xbd(");
     CHECK(mended("line\nnext\x7f") == "line next ");
     CHECK(mended("a\xc2\x9b"
-                 "31m") == "a 31m");  // what a terminal takes for an escape
+                 "31m") == "a 31m");                                          // a terminal escape
     CHECK(mended("\xed\xa0\x80") == "\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd");  // a surrogate
     CHECK(mended("\xc0\xaf") == "\xef\xbf\xbd\xef\xbf\xbd");                  // overlong
     CHECK(mended("\xf0\x9f\x98\x80") == "\xf0\x9f\x98\x80");
     CHECK(mended("\xf0\x9f") == "\xef\xbf\xbd\xef\xbf\xbd");
 }
 
-TEST_CASE("a secret is struck out wherever it stands", "[plugin][text]") {
+TEST_CASE("every occurrence of a secret is masked", "[plugin][text]") {
     const std::vector<std::string> secrets{"hunter2", ""};
     CHECK(mended("hunter2 and hunter2!", secrets) == "*** and ***!");
     const std::vector<std::string> binary{
@@ -60,11 +60,11 @@ TEST_CASE("a secret is struck out wherever it stands", "[plugin][text]") {
     CHECK(mended("abcdef abc", nested) == "*** ***");
 }
 
-TEST_CASE("the beginning of a secret is struck out where a bound has cut the rest", "[plugin][text]") {
+TEST_CASE("a truncated secret at the end of a text is masked", "[plugin][text]") {
     const std::vector<std::string> secrets{"hunter2-hunter2"};
     CHECK(mended("token hunter2-hun", secrets) == "token ***");
     CHECK(mended("token hunter2-hunter", secrets) == "token ***");
-    CHECK(mended("a hun", secrets) == "a hun");  // three bytes tell nothing
+    CHECK(mended("a hun", secrets) == "a hun");  // three bytes are not masked
     CHECK(mended("hunter2-hunt goes on", secrets) == "hunter2-hunt goes on");
 }
 

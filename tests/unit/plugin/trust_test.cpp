@@ -14,7 +14,7 @@ std::string refusal(const conductor::Result<void, conductor::ErrorText>& result)
     return result.error().text;
 }
 
-// Of mode 0755 and ours: trusted in mode `user`.
+// A file that Trust::user accepts.
 fs::path good_library(const TemporaryDirectory& directory) {
     const auto file = directory.write("good.so", "x");
     ::chmod(file.c_str(), 0644);
@@ -23,19 +23,19 @@ fs::path good_library(const TemporaryDirectory& directory) {
 
 }  // namespace
 
-TEST_CASE("trust in the user accepts his own files below sticky directories", "[plugin][trust]") {
+TEST_CASE("user trust accepts the user's files below sticky directories", "[plugin][trust]") {
     const TemporaryDirectory directory;
     CHECK(check_trust(good_library(directory), Trust::user));
 }
 
-TEST_CASE("trust in root alone refuses what lies below a directory for everybody", "[plugin][trust]") {
+TEST_CASE("for a library below /tmp the advice is to install it, not to change /tmp", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto why = refusal(check_trust(good_library(directory), Trust::root));
     CHECK_THAT(why, Catch::Contains("/usr/local/lib/conductord/plugins") && !Catch::Contains("chmod") &&
                         !Catch::Contains("chown"));
 }
 
-TEST_CASE("a file that others may write is refused with the command that mends it", "[plugin][trust]") {
+TEST_CASE("a file that others can write is rejected with the command that fixes it", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
     ::chmod(file.c_str(), 0666);
@@ -51,7 +51,7 @@ TEST_CASE("a directory above that others may write is refused", "[plugin][trust]
     CHECK(refusal(check_trust(file, Trust::user)).find("a directory above the library") != std::string::npos);
 }
 
-TEST_CASE("a link is no way around: what it names is judged", "[plugin][trust]") {
+TEST_CASE("the target of a link is checked", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
     ::chmod(file.c_str(), 0646);
@@ -60,7 +60,7 @@ TEST_CASE("a link is no way around: what it names is judged", "[plugin][trust]")
           std::string::npos);
 }
 
-TEST_CASE("a link in a directory for everybody is refused, whatever it names", "[plugin][trust]") {
+TEST_CASE("a link in a world-writable directory is rejected", "[plugin][trust]") {
     const TemporaryDirectory safe;
     const TemporaryDirectory open;
     fs::create_symlink(good_library(safe), open.path() / "link.so");
@@ -69,11 +69,11 @@ TEST_CASE("a link in a directory for everybody is refused, whatever it names", "
           std::string::npos);
 }
 
-TEST_CASE("a link in the middle of the way is judged like one at its ends", "[plugin][trust]") {
+TEST_CASE("a link in the middle of a chain is checked", "[plugin][trust]") {
     const TemporaryDirectory safe;
     const TemporaryDirectory open;
     const auto file = good_library(safe);
-    // Safe, open, safe: whoever may write to the middle decides what is loaded.
+    // Both ends are safe, but a user who can replace the middle link controls the result.
     fs::create_symlink(file, open.path() / "middle.so");
     fs::create_symlink(open.path() / "middle.so", safe.path() / "first.so");
     CHECK(check_trust(safe.path() / "first.so", Trust::user));
@@ -87,8 +87,7 @@ TEST_CASE("a link in the middle of the way is judged like one at its ends", "[pl
           std::string::npos);
 }
 
-TEST_CASE("links of every shape are followed to their end, and one without an end is refused",
-          "[plugin][trust]") {
+TEST_CASE("relative links are followed, and loops and dangling links are rejected", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
     fs::create_directory(directory.path() / "below");
@@ -104,8 +103,7 @@ TEST_CASE("links of every shape are followed to their end, and one without an en
           std::string::npos);
 }
 
-TEST_CASE("a directory that is left again on the way is judged: as a link it would lead elsewhere",
-          "[plugin][trust]") {
+TEST_CASE("a directory that the path leaves through .. is checked", "[plugin][trust]") {
     const TemporaryDirectory safe;
     const TemporaryDirectory open;
     const auto file = good_library(safe);
@@ -131,7 +129,7 @@ TEST_CASE("set-uid bits and odd files are refused", "[plugin][trust]") {
           std::string::npos);
 }
 
-TEST_CASE("a bundled library is trusted as the program is, and no more", "[plugin][trust]") {
+TEST_CASE("a bundled library must be protected as well as the executable", "[plugin][trust]") {
     const TemporaryDirectory prefix;
     fs::create_directories(prefix.path() / "bin");
     fs::create_directories(prefix.path() / "lib/conductord/plugins");
@@ -148,7 +146,7 @@ TEST_CASE("a bundled library is trusted as the program is, and no more", "[plugi
     ::chmod((prefix.path() / "lib/conductord").c_str(), 0777);
     CHECK(refusal(check_bundled(file, program)).find("lib/conductord: may be written") != std::string::npos);
 
-    // Who may replace the program needs no plugin: a group that owns the whole tree is no news.
+    // A group that can replace the executable gains nothing from replacing a plugin.
     ::chmod((prefix.path() / "lib/conductord").c_str(), 0775);
     ::chmod(file.c_str(), 0775);
     ::chmod(program.c_str(), 0775);

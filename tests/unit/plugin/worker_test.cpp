@@ -9,7 +9,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-/// A job that does what the test says and remembers how it ended.
+/// A job that runs a function and records its outcome.
 class TestJob final : public Job {
 public:
     TestJob(std::chrono::nanoseconds limit, std::function<void(TestJob&)> work)
@@ -30,27 +30,26 @@ struct Bench {
     Core core;
     std::shared_ptr<TimerThread> watch = std::make_shared<TimerThread>();
 
-    std::unique_ptr<PluginWorker> lane(WorkerLimits limits = {}) {
+    std::unique_ptr<PluginWorker> worker(WorkerLimits limits = {}) {
         return std::make_unique<PluginWorker>(watch, core.post(),
                                               CrashLabel{"test", "org.example.test", "/test.so"}, limits);
     }
-    std::shared_ptr<TestJob> submit(PluginWorker& lane, std::chrono::nanoseconds limit,
+    std::shared_ptr<TestJob> submit(PluginWorker& worker, std::chrono::nanoseconds limit,
                                     std::function<void(TestJob&)> work) {
         auto job = std::make_shared<TestJob>(limit, std::move(work));
-        lane.submit(job);
+        worker.submit(job);
         return job;
     }
-    /// A call that has begun. On a busy machine one with a short limit is given up before that; then another is
-    /// made.
-    std::shared_ptr<TestJob> begin(PluginWorker& lane, std::chrono::nanoseconds limit,
+    /// Returns a call that has started. On a busy machine a call may time out before that, so it retries.
+    std::shared_ptr<TestJob> begin(PluginWorker& worker, std::chrono::nanoseconds limit,
                                    const std::function<void(TestJob&)>& work) {
         const auto begun = std::make_shared<std::atomic<bool>>(false);
         while (true) {
-            auto job = submit(lane, limit, [begun, work](TestJob& self) {
+            auto job = submit(worker, limit, [begun, work](TestJob& self) {
                 *begun = true;
                 work(self);
             });
-            while (!*begun && lane.busy()) std::this_thread::sleep_for(1ms);
+            while (!*begun && worker.busy()) std::this_thread::sleep_for(1ms);
             if (*begun) return job;
         }
     }
@@ -70,38 +69,37 @@ struct Gate {
 
 }  // namespace
 
-TEST_CASE("a call in time is delivered on the core thread, after it ran on another", "[plugin][lane]") {
+TEST_CASE("a call in time is delivered on the core thread, after it ran on another", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane();
+    const auto worker = bench.worker();
     std::thread::id ran;
-    const auto job = bench.submit(*lane, 5s, [&](TestJob&) { ran = std::this_thread::get_id(); });
+    const auto job = bench.submit(*worker, 5s, [&](TestJob&) { ran = std::this_thread::get_id(); });
     CHECK(bench.outcome(job) == CallOutcome::finished);
     CHECK(ran != std::this_thread::get_id());
-    CHECK_FALSE(lane->busy());
+    CHECK_FALSE(worker->busy());
 }
 
-TEST_CASE("however many lanes hang, another one's call waits for none of them", "[plugin][lane]") {
+TEST_CASE("hanging workers do not delay another worker", "[plugin][worker]") {
     Bench bench;
     Gate gate;
     std::atomic<int> begun{0};
     std::vector<std::unique_ptr<PluginWorker>> stuck;
     for (int i = 0; i < 64; ++i) {
-        stuck.push_back(bench.lane());
+        stuck.push_back(bench.worker());
         (void)bench.submit(*stuck.back(), 60s, [&](TestJob&) {
             ++begun;
             gate.wait();
         });
     }
     while (begun < 64) std::this_thread::sleep_for(1ms);
-    const auto lane = bench.lane();
-    CHECK(bench.outcome(bench.submit(*lane, 5s, [](TestJob&) {})) == CallOutcome::finished);
+    const auto worker = bench.worker();
+    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
     gate.open = true;
     for (const auto& one : stuck)
         while (one->busy()) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("what a lane may hold is one thread, whatever is asked of it while its call hangs",
-          "[plugin][lane]") {
+TEST_CASE("a worker has one thread, even if calls arrive while it hangs", "[plugin][worker]") {
     const auto threads = [] {
         return std::distance(fs::directory_iterator{"/proc/self/task"}, fs::directory_iterator{});
     };
@@ -114,171 +112,171 @@ TEST_CASE("what a lane may hold is one thread, whatever is asked of it while its
         before = now;
     }
     const auto gate = std::make_shared<Gate>();
-    auto lane = bench.lane({.grace = 1ms});
+    auto worker = bench.worker({.grace = 1ms});
     CHECK(threads() == before + 1);
-    (void)bench.begin(*lane, 500ms, [gate](TestJob&) { gate->wait(); });
-    for (int i = 0; i < 100; ++i) (void)bench.submit(*lane, 1ms, [](TestJob&) {});
-    while (lane->abandoned() == 0) std::this_thread::sleep_for(1ms);
+    (void)bench.begin(*worker, 500ms, [gate](TestJob&) { gate->wait(); });
+    for (int i = 0; i < 100; ++i) (void)bench.submit(*worker, 1ms, [](TestJob&) {});
+    while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
     CHECK(threads() == before + 1);
-    lane.reset();
+    worker.reset();
     CHECK(threads() == before + 1);  // left behind with its call
     gate->open = true;
     while (threads() > before) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("a late call is given up at its deadline and its result dropped", "[plugin][lane]") {
+TEST_CASE("a late call is given up at its deadline and its result dropped", "[plugin][worker]") {
     Bench bench;
     Gate gate;
-    const auto lane = bench.lane();
-    const auto job = bench.begin(*lane, 20ms, [&](TestJob&) { gate.wait(); });
+    const auto worker = bench.worker();
+    const auto job = bench.begin(*worker, 20ms, [&](TestJob&) { gate.wait(); });
     CHECK(bench.outcome(job) == CallOutcome::late);
-    CHECK(lane->busy());
+    CHECK(worker->busy());
     gate.open = true;
-    const auto idle = [&] { return !lane->busy(); };
+    const auto idle = [&] { return !worker->busy(); };
     while (!idle()) std::this_thread::sleep_for(1ms);
     CHECK_FALSE(bench.core.run_until([&] { return job->delivered > 1; }, 20ms));
 }
 
-TEST_CASE("a lane whose call still runs says busy at once", "[plugin][lane]") {
+TEST_CASE("a worker with a running call reports busy immediately", "[plugin][worker]") {
     Bench bench;
     Gate gate;
-    const auto lane = bench.lane();
-    const auto first = bench.submit(*lane, 5s, [&](TestJob&) { gate.wait(); });
-    const auto second = bench.submit(*lane, 5s, [](TestJob&) { FAIL("must not run"); });
+    const auto worker = bench.worker();
+    const auto first = bench.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
+    const auto second = bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); });
     CHECK(bench.outcome(second) == CallOutcome::busy);
     gate.open = true;
     CHECK(bench.outcome(first) == CallOutcome::finished);
 }
 
-TEST_CASE("at the deadline the descriptor becomes readable and cancelled() says so", "[plugin][lane]") {
+TEST_CASE("at the deadline the descriptor becomes readable and cancelled() says so", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane();
+    const auto worker = bench.worker();
     std::atomic<int> polled{0};
     std::atomic<int> cancelled{0};
-    const auto job = bench.begin(*lane, 20ms, [&](TestJob& self) {
+    const auto job = bench.begin(*worker, 20ms, [&](TestJob& self) {
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         polled = ::poll(&fd, 1, 5000);
         cancelled = self.frame.cancelled(&self.frame);
     });
     CHECK(bench.outcome(job) == CallOutcome::late);
-    while (lane->busy()) std::this_thread::sleep_for(1ms);
+    while (worker->busy()) std::this_thread::sleep_for(1ms);
     CHECK(polled == 1);
     CHECK(cancelled == 1);
 }
 
-TEST_CASE("a call that heeds its cancellation does not count as abandoned", "[plugin][lane]") {
+TEST_CASE("a call that heeds its cancellation does not count as abandoned", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane({.grace = 200ms, .abandoned_in_row = 1});
-    const auto job = bench.begin(*lane, 10ms, [](TestJob& self) {
+    const auto worker = bench.worker({.grace = 200ms, .abandoned_in_row = 1});
+    const auto job = bench.begin(*worker, 10ms, [](TestJob& self) {
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
     });
     CHECK(bench.outcome(job) == CallOutcome::late);
     std::this_thread::sleep_for(250ms);
-    CHECK_FALSE(lane->out_of_service());
-    CHECK(lane->abandoned() == 0);
+    CHECK_FALSE(worker->out_of_service());
+    CHECK(worker->abandoned() == 0);
 }
 
-TEST_CASE("three abandoned calls in a row put the instance out of service", "[plugin][lane]") {
+TEST_CASE("three abandoned calls in a row put the instance out of service", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane({.grace = 5ms});
+    const auto worker = bench.worker({.grace = 5ms});
     for (int i = 0; i < 3; ++i) {
-        CHECK_FALSE(lane->out_of_service());
+        CHECK_FALSE(worker->out_of_service());
         Gate gate;
-        const auto job = bench.begin(*lane, 5ms, [&](TestJob&) { gate.wait(); });
+        const auto job = bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
         CHECK(bench.outcome(job) == CallOutcome::late);
         const auto before = static_cast<std::uint64_t>(i);
-        while (lane->abandoned() == before) std::this_thread::sleep_for(1ms);
+        while (worker->abandoned() == before) std::this_thread::sleep_for(1ms);
         gate.open = true;
-        while (lane->busy()) std::this_thread::sleep_for(1ms);
+        while (worker->busy()) std::this_thread::sleep_for(1ms);
     }
-    CHECK(lane->out_of_service());
-    CHECK(bench.outcome(bench.submit(*lane, 5s, [](TestJob&) { FAIL("must not run"); })) ==
+    CHECK(worker->out_of_service());
+    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
           CallOutcome::out_of_service);
 }
 
-TEST_CASE("a call in time between abandoned ones keeps the instance in service", "[plugin][lane]") {
+TEST_CASE("a call in time between abandoned ones keeps the instance in service", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane({.grace = 5ms, .abandoned_in_row = 2});
+    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 2});
     for (std::uint64_t i = 0; i < 3; ++i) {
         Gate gate;
-        (void)bench.begin(*lane, 5ms, [&](TestJob&) { gate.wait(); });
-        while (lane->abandoned() == i) std::this_thread::sleep_for(1ms);
+        (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+        while (worker->abandoned() == i) std::this_thread::sleep_for(1ms);
         gate.open = true;
-        while (lane->busy()) std::this_thread::sleep_for(1ms);
-        CHECK(bench.outcome(bench.submit(*lane, 5s, [](TestJob&) {})) == CallOutcome::finished);
+        while (worker->busy()) std::this_thread::sleep_for(1ms);
+        CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
     }
-    CHECK_FALSE(lane->out_of_service());
+    CHECK_FALSE(worker->out_of_service());
 }
 
-TEST_CASE("a call that is stuck for too long puts the instance out of service alone", "[plugin][lane]") {
+TEST_CASE("a call that is stuck for too long puts the instance out of service alone", "[plugin][worker]") {
     Bench bench;
     Gate gate;
-    const auto lane = bench.lane({.grace = 5ms, .abandoned_in_row = 100, .stuck = 30ms});
-    (void)bench.begin(*lane, 5ms, [&](TestJob&) { gate.wait(); });
-    while (!lane->out_of_service()) std::this_thread::sleep_for(1ms);
-    CHECK(lane->abandoned() == 1);
+    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 100, .stuck = 30ms});
+    (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+    while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
+    CHECK(worker->abandoned() == 1);
     gate.open = true;
-    while (lane->busy()) std::this_thread::sleep_for(1ms);
+    while (worker->busy()) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("each call has its own deadline, however the one before it had ended", "[plugin][lane]") {
+TEST_CASE("each call has its own deadline, regardless of earlier calls", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane({.grace = 5ms, .abandoned_in_row = 100});
-    // One that sets a far alarm, a nearer one behind it, and a far one that is late itself.
-    CHECK(bench.outcome(bench.submit(*lane, 300ms, [](TestJob&) {})) == CallOutcome::finished);
+    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 100});
+    // A distant alarm, then a nearer one, then a distant one that expires.
+    CHECK(bench.outcome(bench.submit(*worker, 300ms, [](TestJob&) {})) == CallOutcome::finished);
     Gate gate;
-    const auto late = bench.begin(*lane, 10ms, [&](TestJob&) { gate.wait(); });
+    const auto late = bench.begin(*worker, 10ms, [&](TestJob&) { gate.wait(); });
     CHECK(bench.outcome(late) == CallOutcome::late);
-    while (lane->abandoned() == 0) std::this_thread::sleep_for(1ms);
+    while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
     gate.open = true;
-    while (lane->busy()) std::this_thread::sleep_for(1ms);
+    while (worker->busy()) std::this_thread::sleep_for(1ms);
     Gate last;
     const auto begun = std::chrono::steady_clock::now();
-    const auto patient = bench.begin(*lane, 600ms, [&](TestJob&) { last.wait(); });
+    const auto patient = bench.begin(*worker, 600ms, [&](TestJob&) { last.wait(); });
     CHECK(bench.outcome(patient) == CallOutcome::late);
-    CHECK(std::chrono::steady_clock::now() - begun >= 600ms);  // not at an alarm of somebody before it
+    CHECK(std::chrono::steady_clock::now() - begun >= 600ms);  // not at the alarm of an earlier call
     last.open = true;
-    while (lane->busy()) std::this_thread::sleep_for(1ms);
+    while (worker->busy()) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("a lane that ends delivers what it leaves behind and does not wait for it", "[plugin][lane]") {
+TEST_CASE("destroying a worker reports its hanging call as stopped without waiting", "[plugin][worker]") {
     Bench bench;
     auto gate = std::make_shared<Gate>();
     auto begun = std::make_shared<Gate>();
     auto done = std::make_shared<Gate>();
-    auto lane = bench.lane({.grace = 5ms});
-    const auto job = bench.submit(*lane, 60s, [gate, begun, done](TestJob&) {
+    auto worker = bench.worker({.grace = 5ms});
+    const auto job = bench.submit(*worker, 60s, [gate, begun, done](TestJob&) {
         begun->open = true;
         gate->wait();
         done->open = true;
     });
     begun->wait();
-    lane.reset();
+    worker.reset();
     CHECK(bench.outcome(job) == CallOutcome::stopped);
     gate->open = true;
     done->wait();
 }
 
-TEST_CASE("cancel ends the call in flight as it ends itself", "[plugin][lane]") {
+TEST_CASE("a cancelled call still delivers its result", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane();
+    const auto worker = bench.worker();
     std::atomic<bool> begun{false};
-    const auto job = bench.submit(*lane, 60s, [&](TestJob& self) {
+    const auto job = bench.submit(*worker, 60s, [&](TestJob& self) {
         begun = true;
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
     });
     while (!begun) std::this_thread::sleep_for(1ms);
-    lane->cancel();
+    worker->cancel();
     CHECK(bench.outcome(job) == CallOutcome::finished);
 }
 
-TEST_CASE("the last call cancels the one in flight and begins when that has come back", "[plugin][lane]") {
+TEST_CASE("the final call cancels the running one and starts after it", "[plugin][worker]") {
     Bench bench;
-    const auto lane = bench.lane();
+    const auto worker = bench.worker();
     std::atomic<bool> begun{false};
-    const auto first = bench.submit(*lane, 60s, [&](TestJob& self) {
+    const auto first = bench.submit(*worker, 60s, [&](TestJob& self) {
         begun = true;
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
@@ -287,62 +285,61 @@ TEST_CASE("the last call cancels the one in flight and begins when that has come
     std::atomic<int> cancelled{0};
     const auto last =
         std::make_shared<TestJob>(5s, [&](TestJob&) { cancelled = first->frame.cancelled(&first->frame); });
-    lane->finish(last);
+    worker->finish(last);
     CHECK(bench.outcome(first) == CallOutcome::finished);
     CHECK(bench.outcome(last) == CallOutcome::finished);
     CHECK(cancelled == 1);
-    CHECK(bench.outcome(bench.submit(*lane, 5s, [](TestJob&) { FAIL("must not run"); })) ==
+    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
           CallOutcome::stopped);
     const auto again = std::make_shared<TestJob>(5s, [](TestJob&) { FAIL("must not run"); });
-    lane->finish(again);
+    worker->finish(again);
     CHECK(bench.outcome(again) == CallOutcome::stopped);
 }
 
-TEST_CASE("the last call is given up when the one in flight never comes back", "[plugin][lane]") {
+TEST_CASE("the final call times out if the running one hangs", "[plugin][worker]") {
     Bench bench;
     auto gate = std::make_shared<Gate>();
-    auto lane = bench.lane({.grace = 5ms});
+    auto worker = bench.worker({.grace = 5ms});
     auto begun = std::make_shared<Gate>();
-    const auto stuck = bench.submit(*lane, 60s, [gate, begun](TestJob&) {
+    const auto stuck = bench.submit(*worker, 60s, [gate, begun](TestJob&) {
         begun->open = true;
         gate->wait();
     });
     begun->wait();
     const auto last = std::make_shared<TestJob>(20ms, [](TestJob&) { FAIL("must not run"); });
-    lane->finish(last);
+    worker->finish(last);
     CHECK(bench.outcome(last) == CallOutcome::late);
     CHECK(stuck->delivered == 0);
     std::this_thread::sleep_for(50ms);
-    CHECK(lane->abandoned() == 0);  // it never began, and broke no contract
-    lane.reset();
+    CHECK(worker->abandoned() == 0);  // it never began, and broke no contract
+    worker.reset();
     CHECK(bench.outcome(stuck) == CallOutcome::stopped);
     gate->open = true;
 }
 
-TEST_CASE("the last call runs on a lane that is out of service", "[plugin][lane]") {
+TEST_CASE("the last call runs on a worker that is out of service", "[plugin][worker]") {
     Bench bench;
     Gate gate;
-    const auto lane = bench.lane({.grace = 5ms, .abandoned_in_row = 1});
-    (void)bench.begin(*lane, 5ms, [&](TestJob&) { gate.wait(); });
-    while (!lane->out_of_service()) std::this_thread::sleep_for(1ms);
+    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 1});
+    (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+    while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
     gate.open = true;
     const auto last = std::make_shared<TestJob>(5s, [](TestJob&) {});
-    lane->finish(last);
+    worker->finish(last);
     CHECK(bench.outcome(last) == CallOutcome::finished);
 }
 
-TEST_CASE("who waits for a free lane is told at once, or before the answer of the call in flight",
-          "[plugin][lane]") {
+TEST_CASE("when_free calls back immediately, or before the result of the running call", "[plugin][worker]") {
     Bench bench;
     Gate gate;
-    const auto lane = bench.lane();
+    const auto worker = bench.worker();
     int told = 0;
-    lane->when_free([&] { ++told; });
+    worker->when_free([&] { ++told; });
     CHECK(bench.core.run_until([&] { return told == 1; }));
 
-    const auto job = bench.submit(*lane, 5s, [&](TestJob&) { gate.wait(); });
+    const auto job = bench.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
     bool first = false;
-    lane->when_free([&] {
+    worker->when_free([&] {
         ++told;
         first = job->delivered == 0;
     });

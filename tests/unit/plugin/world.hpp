@@ -1,5 +1,5 @@
-// What the tests of core/plugin share: a core thread that is a queue, ports that remember, a temporary
-// directory, and instances of the libraries that the build has made.
+// Shared by the plugin tests: a queue as core thread, recording services, a temporary directory, and instances
+// of the built libraries.
 #pragma once
 
 #include <unistd.h>
@@ -22,7 +22,7 @@
 #include "core/plugin/instance.hpp"
 #include "core/plugin/registry.hpp"
 
-// Catch would stream a result, and with it errors that have no stream.
+// Catch would otherwise try to print error types that have no operator<<.
 namespace Catch {
 template <class T, class E>
 struct StringMaker<boost::system::result<T, E>> {
@@ -71,7 +71,7 @@ public:
             changed_.notify_one();
         };
     }
-    /// Runs what is posted until `done` holds; false after `limit`.
+    /// Runs posted functions until `done` returns true. Returns false after `limit`.
     bool run_until(const std::function<bool()>& done, std::chrono::milliseconds limit = 30s) {
         const auto end = std::chrono::steady_clock::now() + limit;
         while (!done()) {

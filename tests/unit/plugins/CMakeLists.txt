@@ -1,5 +1,4 @@
-# The bundled plugins, as the daemon would load them, against recorded answers of the real nodes. Each test lies beside
-# its plugin.
+# Tests the bundled plugins in the real host against recorded responses. Each test is in its plugin's folder.
 set(plugins ${PROJECT_SOURCE_DIR}/plugins)
 file(GLOB tests CONFIGURE_DEPENDS ${plugins}/*/*_test.cpp)
 conductor_test(plugins SOURCES ${tests} flows_test.cpp ${PROJECT_SOURCE_DIR}/tests/unit/http/peer.cpp

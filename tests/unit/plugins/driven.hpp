@@ -1,4 +1,4 @@
-// A sequencer driver at work on scripted nodes: each of its calls, waited for.
+// Blocking calls to a sequencer driver whose nodes are scripted.
 #pragma once
 
 #include "core/plugin/sequencer_driver.hpp"
@@ -6,7 +6,6 @@
 
 namespace conductor::plugin::test {
 
-/// A driver at work on scripted nodes.
 class Driving {
 public:
     World world;

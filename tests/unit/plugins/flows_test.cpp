@@ -1,6 +1,5 @@
-// What real op-conductors asked their nodes, flow by flow and in order, and what ours ask where the same
-// befalls them: the policy decides, the real plugins ask, and the nodes answer as they were recorded. Whatever
-// we ask more, or less, must stand in docs/divergence.md.
+// Replays recorded flows of op-conductor with the control policy and the real plugins, and compares the
+// requests to the nodes in order. Each additional or missing request must be listed in docs/divergence.md.
 #include <algorithm>
 #include <map>
 
@@ -33,7 +32,7 @@ struct Asked {
     HttpReply reply;
     bool met{false};
 };
-/// Of one conductor in one flow.
+/// The requests of one conductor in one flow.
 using Story = std::vector<Asked>;
 
 std::map<std::string, Story> recorded_stories() {
@@ -68,7 +67,7 @@ std::uint64_t number_in(const std::string& quantity) {
     return std::stoull(quantity, nullptr, 16);
 }
 
-/// One conductor of ours, with the real plugins, whose nodes answer as in a story.
+/// A conductor with the real plugins, whose nodes return the recorded responses.
 class Conducted {
 public:
     explicit Conducted(Story& story)
@@ -79,8 +78,8 @@ public:
           loop_{begins(story), {}} {
         driving_.world.http->answer = [this](const HttpCall& call) { return answer(call); };
         if (story.front().method == "admin_conductorEnabled") return;
-        // A recording begins somewhere: who is stopped first has led and produced until then.
-        const auto deed = std::ranges::find_if(story, is_deed);
+        // If the first recorded action is a stop, the conductor was the active leader before.
+        const auto deed = std::ranges::find_if(story, is_action);
         produces_ = deed != story.end() && deed->method == "admin_stopSequencer";
         if (produces_) loop_.sequence();
     }
@@ -93,18 +92,18 @@ public:
 
     void live() {
         for (auto& next : story_) {
-            if (!next.met) befall(next);
+            if (!next.met) trigger(next);
             while (!next.met && act()) {
             }
         }
-        loop_.judge(ctl_test::well());  // what each round asks for, recorded or not
+        loop_.judge(ctl_test::well());  // every round checks health, recorded or not
         while (act()) {
         }
     }
     [[nodiscard]] const std::vector<std::string>& asked() const { return asked_; }
 
 private:
-    static bool is_deed(const Asked& asked) {
+    static bool is_action(const Asked& asked) {
         return asked.method == "admin_startSequencer" || asked.method == "admin_stopSequencer" ||
                asked.method == "admin_postUnsafePayload";
     }
@@ -125,7 +124,7 @@ private:
                          std::string{json_slice(call.body, "/params").value_or("-")});
         const auto found = std::ranges::find_if(
             story_, [&](const Asked& asked) { return !asked.met && asked.text == asked_.back(); });
-        // Ours ask that more often: only in its turn the recorded answer is the one to give.
+        // conductord sends this request more often, so the recorded response is used only in its turn.
         if (found != story_.end() && (method != "admin_sequencerActive" || &*found == next_)) {
             found->met = true;
             return found->reply;
@@ -136,8 +135,8 @@ private:
             200, std::string{R"({"jsonrpc":"2.0","id":1,"result":)"} + (produces_ ? "true}" : "false}")};
     }
 
-    /// Brings about what made the recorded conductor ask its next question.
-    void befall(const Asked& next) {
+    /// Triggers the event that caused the next recorded request.
+    void trigger(const Asked& next) {
         next_ = &next;
         if (next.method == "optimism_syncStatus") {
             (void)driving_.world.judge(*sync_);
@@ -158,10 +157,10 @@ private:
         }
     }
 
-    /// The head that the group has in this reign: the block that is started on, or the one that is posted.
+    /// The replicated head in this term: the block that the recording starts on or posts.
     ctl::Head replicated() const {
         const auto deed = std::ranges::find_if(story_, [](const Asked& asked) {
-            return !asked.met && is_deed(asked) && asked.method != "admin_stopSequencer";
+            return !asked.met && is_action(asked) && asked.method != "admin_stopSequencer";
         });
         REQUIRE(deed != story_.end());
         if (deed->method == "admin_postUnsafePayload")
@@ -215,12 +214,12 @@ private:
     std::unique_ptr<Instance> sync_, peers_;
     ctl_test::Loop loop_;
     std::vector<std::string> asked_;
-    const Asked* next_{nullptr};  ///< what the recorded conductor asked next
+    const Asked* next_{nullptr};  ///< the next recorded request
     std::uint64_t orders_{0};
     bool produces_{false};
 };
 
-/// `+ question` that only ours has, `- question` that only the recording has, in order.
+/// `+ request` if only conductord sends it, `- request` if only the recording has it.
 std::vector<std::string> difference(const std::vector<std::string>& ours,
                                     const std::vector<std::string>& theirs) {
     std::vector<std::vector<std::size_t>> common(ours.size() + 1, std::vector<std::size_t>(theirs.size() + 1));
@@ -246,8 +245,8 @@ std::vector<std::string> difference(const std::vector<std::string>& ours,
 
 }  // namespace
 
-TEST_CASE("in each recorded flow ours ask their nodes what op-conductor asked, in the same order",
-          "[plugins][recorded][flows][8.3]") {
+TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the same order",
+          "[plugins][recorded][flows]") {
     const auto admitted =
         conductor::rpc::test::admitted_differences("plugins: recorded flows in which ours ask more or less");
     std::size_t deeds = 0;

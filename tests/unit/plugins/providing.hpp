@@ -1,4 +1,4 @@
-// A provider of network profiles at work.
+// Blocking calls to a network profile plugin.
 #pragma once
 
 #include "core/plugin/network_profile.hpp"

@@ -1,4 +1,4 @@
-// What op-node and op-geth really answered (tests/data/engine), and a node that answers so.
+// Recorded responses of op-node and op-geth (tests/data/engine), and scripted nodes that return them.
 #pragma once
 
 #include <fstream>
@@ -36,8 +36,7 @@ inline Exchange recorded(const std::string& flavour, const std::string& name) {
     return {};
 }
 
-/// Both nodes of one sequencer, behind one port: methods answer what the test has put there, in turn; the last
-/// answer stays.
+/// Both nodes of one sequencer. Each method returns its queued responses in order and repeats the last one.
 class Nodes {
 public:
     explicit Nodes(World& world) : http_{world.http} {
@@ -57,9 +56,9 @@ public:
     void fails(const std::string& method, HttpError error) {
         answers_[method].push_back(Answer{std::move(error)});
     }
-    /// The next batch is answered so, whatever its calls are; without one each call has its own answer.
+    /// Sets the whole response to the next batch. By default each call in a batch gets its queued response.
     void batch_says(HttpReply reply) { batches_.push_back(std::move(reply)); }
-    /// What a GET of that path brings.
+    /// Queues a response for a GET of `path`.
     void page(const std::string& path, HttpReply reply) { says("GET " + path, std::move(reply)); }
 
     /// `endpoint method params` of every request, `endpoint GET path` of every page, in order.
@@ -79,7 +78,7 @@ private:
                          std::string{json_slice(call.body, "/params").value_or("-")});
         return next_of(method);
     }
-    /// As go-ethereum does, but the last call first: order means nothing in a batch.
+    /// Responds in reverse order, because a batch has no guaranteed order.
     Answer batch(const HttpCall& call) {
         std::string all;
         std::size_t count = 0;

@@ -1,4 +1,4 @@
-// A transfer strategy at work, and members that nothing is known of.
+// Blocking calls to a transfer strategy, and members with an unknown state.
 #pragma once
 
 #include "core/plugin/leader_transfer.hpp"

@@ -1,4 +1,4 @@
-// A health check: derive, declare `about`, judge, export.
+// Base class for health checks. Derive from it, declare `about`, implement judge(), and export the class.
 #pragma once
 
 #include <conductor/cpp/host.hpp>
@@ -6,7 +6,7 @@
 namespace conductor {
 inline namespace sdk_0_1 {
 
-/// What a check found. `reason` must be one of the declared slugs; `detail` is free text for the log.
+/// The result of a check. `reason` must be one of the declared `reasons`; `detail` is free text for the log.
 struct Finding {
     std::uint32_t verdict = CONDUCTOR_UNKNOWN;
     std::uint32_t fault_class = CONDUCTOR_HARD;
@@ -19,7 +19,7 @@ struct Finding {
         f.verdict = CONDUCTOR_HEALTHY;
         return f;
     }
-    /// Counts as healthy, is shown amber.
+    /// Counts as healthy, but is shown as a warning.
     static Finding degraded(std::string reason, std::string detail) {
         return {CONDUCTOR_DEGRADED, CONDUCTOR_HARD, std::move(reason), std::move(detail)};
     }
@@ -27,7 +27,7 @@ struct Finding {
                              std::uint32_t fault_class = CONDUCTOR_HARD) {
         return {CONDUCTOR_UNHEALTHY, fault_class, std::move(reason), std::move(detail)};
     }
-    /// The probe could not look: the host holds the last verdict for a while.
+    /// The check could not determine the state. The host keeps the last verdict for `hold_for`.
     static Finding unknown(std::string reason, std::string detail) {
         return {CONDUCTOR_UNKNOWN, CONDUCTOR_HARD, std::move(reason), std::move(detail)};
     }
@@ -38,7 +38,7 @@ template <class T>
 conductor_status judge(void* self, const conductor_call* call, conductor_finding* out) noexcept {
     return guarded(call, [&]() -> conductor_status {
         if (!CONDUCTOR_HAS(conductor_finding, out, detail))
-            return CONDUCTOR_INTERNAL;  // shorter than 1.0 ever was
+            return CONDUCTOR_INTERNAL;  // shorter than in ABI 0.1
         const Finding found = plugin_of<T>(self).judge(*call);
         out->verdict = found.verdict;
         out->fault_class = found.fault_class;
@@ -56,7 +56,7 @@ public:
     template <class T>
     static constexpr conductor_health_check table{sizeof(conductor_health_check), 0, &detail::judge<T>};
 
-    /// Once, before the call's deadline. What it throws is a fault of the probe, not of the sequencer. [worker]
+    /// Runs the check once and returns before the deadline. An exception gives the verdict "unknown". [worker]
     virtual Finding judge(const conductor_call& call) = 0;
 };
 

@@ -1,6 +1,6 @@
-// The host as a plugin sees it: its options, clock, log, metrics and JSON-RPC, and one JSON value read through
-// the host's selector, so that no plugin needs a JSON library. Valid from construction of the plugin until its
-// destruction; any thread. Getters throw Failure.
+// The host's services for a plugin: options, clock, log, metrics and JSON-RPC. JSON is read through the host,
+// so that a plugin needs no JSON library. Valid for the lifetime of the plugin; any thread. Getters throw
+// Failure.
 #pragma once
 
 #include <conductor/draft/rpc_batch.h>
@@ -13,14 +13,14 @@
 namespace conductor {
 inline namespace sdk_0_1 {
 
-/// One JSON value. A getter throws REMOTE_ERROR when the place is missing or holds something else. `at` is an
-/// RFC 6901 pointer; empty is the whole value.
+/// One JSON value. `at` is an RFC 6901 pointer, and an empty one means the whole value. A getter throws
+/// REMOTE_ERROR if the value is missing or has another type.
 class Json {
 public:
     Json(const conductor_host* host, std::string raw) : host_{host}, raw_{std::move(raw)} {}
 
     [[nodiscard]] const std::string& raw() const noexcept { return raw_; }
-    /// CONDUCTOR_JSON_…; MISSING where there is no such place.
+    /// One of CONDUCTOR_JSON_…; MISSING if there is no such value.
     [[nodiscard]] std::uint32_t kind(std::string_view at = {}) const { return get(at).kind; }
     /// Elements, members, or bytes of the string.
     [[nodiscard]] std::uint64_t length(std::string_view at = {}) const {
@@ -54,7 +54,7 @@ public:
         if (get(at, into(s)).kind != CONDUCTOR_JSON_STRING) wrong(at);
         return s;
     }
-    /// The value there, by itself: cheaper than long pointers into a long text.
+    /// A copy of the value at `pointer`. Repeated lookups in the copy are cheaper than in a long text.
     [[nodiscard]] Json at(std::string_view pointer) const {
         const auto v = get(pointer);
         if (v.kind == CONDUCTOR_JSON_MISSING) wrong(pointer);
@@ -75,18 +75,18 @@ private:
     }
     [[noreturn]] void wrong(std::string_view at) const {
         if (at.empty())
-            throw Failure(CONDUCTOR_REMOTE_ERROR, "the answer " + (raw_.size() > 32 ? "" : raw_ + " ") +
-                                                      "is of another kind than expected");
+            throw Failure(CONDUCTOR_REMOTE_ERROR,
+                          "the answer " + (raw_.size() > 32 ? "" : raw_ + " ") + "has an unexpected type");
         throw Failure(CONDUCTOR_REMOTE_ERROR,
-                      "\"" + std::string(at) + "\" of the answer is missing or of another kind");
+                      "\"" + std::string(at) + "\" of the answer is missing or has another type");
     }
 
     const conductor_host* host_;
     std::string raw_;
 };
 
-/// What a JSON-RPC call brought: the result, or the error object with `code`, `message` and, where the host
-/// made it, `http`.
+/// The result of a JSON-RPC call, or an error object with `code` and `message`. Errors of the host also have
+/// `http`.
 struct Answer : Json {
     Answer(Json json, conductor_status what) : Json{std::move(json)}, status{what} {}
     conductor_status status;
@@ -99,7 +99,7 @@ struct Answer : Json {
             return "failed with status " + std::to_string(status);
         }
     }
-    /// 0: there is none.
+    /// 0 if the field is absent.
     [[nodiscard]] std::int64_t code() const { return number_or_zero("/code"); }
     [[nodiscard]] std::int64_t http() const { return number_or_zero("/http"); }
 
@@ -117,7 +117,7 @@ struct Page {
     conductor_status status;
     std::int32_t http_status;
     std::string body;
-    std::string why;  ///< what went wrong; empty while ok()
+    std::string why;  ///< error text; empty if ok()
     [[nodiscard]] bool ok() const noexcept { return status >= 0; }
 };
 
@@ -140,7 +140,7 @@ public:
         take(key, config(&conductor_config::integer)->integer(host_, key, index, &v));
         return v;
     }
-    /// The same where the option's bounds keep it from being negative.
+    /// For options whose bounds exclude negative values.
     [[nodiscard]] std::uint64_t natural(const char* key, std::uint32_t index = 0) const {
         return static_cast<std::uint64_t>(integer(key, index));
     }
@@ -188,7 +188,7 @@ public:
         return need(CONDUCTOR_CLOCK, &conductor_clock::unix_ns)->unix_ns(host_);
     }
 
-    /// `endpoint` is the name that one of this instance's ENDPOINT options holds. Returns before the deadline.
+    /// `endpoint` must be the value of an ENDPOINT option of this instance. Returns before the deadline.
     [[nodiscard]] Answer call(const conductor_call& call, std::string_view endpoint, std::string_view method,
                               std::string_view params = "[]") const {
         std::string v;
@@ -196,8 +196,9 @@ public:
                                 ->json(host_, &call, text(endpoint), text(method), text(params), into(v));
         return {Json{host_, std::move(v)}, status};
     }
-    /// The same method once for each of `params`, in as few requests as host and node allow; whatever a batch
-    /// leaves unanswered is asked by itself. The answers in order, up to the first that is not ok().
+    /// Calls `method` once for each of `params`, in batches if host and node support them. Calls without a
+    /// response in the batch, also after a lost connection, are repeated singly, so the method must be safe to
+    /// repeat. Returns the responses in order, up to and including the first error.
     [[nodiscard]] std::vector<Answer> call_each(const conductor_call& call, std::string_view endpoint,
                                                 std::string_view method,
                                                 const std::vector<std::string>& params) const {
@@ -222,7 +223,7 @@ public:
         if (!page.ok()) page.why = Answer{json(std::exchange(page.body, {})), page.status}.why();
         return page;
     }
-    /// Any JSON text as something that can be read.
+    /// Wraps a JSON text for reading.
     [[nodiscard]] Json json(std::string_view raw) const { return {host_, std::string(raw)}; }
 
 private:
@@ -236,7 +237,7 @@ private:
         auto& taker = *static_cast<Taker*>(self);
         Answer answer{Json{taker.host, std::string(view(raw))}, status};
         const auto code = status < 0 ? answer.code() : 0;
-        // The batch was too long, or its answer: what a node says of the whole is nothing about the call.
+        // These codes mean that the batch or its response was too large. The single call may still succeed.
         if (code == -32600 || code == -32003) return;
         taker.into[taker.first + index] = std::move(answer);
     }
@@ -265,7 +266,7 @@ private:
         }
         return got;
     }
-    /// A table whose author knew that member; else the service is not offered.
+    /// Null if the host lacks the service or its table ends before `member`.
     template <class T, class Member>
     [[nodiscard]] const T* find(const char* id, Member T::* member) const {
         const auto* service = static_cast<const T*>(host_->service(host_, id));

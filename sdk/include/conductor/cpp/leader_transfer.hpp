@@ -1,4 +1,4 @@
-// A strategy: whom a leader hands over to, in which order. From memory, without I/O.
+// Base class for transfer strategies, which rank the targets of a leadership transfer without I/O.
 #pragma once
 
 #include <conductor/cpp/host.hpp>
@@ -6,7 +6,7 @@
 namespace conductor {
 inline namespace sdk_0_1 {
 
-/// The members as the host knows them; walked with the host's stride, which may be longer than ours.
+/// The members as the host knows them. Uses the host's stride, because a newer host may have larger entries.
 class Transfer {
 public:
     explicit Transfer(const conductor_transfer& table) noexcept : table_{table} {}
@@ -21,7 +21,7 @@ public:
         const auto offset = std::size_t{index} * table_.member_stride;
         return *reinterpret_cast<const conductor_member*>(first + offset);
     }
-    /// Best first. False: not a voter, the leader itself, or said before.
+    /// Appends a target; call it for the best one first. False for a non-voter, the leader, or a duplicate.
     bool emit(std::uint32_t index) const { return table_.emit(table_.list, index) == 1; }
 
 private:
@@ -31,7 +31,7 @@ private:
 namespace detail {
 template <class T>
 conductor_status rank(void* self, const conductor_call* call, const conductor_transfer* transfer) noexcept {
-    // Shorter than 0.1 ever was.
+    // Reject tables that are shorter than in ABI 0.1.
     if (!CONDUCTOR_HAS(conductor_transfer, transfer, emit) ||
         transfer->member_stride < sizeof(conductor_member))
         return CONDUCTOR_INTERNAL;
@@ -48,7 +48,7 @@ public:
     template <class T>
     static constexpr conductor_leader_transfer table{sizeof(conductor_leader_transfer), 0, &detail::rank<T>};
 
-    /// Emits nothing: consensus chooses. [worker]
+    /// If it emits no member, Raft chooses the target. [worker]
     virtual void rank(const conductor_call& call, const Transfer& transfer) = 0;
 };
 

@@ -1,4 +1,4 @@
-// A provider of network profiles: names, and for a name the text of a profile file.
+// Base class for providers of network profiles, which map a network name to the text of a profile file.
 #pragma once
 
 #include <conductor/cpp/host.hpp>
@@ -37,7 +37,7 @@ public:
         sizeof(conductor_network_profile), 0, &detail::ProfileGlue<T>::list, &detail::ProfileGlue<T>::resolve};
 
     virtual std::vector<std::string> list(const conductor_call& call) = 0;
-    /// Nothing: not mine, ask the next provider.
+    /// Return an empty optional for an unknown network. The host then asks the next provider.
     virtual std::optional<std::string> resolve(const conductor_call& call, std::string_view name) = 0;
 };
 

@@ -1,5 +1,4 @@
-// What a plugin declares: its options and metrics, as constant tables. C++17, header only, standard library
-// only.
+// Helpers to declare a plugin's options and metrics as constant tables. C++17, header only.
 #pragma once
 
 #include <conductor/plugin.h>
@@ -56,18 +55,18 @@ constexpr conductor_option option_endpoint(const char* key, const char* fallback
     return {key, help, fallback, nullptr, 1, 0, CONDUCTOR_ENDPOINT, 0};
 }
 
-// What many plugins ask for, under the names that an operator knows from the others.
+// Common options, so that they have the same names in all plugins.
 
-/// `node`: the endpoint of that name unless the file says otherwise.
+/// The option `node`, which defaults to the endpoint `node`.
 inline constexpr conductor_option consensus_node = option_endpoint("node", "node", "the consensus node");
-/// `execution`, likewise.
+/// The option `execution`, which defaults to the endpoint `execution`.
 inline constexpr conductor_option execution_layer =
     option_endpoint("execution", "execution", "the execution layer");
-/// A count below which the plugin says unhealthy. Read it with Host::natural().
+/// A count below which the check is unhealthy. Read it with Host::natural().
 constexpr conductor_option option_minimum(const char* key, const char* fallback) {
     return live(option_integer(key, fallback, 0, INT64_MAX, "unhealthy below this"));
 }
-/// A table that begins with another one: `together(base::options, std::array{option_bool(…)})`.
+/// Concatenates two tables: `together(base::options, std::array{option_bool(…)})`.
 template <std::size_t A, std::size_t B>
 constexpr std::array<conductor_option, A + B> together(const std::array<conductor_option, A>& first,
                                                        const std::array<conductor_option, B>& then) {

@@ -1,7 +1,6 @@
-// What every plugin written in C++17 shares: text across the border, errors as exceptions on this side and as a
-// status on the other, declared options and metrics, and the export of symbol and note. Header only, standard
-// library only. All names live in an inline namespace per SDK version: two libraries built with different SDKs
-// never share a symbol. No exception leaves a trampoline.
+// The common part of the C++17 layer: text conversion, exceptions as status codes, and the export of symbol and
+// note. Header only. Each SDK version has its own inline namespace, so libraries built with different versions
+// share no symbol. No exception reaches the host.
 #pragma once
 
 #include <conductor/services.h>
@@ -28,12 +27,12 @@ inline std::string_view view(conductor_text t) noexcept {
     return {t.data, t.size};
 }
 
-/// Whether all that was ever written there is whole. A sink without a function wants nothing: that is whole.
+/// False if this or an earlier write was truncated. A sink without a function discards the text and gives true.
 inline bool write(const conductor_sink& to, std::string_view s) noexcept {
     return to.append == nullptr || to.append(to.self, text(s)) == 1;
 }
 
-/// A sink that fills `s`; out of memory counts as cut.
+/// A sink that appends to `s`. It reports truncation if memory runs out.
 inline conductor_sink into(std::string& s) noexcept {
     return {&s, [](void* self, conductor_text t) noexcept -> std::int32_t {
                 try {
@@ -45,7 +44,7 @@ inline conductor_sink into(std::string& s) noexcept {
             }};
 }
 
-/// Thrown by a plugin to end a call with a status; the words go to the host's error sink.
+/// Throw this to end a call with a status. The host receives the message as the error text.
 struct Failure : std::runtime_error {
     Failure(conductor_status code, const std::string& why) : std::runtime_error(why), status(code) {}
     conductor_status status;
@@ -57,8 +56,8 @@ struct About {
     std::uint64_t interval_ns = 0, timeout_ns = 0;
 };
 
-/// Base of the bases. A plugin class has `static constexpr About about` and a constructor that takes a Host;
-/// what it does not declare itself, it has none of.
+/// Common base of all kinds. A plugin class needs `static constexpr About about` and a constructor that takes a
+/// Host. Options, metrics and reasons are empty unless it declares them.
 class Plugin {
 public:
     static constexpr std::array<conductor_option, 0> options{};
@@ -73,14 +72,14 @@ public:
 
     /// Threads begin here, not in the constructor. [worker]
     virtual void start(const conductor_call&) {}
-    /// Threads end here. May come without start(), and twice. [worker]
+    /// Join threads here. May be called without start(), and twice. [worker]
     virtual void stop(const conductor_call&) {}
 };
 
 namespace detail {
 
-/// Runs `f`, which returns a status, and turns what it throws into one. A call whose table is shorter than that
-/// of 0.1 is none: everything of it may be read by whoever gets it.
+/// Runs `f` and converts an exception to a status. Rejects a `call` that is shorter than in ABI 0.1, so that
+/// plugins can read all of its members.
 template <class F>
 conductor_status guarded(const conductor_call* call, F&& f) noexcept {
     if (call == nullptr || !CONDUCTOR_HAS(conductor_call, call, error)) return CONDUCTOR_INTERNAL;
@@ -190,7 +189,7 @@ struct Library {
 #define CONDUCTOR_TEXT_OF_(x) #x
 #define CONDUCTOR_TEXT_OF(x) CONDUCTOR_TEXT_OF_(x)
 
-/// One ELF note: who and what this is, for those who must know before they map the library.
+/// One ELF note. It identifies the plugin before the library is loaded.
 struct Note {
     std::uint32_t name_size = 11, text_size = 244, type = 1;
     char name[12] = "conductord";

@@ -1,4 +1,4 @@
-// A sequencer driver: starts, stops and feeds one sequencer. The contract of each call stands at the C table.
+// Base class for sequencer drivers. `conductor_sequencer_driver` in plugin.h has the contract of each call.
 #pragma once
 
 #include <conductor/cpp/host.hpp>
@@ -75,7 +75,7 @@ struct DriverGlue {
 };
 }  // namespace detail
 
-/// Every member: on a worker, one call at a time; failures are thrown as Failure.
+/// All functions run on the worker thread, one at a time, and report errors by throwing Failure.
 class SequencerDriver : public Plugin {
 public:
     static constexpr const char* kind = CONDUCTOR_SEQUENCER_DRIVER;
@@ -89,7 +89,7 @@ public:
         &detail::DriverGlue<T>::post_payload,    &detail::DriverGlue<T>::payload_at};
 
     virtual Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) = 0;
-    /// `head` stays zero where the node does not tell.
+    /// Leave `head` zero if the node does not report it.
     virtual Outcome stop_sequencer(const conductor_call& call, Hash& head) = 0;
     virtual bool active(const conductor_call& call) = 0;
     virtual bool conductor_enabled(const conductor_call&) {

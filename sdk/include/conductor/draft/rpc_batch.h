@@ -1,6 +1,5 @@
-/* DRAFT, no part of the frozen border yet: several JSON-RPC calls to one endpoint in one request. A host may
- * leave it out, and a later one may offer it under another id: whoever does not find it asks one by one, as
- * Host::call_each of the C++ layer does. */
+/* DRAFT, not part of the frozen ABI: JSON-RPC batches. A host may lack this service or change its id. The
+ * plugin must then send single requests, as Host::call_each of the C++ layer does. */
 #ifndef CONDUCTOR_DRAFT_RPC_BATCH_H
 #define CONDUCTOR_DRAFT_RPC_BATCH_H
 #include "../services.h"
@@ -9,7 +8,7 @@ extern "C" {
 #endif
 
 #define CONDUCTOR_RPC_BATCH "conductor.draft.rpc-batch/0"
-/* Calls in one request at most; nodes have limits of their own, the smallest known default is this one. */
+/* Maximum number of calls in a batch: the smallest default limit of the known nodes. */
 enum { CONDUCTOR_RPC_BATCH_MOST = 100 };
 
 typedef struct conductor_ask {
@@ -25,9 +24,9 @@ typedef struct conductor_answers {
 
 typedef struct conductor_rpc_batch {
     uint32_t size, reserved;
-    /* OK: the node has answered with a batch, which need not hold every answer. Else as conductor_rpc.json, and
-     * `error` takes what that one would have put in its result; REMOTE_ERROR: the node answers no batch, or not
-     * this one. More calls than CONDUCTOR_RPC_BATCH_MOST, or none: REFUSED, and nothing is sent. */
+    /* OK means that the node returned a batch, which may be incomplete. Errors are those of conductor_rpc.json
+     * and are written to `error`; REMOTE_ERROR means that the node rejected the batch. If `count` is 0 or above
+     * CONDUCTOR_RPC_BATCH_MOST, nothing is sent and the result is REFUSED. */
     conductor_status (*json)(const conductor_host*, const conductor_call*, conductor_text endpoint,
                              const conductor_ask*, uint32_t count, conductor_answers, conductor_sink error);
 } conductor_rpc_batch;

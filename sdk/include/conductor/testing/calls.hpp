@@ -1,4 +1,4 @@
-// Every work call of a kind's table, with arguments that are fit to be asked of a node that is not there.
+// Lists the functions of each plugin kind, with sample arguments, for the conformance rules.
 #pragma once
 
 #include <conductor/cpp/leader_transfer.hpp>
@@ -104,8 +104,7 @@ inline std::vector<WorkCall> profile_calls(const conductor_network_profile& t) {
 
 }  // namespace detail
 
-/// What is wrong with the table of that kind, before anybody calls through it; empty: nothing. A kind that this
-/// SDK does not know is not looked into.
+/// Why the table is not safe to call, or an empty string. Tables of unknown kinds are not inspected.
 inline std::string table_problem(std::string_view kind, const void* table) {
     if (table == nullptr) return "it has no table of its own kind";
     bool whole = true;
@@ -133,7 +132,7 @@ inline std::string table_problem(std::string_view kind, const void* table) {
     return full ? "" : "the table of its kind has empty members";
 }
 
-/// `table` is whole.
+/// `table` must have passed table_problem().
 inline std::vector<WorkCall> work_calls(std::string_view kind, const void* table) {
     if (kind == CONDUCTOR_HEALTH_CHECK) {
         const auto& t = *static_cast<const conductor_health_check*>(table);

@@ -1,5 +1,5 @@
-// What every plugin owes the host, as one test case: CONDUCTOR_CONFORMANCE("path/of/library.so", setup). The
-// rules are those of `conductorctl plugin validate`. Catch2, version 2 or 3, is included before.
+// The rules of `conductorctl plugin validate` as one test case: CONDUCTOR_CONFORMANCE("library.so", setup).
+// Include Catch2 (version 2 or 3) first.
 #pragma once
 
 #include <conductor/testing/rules.hpp>

@@ -1,5 +1,5 @@
-// A host for tests: options by hand, a clock that the test turns, nodes that answer what the test has put
-// there, and everything a plugin logs or counts. Not for the daemon; one plugin at a time, from any thread.
+// A host for tests, with settable options, a manual clock, scripted nodes, and captured logs and metrics. For
+// one plugin at a time; any thread.
 #pragma once
 
 #include <poll.h>
@@ -53,7 +53,7 @@ private:
     std::atomic<bool> cancelled_{false};
 };
 
-/// What stands behind one endpoint. Answers to a method, or to the GET of a path, come in turn; the last stays.
+/// A scripted server. It returns the responses for a method or GET path in order, and repeats the last one.
 class Node {
 public:
     Node& answers(const std::string& method, const std::string& result_json) {
@@ -65,9 +65,9 @@ public:
     Node& page(const std::string& path, int http_status, const std::string& body) {
         return put("GET " + path, {CONDUCTOR_OK, http_status, body});
     }
-    /// From now on nobody listens there.
+    /// Refuses all further connections.
     Node& refuses() { return everything(CONDUCTOR_UNREACHABLE); }
-    /// From now on it takes requests and does not answer.
+    /// Accepts further requests but never responds.
     Node& hangs() { return everything(CONDUCTOR_TIMED_OUT); }
 
     /// `method params`, or `GET path`, of every request.
@@ -119,7 +119,7 @@ private:
         }
         return wait_in_vain(call);
     }
-    // As the daemon's client: a little before the deadline, and at once when the call is cancelled.
+    // Like the daemon's client, returns shortly before the deadline, or immediately on cancellation.
     static Reply wait_in_vain(const conductor_call* call) {
         const Reply late{CONDUCTOR_TIMED_OUT, 0, error_object(0, "context deadline exceeded", 0)};
         if (call == nullptr) return late;
@@ -156,8 +156,8 @@ public:
     Host(const Host&) = delete;
     Host& operator=(const Host&) = delete;
 
-    /// One more value of an option, as the plugin will see it: durations in nanoseconds, sizes in bytes,
-    /// booleans as 0 and 1. Before the plugin is created.
+    /// Adds a value to an option: durations in nanoseconds, sizes in bytes, booleans as 0 or 1. Call before the
+    /// plugin is created.
     Host& option(const std::string& key, Value value) {
         options_[key].push_back(std::move(value));
         return *this;
@@ -168,14 +168,14 @@ public:
     }
     [[nodiscard]] bool has_option(const std::string& key) const { return options_.count(key) != 0; }
 
-    /// What stands behind the endpoint of that name; made when it is first named.
+    /// The server of that endpoint, created on first use.
     Node& node(const std::string& endpoint = "node") {
         const std::scoped_lock lock{mutex_};
         const auto [at, made] = nodes_.try_emplace(endpoint);
         if (made && every_node_hangs_) at->second.hangs();
         return at->second;
     }
-    /// From now on whatever is asked takes requests and does not answer, until told otherwise by itself.
+    /// Makes all current and future nodes hang, each until the test gives it a response.
     Host& every_node_hangs() {
         const std::scoped_lock lock{mutex_};
         every_node_hangs_ = true;

@@ -1,5 +1,5 @@
-// A plugin library as the daemon takes it: its notes, its entry, one instance at work. Throws
-// std::runtime_error with what is wrong. A library stays mapped.
+// Loads a plugin library in a test, reads its notes, and runs instances. Errors are thrown as
+// std::runtime_error. Libraries are never unloaded.
 #pragma once
 
 #include <dlfcn.h>
@@ -68,11 +68,11 @@ public:
         entry_ = static_cast<const conductor_entry*>(::dlsym(handle, "conductor_plugin_v1"));
         if (entry_ == nullptr) throw std::runtime_error("no symbol conductor_plugin_v1");
         if (entry_->magic != CONDUCTOR_ABI_MAGIC || !CONDUCTOR_HAS(conductor_entry, entry_, create))
-            throw std::runtime_error("its entry table is none of ours");
+            throw std::runtime_error("its entry table is invalid");
     }
     [[nodiscard]] const std::string& path() const noexcept { return path_; }
     [[nodiscard]] const conductor_entry& entry() const noexcept { return *entry_; }
-    /// Of every id, in the library's order.
+    /// All descriptors, in the library's order.
     [[nodiscard]] std::vector<const conductor_descriptor*> plugins() const {
         std::vector<const conductor_descriptor*> all;
         for (std::uint32_t i = 0; i < 64; ++i) {
@@ -88,7 +88,7 @@ private:
     const conductor_entry* entry_ = nullptr;
 };
 
-/// A declared fallback as the host would hand it over.
+/// The default of an option, converted as the daemon would.
 inline Host::Value fallback_of(const conductor_option& option) {
     const std::string said = option.fallback;
     const auto measured = [&said](const std::map<std::string, double>& units) {
@@ -121,7 +121,7 @@ inline Host::Value fallback_of(const conductor_option& option) {
     }
 }
 
-/// Gives `host` the fallback of every option that it does not hold.
+/// Sets each option that `host` lacks to its default.
 inline void fill_in(Host& host, const conductor_descriptor& plugin) {
     for (std::uint32_t i = 0; i < plugin.option_count; ++i) {
         const auto* bytes = reinterpret_cast<const unsigned char*>(plugin.options);
@@ -171,7 +171,7 @@ public:
     }
     [[nodiscard]] void* self() const noexcept { return plugin_->self; }
 
-    /// Of a health check. A status below zero is thrown: in the daemon the verdict would be unknown.
+    /// Runs a health check. Throws on an error status, which the daemon would treat as the verdict "unknown".
     Finding judge(std::chrono::nanoseconds limit = std::chrono::seconds{5}) const {
         const Call call{limit};
         Finding found;

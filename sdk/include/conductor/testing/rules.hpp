@@ -1,6 +1,5 @@
-// What every plugin owes the host, rule by rule: the one source of `conductorctl plugin validate` and of the
-// suite in conformance.hpp. Needs no test framework. Runs code of the library on the calling thread: one that
-// hangs or crashes takes its caller with it.
+// The conformance rules, shared by `conductorctl plugin validate` and conformance.hpp. They need no test
+// framework. The plugin runs on the calling thread, so a hang or crash affects the caller.
 #pragma once
 
 #include <conductor/testing/calls.hpp>
@@ -16,11 +15,11 @@ namespace conductor {
 inline namespace sdk_0_1 {
 namespace testing {
 
-/// Gives the options that have no fallback, or others than that; what is required and still missing gets a
-/// value that its type and bounds allow.
+/// Sets options for the test. A required option that is still missing gets a value that fits its type and
+/// bounds.
 using Setup = std::function<void(const std::string& id, Host& host)>;
 
-/// The plugin that is looked at, and the process as it was before anything of it was called.
+/// The plugin under test, and the state of the process before its first call.
 struct Subject {
     Subject(const Library& from, const conductor_descriptor& one, Setup with)
         : library{from}, plugin{one}, setup{std::move(with)}, before{Traces::now()} {}
@@ -31,14 +30,14 @@ struct Subject {
 };
 
 struct Seen {
-    std::string problem;  ///< empty: the rule is kept
-    std::string note;     ///< what else is worth saying
+    std::string problem;  ///< empty if the rule passed
+    std::string note;     ///< additional information
 };
 
 struct Rule {
     std::string name;
-    bool needs_life;  ///< says nothing of a plugin that cannot be made and called
-    bool gives_life;  ///< such is one that breaks this
+    bool needs_life;  ///< skipped if the plugin cannot be created and called
+    bool gives_life;  ///< a failure means that it cannot be created and called
     std::function<Seen(const Subject&)> check;
 };
 
@@ -85,7 +84,7 @@ inline void ready(Host& host, const Subject& subject) {
     }
 }
 
-/// One instance, made and not started. Destroyed with this, whatever came before.
+/// One instance that is created but not started. The destructor destroys it.
 class Life {
 public:
     Life(const Subject& subject, const char* id, const conductor_host& host) {
@@ -105,7 +104,7 @@ public:
         if (status >= 0) return "create gave no instance";
         return "create: " + (error.empty() ? "status " + std::to_string(status) : error);
     }
-    /// Empty, or why it could not.
+    /// Returns the error, or an empty string.
     [[nodiscard]] std::string start() const {
         Call call;
         const auto started = plugin->start(plugin->self, &call);
@@ -134,7 +133,7 @@ inline Seen notes(const Subject& subject) {
                            {"version", subject.plugin.version}};
     for (const auto& note : notes_of(subject.library.path()))
         if (note == wanted) return {};
-    return {"no note is like the descriptor", {}};
+    return {"no note matches the descriptor", {}};
 }
 
 inline Seen describes(const Subject& subject) {
@@ -152,8 +151,8 @@ inline Seen refuses_ids(const Subject& subject) {
         Host host;
         ready(host, subject);
         if (Life{subject, id, host}.plugin == nullptr) continue;
-        return {id == nullptr ? "create() makes something of no id"
-                              : "create() makes something of the id \"" + std::string{id} + "\"",
+        return {id == nullptr ? "create() accepts a null id"
+                              : "create() accepts the id \"" + std::string{id} + "\"",
                 {}};
     }
     return {};
@@ -163,7 +162,7 @@ inline Seen survives(const Subject& subject, Host& host) {
     const Life life{subject, subject.plugin.id, host};
     if (life.plugin != nullptr) return {};
     if (life.status >= 0) return {life.why(), {}};
-    if (life.error.empty()) return {"refused without a word", {}};
+    if (life.error.empty()) return {"refused without an error text", {}};
     return {{}, "refused: " + life.error};
 }
 
@@ -172,7 +171,7 @@ inline Seen survives_without(const Subject& subject) {
     return survives(subject, host);
 }
 
-// Nothing that a configuration could say: extremes, another type, heaps of values, text that is none.
+// Values that the daemon would never pass: extremes, wrong types, long lists and invalid UTF-8.
 inline Seen survives_absurd(const Subject& subject) {
     const std::vector<Host::Value> absurd{INT64_MIN,     INT64_MAX,
                                           -1e308,        std::numeric_limits<double>::quiet_NaN(),
@@ -226,13 +225,13 @@ inline Seen extensions(const Subject& subject) {
     const auto ask = [&life](const char* id) { return life.plugin->extension(life.plugin->self, id); };
     const auto* own = ask(subject.plugin.kind);
     if (auto wrong = table_problem(subject.plugin.kind, own); !wrong.empty()) return {wrong, {}};
-    if (own != ask(subject.plugin.kind)) return {"its table is another one the second time", {}};
-    if (ask(nullptr) != nullptr) return {"it has a table of no id", {}};
-    if (ask("org.example.no-such-kind/1") != nullptr) return {"it has a table of a kind that there is not", {}};
+    if (own != ask(subject.plugin.kind)) return {"its table changes between calls", {}};
+    if (ask(nullptr) != nullptr) return {"it has a table for a null id", {}};
+    if (ask("org.example.no-such-kind/1") != nullptr) return {"it has a table for an unknown kind", {}};
     return {};
 }
 
-// Whoever builds on whatever head a node has must say so: the host would not hand it a start without one.
+// A driver that can start without a head must declare it, or the host will never request such a start.
 inline Seen refuses_headless(const Subject& subject) {
     if (std::string_view{subject.plugin.kind} != CONDUCTOR_SEQUENCER_DRIVER) return {};
     Host host;
@@ -248,13 +247,13 @@ inline Seen refuses_headless(const Subject& subject) {
     life.stop();
     if (status == CONDUCTOR_BAD_CONFIG) return {};
     return {"a start without a head is status " + std::to_string(status) +
-                ", and BAD_CONFIG of whoever has not CONDUCTOR_NEEDS_NO_HEAD",
+                ", but must be BAD_CONFIG without CONDUCTOR_NEEDS_NO_HEAD",
             {}};
 }
 
 inline constexpr std::chrono::milliseconds late_by{50};
 
-/// How late the call came back behind its deadline, or behind a cancellation long before that.
+/// How long after its deadline, or after an early cancellation, the call returned.
 inline std::chrono::milliseconds lateness(const Life& life, const WorkCall& work, bool cancelled) {
     using Clock = std::chrono::steady_clock;
     using namespace std::chrono_literals;
@@ -280,7 +279,7 @@ inline Seen obeys(const Subject& subject) {
     Seen seen;
     for (const auto& work : life.calls(subject)) {
         for (const bool cancelled : {false, true}) {
-            // The promise is the plugin's: one good time of five proves it, on a machine that does much else.
+            // The best of five attempts counts, because a busy machine can delay any of them.
             auto best = lateness(life, work, cancelled);
             for (int i = 1; i < 5 && best > late_by; ++i)
                 best = std::min(best, lateness(life, work, cancelled));
@@ -294,7 +293,7 @@ inline Seen obeys(const Subject& subject) {
     return seen;
 }
 
-// From creation to destruction, with every call once; nobody listens where it asks.
+// Creates an instance, makes each call once with all nodes unreachable, and destroys it.
 inline std::string whole_life(const Subject& subject) {
     Host host;
     ready(host, subject);
@@ -323,7 +322,7 @@ inline Seen thousand_lives(const Subject& subject) {
             return {"life " + std::to_string(lived + 1) + ": " + why, {}};
     }
     const auto held = heap_in_use();
-    if (lived < wanted) seen.note = std::to_string(lived) + " lives in the time for them";
+    if (lived < wanted) seen.note = std::to_string(lived) + " instances within the time limit";
     seen.problem = subject.before.left_by(Traces::now());
     for (int i = 0; i < 30 && !seen.problem.empty(); ++i) {  // a joined thread leaves /proc a moment later
         std::this_thread::sleep_for(std::chrono::milliseconds{10});
@@ -332,28 +331,28 @@ inline Seen thousand_lives(const Subject& subject) {
     const auto counted = static_cast<std::size_t>(std::max(lived - first, 1));
     if (heap != 0 && held > heap + counted * growth_per_life)
         seen.problem += (seen.problem.empty() ? "" : "; ") + std::string{"the heap grows by "} +
-                        std::to_string((held - heap) / counted) + " bytes a life";
+                        std::to_string((held - heap) / counted) + " bytes per instance";
     return seen;
 }
 
 }  // namespace detail
 
 inline std::vector<Rule> rules() {
-    return {{"a note says what the descriptor says", false, false, &detail::notes},
+    return {{"the note matches the descriptor", false, false, &detail::notes},
             {"describe is constant and ends", false, false, &detail::describes},
             {"an unknown or missing id is refused", false, false, &detail::refuses_ids},
             {"no option at all does no harm", false, false, &detail::survives_without},
             {"absurd options do no harm", false, false, &detail::survives_absurd},
             {can_be_made, false, true, &detail::lives},
             {"destroyed without start, stopped twice", true, false, &detail::odd_lives},
-            {"its own table is whole, an unknown extension is none", true, true, &detail::extensions},
+            {"its own table is complete, unknown extensions are null", true, true, &detail::extensions},
             {"a driver says whether it needs a head", true, false, &detail::refuses_headless},
             {"deadline and cancellation are obeyed", true, false, &detail::obeys},
-            {"a thousand lives leave nothing", true, false, &detail::thousand_lives}};
+            {"a thousand instances leak nothing", true, false, &detail::thousand_lives}};
 }
 
-/// Each rule once, in their order, also after one that is broken; those that need a life only where there is
-/// one. `begins(name)` comes before each, `ended(name, seen)` behind it.
+/// Checks all rules in order, also after a failure. Rules that need an instance are skipped if none can be
+/// created. Calls `begins(name)` before each rule and `ended(name, seen)` after it.
 template <class Begins, class Ended>
 void conform(const Subject& subject, Begins begins, Ended ended) {
     bool alive = true;

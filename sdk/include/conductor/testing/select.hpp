@@ -23,7 +23,7 @@ class JsonScanner {
 public:
     explicit JsonScanner(std::string_view text) : text_{text} {}
 
-    /// Whether all of it is one JSON value; what lies at `path` is in `out`, a string's content in `content`.
+    /// False unless the text is one JSON value. Stores the value at `path` in `out`, and a string in `content`.
     bool whole(std::vector<std::string> path, conductor_json& out, std::string& content) {
         path_ = std::move(path);
         out_ = &out;
@@ -207,7 +207,7 @@ private:
     std::string* content_ = nullptr;
 };
 
-/// The steps of an RFC 6901 pointer; nothing: it is none.
+/// The steps of an RFC 6901 pointer; empty optional if it is malformed.
 inline std::optional<std::vector<std::string>> steps_of(std::string_view pointer) {
     std::vector<std::string> steps;
     if (!pointer.empty() && pointer[0] != '/') return std::nullopt;

@@ -1,5 +1,5 @@
-// What a plugin may leave behind in a process, or change in it for everybody: threads, descriptors, signal
-// handlers, mask, directory, locale, environment, memory. Reads /proc/self.
+// A snapshot of the process state that a plugin must not change: threads, descriptors, signal handlers, umask,
+// working directory, locale, environment and memory. Reads /proc/self.
 #pragma once
 
 #include <malloc.h>
@@ -23,9 +23,9 @@ namespace testing {
 struct Traces {
     std::size_t threads = 0;
     std::set<std::string> descriptors;  ///< `5 (/dev/null)`
-    bool exhausted = false;             ///< no descriptor was left to look with
+    bool exhausted = false;             ///< no descriptor was free to read /proc
     std::vector<std::uintptr_t> handlers;
-    std::vector<std::pair<std::string, std::string>> settings;  ///< name and state of what all share
+    std::vector<std::pair<std::string, std::string>> settings;  ///< process-wide settings by name
 
     [[nodiscard]] static Traces now() {
         namespace fs = std::filesystem;
@@ -52,11 +52,12 @@ struct Traces {
         return out;
     }
 
-    /// What `later` has besides, or has changed, for a person; empty: nothing.
+    /// Describes the differences in `later`; empty if there are none.
     [[nodiscard]] std::string left_by(const Traces& later) const {
         std::string out;
         const auto add = [&out](const std::string& what) { out += (out.empty() ? "" : "; ") + what; };
-        if (later.threads > threads) add(std::to_string(later.threads - threads) + " threads run on");
+        if (later.threads > threads)
+            add(std::to_string(later.threads - threads) + " threads are still running");
         for (const auto& descriptor : later.descriptors)
             if (descriptors.count(descriptor) == 0) add("descriptor " + descriptor + " is open");
         if (later.exhausted) add("every descriptor of the process is open");

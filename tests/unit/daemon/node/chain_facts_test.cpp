@@ -1,4 +1,4 @@
-// Whether a node is of the chain that it should be of.
+// Comparison of a node's chain with the configured network.
 #include "core/daemon/node/chain_facts.hpp"
 
 #include <catch2/catch.hpp>
@@ -10,7 +10,7 @@ using namespace conductor::daemon;
 
 namespace {
 
-/// As op-node answers on Base's main network, cut to what is compared.
+/// The rollup config of Base mainnet, reduced to the compared fields.
 constexpr const char* base_config = R"({"genesis":{
   "l1":{"hash":"0x5c13d307623a926cd31415036c8b7fa14572f9dac64528e857a470511fc30771","number":17481768},
   "l2":{"hash":"0xF712AA9241CC24369B143CF6DCE85F0902A9731E70D66818A3A5845B296C73DD","number":0},
@@ -54,14 +54,14 @@ TEST_CASE("each fact that a node contradicts is named with both values", "[daemo
     CHECK(named(mismatches(base_mainnet(), facts_in_chain_id("\"0x385\""))) == "chain_id: 8453 / 901\n");
 }
 
-TEST_CASE("forks that a node knows and a profile does not are none of its business", "[daemon][profile]") {
+TEST_CASE("forks that only the node knows are ignored", "[daemon][profile]") {
     CHECK(mismatches({{"forks.canyon", "1"}}, {{"forks.canyon", "1"}, {"forks.karst", "9"}}).empty());
     CHECK(named(mismatches({{"forks.pectra_blob_schedule", "5"}},
                            facts_in_rollup_config(R"({"pectra_blob_schedule_time":6})"))) ==
           "forks.pectra_blob_schedule: 5 / 6\n");
 }
 
-TEST_CASE("what is no answer to the question says nothing of the chain", "[daemon][profile]") {
+TEST_CASE("an invalid response yields no facts", "[daemon][profile]") {
     for (const auto* text :
          {"", "null", "[]", "17", "\"0x\"", "\"0xzz\"", "\"8453\"", "{", "\"0x10000000000000000\""}) {
         CHECK(facts_in_chain_id(text).empty());

@@ -23,8 +23,8 @@ plugin::MetricSeries series(const std::string& instance, const std::string& name
 
 }  // namespace
 
-TEST_CASE("what the bundled checks measure of the node is shown while it is young, and served as it came",
-          "[daemon][gauges][7.3]") {
+TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics are forwarded",
+          "[daemon][gauges]") {
     const auto served = std::make_shared<Served>();
     NodeGauges gauges{served};
     gauges.know("sync", "io.conductord.op-node-sync");

@@ -1,4 +1,4 @@
-// The node's lane, through the real op-node driver, against recorded answers.
+// NodePort with the real op-node driver and recorded responses.
 #include "core/daemon/node/node_port.hpp"
 
 #include "core/payload/transcode.hpp"
@@ -88,7 +88,7 @@ public:
 private:
     World world_;
     std::atomic<bool> hangs_{false};
-    std::string hanging_;  // set while no call is at work
+    std::string hanging_;  // set only while no call is running
     std::function<Result<plugin::HttpReply, plugin::HttpError>(const plugin::HttpCall&)> answer_;
     WorldLoop loop_{world_};
     std::uint64_t calls_{0};
@@ -124,7 +124,7 @@ struct Recorded {
 
 }  // namespace
 
-TEST_CASE("each task is put to the driver and answered in its own kind", "[daemon][node]") {
+TEST_CASE("each task calls the driver and returns its own result type", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_sequencerActive", "true");
     rig.nodes.says("eth_getBlockByNumber", recorded("okx", "latest"));
@@ -140,13 +140,13 @@ TEST_CASE("each task is put to the driver and answered in its own kind", "[daemo
     CHECK(rig.ask(control::StopSequencer{}).as<control::Done>().head.has_value());
 }
 
-TEST_CASE("what was so before the call is told as such", "[daemon][node][5.4.3]") {
+TEST_CASE("starting a running sequencer reports already", "[daemon][node]") {
     Rig rig;
     rig.nodes.says("admin_startSequencer", recorded("base", "start when running"));
     CHECK(rig.ask(control::StartSequencer{filled(1)}).as<control::Done>().already);
 }
 
-TEST_CASE("a failure keeps its kind and the node's own words", "[daemon][node]") {
+TEST_CASE("a failure keeps its kind and the node's error text", "[daemon][node]") {
     Rig rig;
     CHECK(rig.ask(control::AskActive{}).as<control::Failed>().kind == FailureKind::unreachable);
     rig.nodes.says("admin_startSequencer", recorded("okx", "start on a follower"));
@@ -157,7 +157,7 @@ TEST_CASE("a failure keeps its kind and the node's own words", "[daemon][node]")
     CHECK(rig.ask(control::StopSequencer{}).as<control::Failed>().kind == FailureKind::bad_config);
 }
 
-TEST_CASE("the end of a call is a failure of its own for each fate", "[daemon][node]") {
+TEST_CASE("each call outcome maps to a failure kind", "[daemon][node]") {
     using plugin::CallOutcome;
     CHECK(failure_of({CallOutcome::late, CONDUCTOR_TIMED_OUT, "late"}).text == "context deadline exceeded");
     CHECK(failure_of({CallOutcome::late, CONDUCTOR_TIMED_OUT, "late"}).kind == FailureKind::timed_out);
@@ -168,7 +168,7 @@ TEST_CASE("the end of a call is a failure of its own for each fate", "[daemon][n
     CHECK(failure_of({CallOutcome::finished, CONDUCTOR_UNSUPPORTED, "no"}).kind == FailureKind::unsupported);
 }
 
-TEST_CASE("a stop waits until the start that was given up has ended, and is then made", "[daemon][node][P-6]") {
+TEST_CASE("a stop waits for an abandoned start to return", "[daemon][node]") {
     Rig rig;
     rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
     rig.hang_on("admin_startSequencer");
@@ -178,10 +178,10 @@ TEST_CASE("a stop waits until the start that was given up has ended, and is then
     const auto stop = rig.make(control::StopSequencer{});
     REQUIRE(rig.until([&] { return stop.arrived(); }));
     (void)stop.as<control::Done>();
-    CHECK(start.count() == 0);  // nobody waited for it
+    CHECK(start.count() == 0);  // abandoned calls get no callback
 }
 
-TEST_CASE("a call that is given up while it waits is never made", "[daemon][node]") {
+TEST_CASE("a call that is abandoned in the queue is never made", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_sequencerActive", "false");
     rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
@@ -197,8 +197,7 @@ TEST_CASE("a call that is given up while it waits is never made", "[daemon][node
     for (const auto& asked : rig.nodes.asked()) CHECK(asked.find("admin_stopSequencer") == std::string::npos);
 }
 
-TEST_CASE("a payload that a hanging disk keeps holds up no other call once it is given up",
-          "[daemon][node][P-52]") {
+TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") {
     Rig rig;
     rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
     rig.ring_hangs = true;
@@ -209,7 +208,7 @@ TEST_CASE("a payload that a hanging disk keeps holds up no other call once it is
     REQUIRE(rig.until([&] { return stop.arrived(); }));
     (void)stop.as<control::Done>();
 
-    // What the disk gives in the end is nobody's any more, least of all the next call's.
+    // The late result of the first read must not complete the second call.
     const auto other = rig.make(control::PostPayload{BlockNumber{8}});
     REQUIRE(rig.ring_waits.size() == 2);
     rig.ring_waits[0](ErrorText{"late"});
@@ -221,7 +220,7 @@ TEST_CASE("a payload that a hanging disk keeps holds up no other call once it is
     CHECK(post.count() == 0);
 }
 
-TEST_CASE("giving up what has ended harms nobody", "[daemon][node]") {
+TEST_CASE("abandoning a completed call has no effect", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_sequencerActive", "false");
     (void)rig.ask(control::AskActive{});
@@ -243,8 +242,7 @@ TEST_CASE("a payload to post comes from the ring, and none is posted that the ri
     CHECK(rig.nodes.asked().back() == "node admin_postUnsafePayload [" + rig.ring + "]");
 }
 
-TEST_CASE("a fetched payload lies on the shelf once its hash is computed and right",
-          "[daemon][node][5.5.4][S-65]") {
+TEST_CASE("a fetched payload is stored after its hash is verified", "[daemon][node][S-65]") {
     Rig rig;
     Recorded block;
     block.answered_by(rig.nodes);
@@ -261,7 +259,7 @@ TEST_CASE("a fetched payload lies on the shelf once its hash is computed and rig
 }
 
 TEST_CASE("a block from before Isthmus is fetched as the payload that its node had committed",
-          "[daemon][node][5.5.4][S-65]") {
+          "[daemon][node][S-65]") {
     const auto ssz = conductor::test::read_file(conductor::checkout::test_data() +
                                                 "/commit/base-ecotone-ssz-000115-bcf8bf.ssz");
     const auto committed = payload::envelope_from_ssz(Bytes::adopt({ssz.begin(), ssz.end()}));
@@ -283,13 +281,13 @@ TEST_CASE("a block from before Isthmus is fetched as the payload that its node h
 }
 
 TEST_CASE("a payload of another block, or one that does not hash to its block, is not taken",
-          "[daemon][node][5.5.4][S-65]") {
+          "[daemon][node][S-65]") {
     Rig rig;
     Recorded block;
     block.answered_by(rig.nodes);
     auto other = block.head;
     other.hash = filled(9);
-    CHECK(rig.ask(control::FetchPayload{other}).as<control::Failed>().text.find("asked was") !=
+    CHECK(rig.ask(control::FetchPayload{other}).as<control::Failed>().text.find("expected") !=
           std::string::npos);
 
     Rig forged;
@@ -301,8 +299,8 @@ TEST_CASE("a payload of another block, or one that does not hash to its block, i
     CHECK_FALSE(forged.fetched_payload.take(changed.head).has_value());
 }
 
-TEST_CASE("the node's newest payload is given to an operator who names its hash, beside what the loop asks",
-          "[daemon][node][5.10.5]") {
+TEST_CASE("newest_payload returns the latest block if the hash matches, next to calls of the loop",
+          "[daemon][node]") {
     Rig rig;
     Recorded block;
     block.answered_by(rig.nodes);
@@ -313,7 +311,7 @@ TEST_CASE("the node's newest payload is given to an operator who names its hash,
     REQUIRE((*newest)->has_value());
     CHECK((**newest)->hash == block.head.hash);
     CHECK((**newest)->number == block.head.number);
-    CHECK_FALSE(rig.fetched_payload.take(block.head).has_value());  // that shelf is the loop's
+    CHECK_FALSE(rig.fetched_payload.take(block.head).has_value());  // only for the control loop
 
     const auto other = rig.newest(filled(9));
     REQUIRE(rig.until([&] { return other->has_value(); }));
@@ -326,7 +324,7 @@ TEST_CASE("the node's newest payload is given to an operator who names its hash,
     CHECK((*nothing)->has_error());
 }
 
-TEST_CASE("the probe and a question of the loop take turns", "[daemon][node][2.2]") {
+TEST_CASE("the probe and a call of the control loop are queued", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_conductorEnabled", "true");
     rig.nodes.result("admin_sequencerActive", "false");
@@ -337,7 +335,7 @@ TEST_CASE("the probe and a question of the loop take turns", "[daemon][node][2.2
     CHECK_FALSE(active.as<control::ActiveIs>().active);
 }
 
-TEST_CASE("a node that does not know the probe cannot tell", "[daemon][node][2.2.2]") {
+TEST_CASE("a node without admin_conductorEnabled gives unsupported", "[daemon][node]") {
     Rig rig;
     rig.nodes.error("admin_conductorEnabled", -32601, "the method admin_conductorEnabled does not exist");
     const auto probe = rig.probe();
@@ -345,7 +343,7 @@ TEST_CASE("a node that does not know the probe cannot tell", "[daemon][node][2.2
     CHECK(probe.as<control::Failed>().kind == FailureKind::unsupported);
 }
 
-TEST_CASE("what comes back after the port has gone finds nobody", "[daemon][node]") {
+TEST_CASE("a result is dropped after the port is destroyed", "[daemon][node]") {
     Rig rig;
     rig.hang_on("admin_startSequencer");
     const auto start = rig.make(control::StartSequencer{filled(1)}, 200ms);

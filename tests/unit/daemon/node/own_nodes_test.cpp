@@ -1,4 +1,4 @@
-// The own nodes behind TLS, as all parts of the daemon ask them that are no plugins.
+// The daemon's own requests to its nodes, without plugins, over TLS.
 #include <catch2/catch.hpp>
 #include <optional>
 
@@ -25,7 +25,7 @@ config::Endpoint endpoint(const std::string& name, const std::string& url, const
     return out;
 }
 
-/// Both nodes are one server, for which an authority of the file vouches.
+/// One server acts as both nodes. The endpoints trust its certificate.
 struct TlsNodes {
     Certificate certificate{"IP:127.0.0.1"};
     TlsServer server;
@@ -44,8 +44,7 @@ struct TlsNodes {
 
 }  // namespace
 
-TEST_CASE("the authority of a node's endpoint counts for the proxy too, by default the system's",
-          "[daemon][tls]") {
+TEST_CASE("the proxy uses the CA of the node's endpoint, by default the system's CAs", "[daemon][tls]") {
     TlsNodes nodes{"null"};
     REQUIRE(proxied_nodes(nodes.settings));
     CHECK(proxied_nodes(nodes.settings)->consensus.shown() == nodes.server.url());
@@ -71,7 +70,7 @@ TEST_CASE("the head is read over TLS, also from a block with 100,000 transaction
     CHECK(told->number == BlockNumber{7});
 }
 
-TEST_CASE("nodes behind TLS are compared with the network that they should be of", "[daemon][tls]") {
+TEST_CASE("the network check queries both nodes over TLS", "[daemon][tls]") {
     TlsNodes nodes{"\"0x385\""};
     ChainCheck check{nodes.core, nodes.settings, {{"chain_id", "901"}}};
     check.begin();

@@ -1,4 +1,4 @@
-// A real check through the port of the control loop, and how its configuration becomes a plan.
+// A real check as the control loop calls it, and the plan that is derived from its configuration.
 #include "core/daemon/plugins/check_plan.hpp"
 
 #include "core/control/status_provider.hpp"
@@ -48,7 +48,7 @@ config::HealthSettings health_settings() {
 
 }  // namespace
 
-TEST_CASE("what a check finds reaches the control loop with its class and reason", "[daemon][health]") {
+TEST_CASE("a finding reaches the control loop with its class and reason", "[daemon][health]") {
     Checked checked;
     const auto down = checked.judge();
     REQUIRE(down.has_value());
@@ -62,8 +62,7 @@ TEST_CASE("what a check finds reaches the control loop with its class and reason
     CHECK(well->status == control::CheckStatus::healthy);
 }
 
-TEST_CASE("since when a check says what it says is shown in its own words, where they can be true",
-          "[daemon][health][abi]") {
+TEST_CASE("the start time that a check reports is shown if it is plausible", "[daemon][health][abi]") {
     control::HealthAggregator fold{{control::CheckSettings{}}};
     control::Finding finding{control::CheckStatus::unhealthy, control::FaultClass::hard, "x", "y", 70s};
     (void)fold.record(Instant{1s}, 0, finding);
@@ -78,7 +77,7 @@ TEST_CASE("since when a check says what it says is shown in its own words, where
           control::UnixTime{90s});
 }
 
-TEST_CASE("the plan of a check takes the file's word, then the plugin's wish, then that for all",
+TEST_CASE("a check's plan prefers the file, then the plugin's default, then the global setting",
           "[daemon][health]") {
     config::PluginInstance instance;
     instance.name = "sync";
@@ -111,7 +110,7 @@ TEST_CASE("the plan of a check takes the file's word, then the plugin's wish, th
     CHECK(told.settings.failures_to_unhealthy == 9);
 }
 
-TEST_CASE("a bundled check reads as in Go, a foreign one names its reason", "[daemon][health][4.3]") {
+TEST_CASE("only a third-party check adds its reason to the error text", "[daemon][health]") {
     auto admitted = bundled_check();
     CHECK_FALSE(plan_of({}, admitted, health_settings()).settings.names_reason);
     admitted.bundled = false;

@@ -15,7 +15,7 @@ conductor::Result<conductor::config::Profile, conductor::ErrorText> read_profile
     return merge_profiles({{"io.example", text}}, name);
 }
 
-/// A name as a daemon would look it up whose operator has such files.
+/// Looks up a network with `files` as the operator's directory.
 conductor::Result<conductor::config::Profile, conductor::ErrorText> look_up(const TemporaryDirectory& files,
                                                                             const std::string& name) {
     auto providers = network_providers();
@@ -25,7 +25,7 @@ conductor::Result<conductor::config::Profile, conductor::ErrorText> look_up(cons
 
 }  // namespace
 
-TEST_CASE("the policy of a profile sets options as their flags would", "[daemon][1.5.3]") {
+TEST_CASE("the policy of a profile sets options as their flags would", "[daemon]") {
     const auto profile = read_profile(
         "[facts]\nchain_id = 10\n[policy]\nhealthcheck.interval = 1\nhealthcheck.safe-enabled = false\n"
         "[policy.raft]\nlease-timeout = \"250ms\"\n",
@@ -37,13 +37,13 @@ TEST_CASE("the policy of a profile sets options as their flags would", "[daemon]
     CHECK(profile->at("raft.lease-timeout") == "250ms");
 }
 
-TEST_CASE("a profile without a policy sets nothing", "[daemon][1.5.3]") {
+TEST_CASE("a profile without a policy sets nothing", "[daemon]") {
     const auto profile = read_profile("[facts]\nchain_id = 10\n", "op-mainnet");
     REQUIRE(profile.has_value());
     CHECK(profile->empty());
 }
 
-TEST_CASE("a profile that is none says where it ends to be one", "[daemon][1.5.3]") {
+TEST_CASE("an invalid profile is rejected with the position of the error", "[daemon]") {
     const auto text = [](const char* profile) {
         const auto read = read_profile(profile, "x");
         return read.has_value() ? std::string{"taken"} : read.error().text;
@@ -54,16 +54,15 @@ TEST_CASE("a profile that is none says where it ends to be one", "[daemon][1.5.3
     CHECK(text("[policy\n").find("profile of x:1") == 0);
 }
 
-TEST_CASE("what nobody would read in a profile is refused by place, with what was perhaps meant",
-          "[daemon][1.5.3]") {
+TEST_CASE("unknown keys and invalid values in a profile are rejected with a suggestion", "[daemon]") {
     const auto text = [](const char* profile) {
         const auto read = read_profile(profile, "x");
         return read.has_value() ? std::string{"taken"} : read.error().text;
     };
     CHECK(text("[polcy]\nhealthcheck.interval = 1\n") ==
-          "profile of x:1:2: \"polcy\" is no part of a profile, which has [facts] and [policy]");
+          "profile of x:1:2: \"polcy\" is not part of a profile, which has [facts] and [policy]");
     CHECK(
-        text("healthcheck.interval = 1\n").find("profile of x:1:1: \"healthcheck\" is no part of a profile") ==
+        text("healthcheck.interval = 1\n").find("profile of x:1:1: \"healthcheck\" is not part of a profile") ==
         0);
     CHECK(text("[policy]\nhealthcheck.intervall = 1\n") ==
           "profile of x:2:13: there is no option \"healthcheck.intervall\"; did you mean "
@@ -77,10 +76,10 @@ TEST_CASE("what nobody would read in a profile is refused by place, with what wa
           "profile of x:2:12: chain_id is a string, and must be a whole number");
     CHECK(text("[facts]\nchainid = 10\n") ==
           "profile of x:2:1: there is no fact \"chainid\"; did you mean \"chain_id\"?");
-    CHECK(text("[facts]\nlab = true\noperator = \"us\"\n") == "taken");  // notes of one's own
+    CHECK(text("[facts]\nlab = true\noperator = \"us\"\n") == "taken");  // unknown facts are allowed
 }
 
-TEST_CASE("a file adds a network, and changes the policy of a shipped one key by key", "[daemon][1.5.3]") {
+TEST_CASE("a file adds a network, and changes the policy of a shipped one key by key", "[daemon]") {
     const TemporaryDirectory files;
     files.write("ours.toml", "[facts]\nchain_id = 4242\n[policy]\nhealthcheck.interval = 2\n");
     files.write("op-mainnet.toml",
@@ -96,8 +95,7 @@ TEST_CASE("a file adds a network, and changes the policy of a shipped one key by
     CHECK(shipped->at("healthcheck.min-peer-count") == "1");
 }
 
-TEST_CASE("a file changes the policy of one that a package has brought key by key, and none of its facts",
-          "[daemon][1.5.3]") {
+TEST_CASE("a file overrides the policy of a packaged profile key by key, but not its facts", "[daemon]") {
     const TemporaryDirectory own;
     const TemporaryDirectory shipped;
     auto providers = network_providers();
@@ -118,7 +116,7 @@ TEST_CASE("a file changes the policy of one that a package has brought key by ke
     CHECK(rejected.error().text.ends_with("facts cannot be overridden"));
 }
 
-TEST_CASE("a file may not contradict a shipped fact", "[daemon][1.5.3]") {
+TEST_CASE("a file may not contradict a shipped fact", "[daemon]") {
     const TemporaryDirectory files;
     files.write("op-mainnet.toml", "[facts]\nchain_id = 11\n");
     const auto rejected = look_up(files, "op-mainnet");
@@ -129,7 +127,7 @@ TEST_CASE("a file may not contradict a shipped fact", "[daemon][1.5.3]") {
         "that it is 10; facts cannot be overridden");
 }
 
-TEST_CASE("a name that nobody knows is told the near one, of files too", "[daemon][1.5.3]") {
+TEST_CASE("an unknown network name gets a suggestion, also from files", "[daemon]") {
     const TemporaryDirectory files;
     files.write("our-chain.toml", "[policy]\n");
     const auto near = look_up(files, "our-chian");
@@ -140,7 +138,7 @@ TEST_CASE("a name that nobody knows is told the near one, of files too", "[daemo
     CHECK(typo.error().text.find("did you mean \"op-mainnet\"?") == 0);
 }
 
-TEST_CASE("a file that is no profile is refused with its place", "[daemon][1.5.3]") {
+TEST_CASE("an error in a profile file names the file and position", "[daemon]") {
     const TemporaryDirectory files;
     files.write("ours.toml", "[policy]\nhealthcheck.interval = [1]\n");
     const auto rejected = look_up(files, "ours");

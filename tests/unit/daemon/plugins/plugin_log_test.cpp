@@ -7,7 +7,7 @@
 using namespace conductor;
 using namespace conductor::daemon;
 
-TEST_CASE("a number that a plugin logs is a number, and nothing else is one", "[daemon][plugin][log]") {
+TEST_CASE("only canonical decimal numbers are logged as numbers", "[daemon][plugin][log]") {
     for (const auto* text : {"0", "7", "1795786400", "18446744073709551615"}) {
         CAPTURE(text);
         const auto value = number_or_text(text);

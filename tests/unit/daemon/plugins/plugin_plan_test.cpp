@@ -1,4 +1,4 @@
-// What separates two configurations of plugins, and what of a bad one is said before anything changes.
+// Validation of a plugin configuration, and the differences between two of them.
 #include "core/daemon/plugins/plugin_plan.hpp"
 
 #include <catch2/catch.hpp>
@@ -63,7 +63,7 @@ using Names = std::vector<std::string>;
 
 }  // namespace
 
-TEST_CASE("options marked LIVE change at work, all others wait for a restart", "[daemon][reload]") {
+TEST_CASE("only options marked LIVE change without a restart", "[daemon][reload]") {
     const auto was = extra("mode = \"healthy\", min = 1");
     CHECK(difference(was, was) == Difference::none);
     CHECK(difference(was, extra("min = 1")) == Difference::none);  // the fallback is the same
@@ -75,7 +75,7 @@ TEST_CASE("options marked LIVE change at work, all others wait for a restart", "
         CHECK(difference(was, extra("mode = \"healthy\", min = 1", more)) == Difference::restart);
 }
 
-TEST_CASE("a secret is read again, and a new one may change at work", "[daemon][reload]") {
+TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
     const auto file =
         std::filesystem::temp_directory_path() / ("conductor-secret-" + std::to_string(::getpid()));
     const auto tables = extra("token = { file = \"" + file.string() + "\" }");
@@ -90,7 +90,7 @@ TEST_CASE("a secret is read again, and a new one may change at work", "[daemon][
     CHECK(gone.error().front().find("/c.toml:7:") != std::string::npos);
 }
 
-TEST_CASE("instances that come, go or change their place wait for a restart", "[daemon][reload]") {
+TEST_CASE("added, removed and reordered instances need a restart", "[daemon][reload]") {
     const std::string second = "[[health]]\nname = \"second\"\nplugin = \"org.example.second\"\n";
     const auto was = started(extra("") + second);
     CHECK(moved(was, reread(was, extra("") + second)).empty());
@@ -100,8 +100,7 @@ TEST_CASE("instances that come, go or change their place wait for a restart", "[
     CHECK(moved(was, reread(was, extra("") + second + third)) == Names{"third"});
 }
 
-TEST_CASE("whoever asks an endpoint that has moved waits for a restart, a new token does not make him",
-          "[daemon][reload]") {
+TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[daemon][reload]") {
     const auto endpoint = [](const std::string& url) { return "[endpoints.there]\nurl = \"" + url + "\"\n"; };
     const auto was = started(extra("node = \"there\"") + endpoint("http://127.0.0.1:1"));
     CHECK(moved(was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1"))).empty());
@@ -117,8 +116,7 @@ TEST_CASE("whoever asks an endpoint that has moved waits for a restart, a new to
     std::filesystem::remove(token);
 }
 
-TEST_CASE("all that is wrong with a new list is said with its place, and nothing is mapped for it",
-          "[daemon][reload]") {
+TEST_CASE("a reload reports all errors with positions and loads no third-party library", "[daemon][reload]") {
     const auto was = started(extra("mode = \"healthy\""));
     const auto bad =
         resolve_again(settings_with(extra("mod = \"healthy\", min = 5000") +
@@ -135,7 +133,7 @@ TEST_CASE("all that is wrong with a new list is said with its place, and nothing
           std::string::npos);
 }
 
-TEST_CASE("a library that is not mapped is judged by what lies on the disk", "[daemon][reload]") {
+TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][reload]") {
     const auto was = started("");
     const auto after = reread(was, extra("whatever = 1"));
     REQUIRE(after.checks.size() == was.checks.size() + 1);
@@ -144,7 +142,7 @@ TEST_CASE("a library that is not mapped is judged by what lies on the disk", "[d
     CHECK(moved(was, after) == Names{"extra"});
 }
 
-TEST_CASE("of a bundled plugin that comes new the options are judged, too", "[daemon][reload]") {
+TEST_CASE("a reload validates the options of a newly added bundled plugin", "[daemon][reload]") {
     const auto was = started("");
     const auto bad =
         resolve_again(settings_with("[[health]]\nname = \"page\"\nplugin = \"io.conductord.http\"\n"
@@ -155,7 +153,7 @@ TEST_CASE("of a bundled plugin that comes new the options are judged, too", "[da
           std::string::npos);
 }
 
-TEST_CASE("two instances cannot have one name, of whatever kinds they are", "[daemon][reload]") {
+TEST_CASE("instance names are unique across kinds", "[daemon][reload]") {
     const auto twice =
         resolve_plugins(settings_with("[[health]]\nname = \"mine\"\nplugin = \"org.example.second\"\n"
                                       "[transfer]\nname = \"mine\"\nplugin = \"io.conductord.round-robin\"\n"),
@@ -165,8 +163,7 @@ TEST_CASE("two instances cannot have one name, of whatever kinds they are", "[da
           std::string::npos);
 }
 
-TEST_CASE("a plugin that brought the daemon down twice is not even mapped, the driver alone cannot be left out",
-          "[daemon][plugins][7.7]") {
+TEST_CASE("a check that crashed the daemon twice is left out without being loaded", "[daemon][plugins]") {
     const auto now =
         std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
             .count();
@@ -184,8 +181,7 @@ TEST_CASE("a plugin that brought the daemon down twice is not even mapped, the d
     for (const auto* one : plan->all()) CHECK(one->request.instance.plugin != "org.example.unborn");
 }
 
-TEST_CASE("options of the program that wait for a restart are named, those of the checks alone are not",
-          "[daemon][reload]") {
+TEST_CASE("changed daemon options are reported, except for live options of checks", "[daemon][reload]") {
     const auto effective = [](const std::vector<std::string>& words) {
         Start start;
         start.required();

@@ -1,4 +1,4 @@
-// One plugin gives way to another of its name while the control loop goes on asking.
+// Replacing a plugin instance while the control loop keeps calling it.
 #include "core/daemon/plugins/plugin_rebuild.hpp"
 
 #include <boost/asio/post.hpp>
@@ -23,19 +23,19 @@ plugin::Admitted of_samples(const std::string& id) {
     return {};
 }
 
-/// One seat, who sits there, and who is on the way.
+/// One slot with its instance and pending replacements.
 class Table {
 public:
     explicit Table(const std::string& id, const std::string& mode, plugin::WorkerLimits limits = {})
-        : admitted_{of_samples(id)}, limits_{limits}, seat_{make(options(mode))} {
+        : admitted_{of_samples(id)}, limits_{limits}, slot_{make(options(mode))} {
         bool open = false;
-        seat_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
+        slot_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
         REQUIRE(until([&] { return open; }));
-        port_ = std::make_unique<plugin::HealthCheck>(*seat_);
+        port_ = std::make_unique<plugin::HealthCheck>(*slot_);
     }
     ~Table() {
         std::size_t closed = 0;
-        replacements_.push_back(std::move(seat_));
+        replacements_.push_back(std::move(slot_));
         for (const auto& one : replacements_) one->close(2s, [&](bool) { ++closed; });
         CHECK(until([&] { return closed == replacements_.size(); }));
     }
@@ -51,7 +51,7 @@ public:
         return *values;
     }
     void begin(const std::string& was, const std::string& is, RebuildLimits limits = {}) {
-        Rebuild::Place place{*seat_, port_.get(),
+        Rebuild::Place place{*slot_, port_.get(),
                              [this](const plugin::OptionValues& values) -> plugin::Instance& {
                                  return *replacements_.emplace_back(make(values));
                              },
@@ -85,8 +85,8 @@ public:
         }
         return true;
     }
-    [[nodiscard]] std::size_t guests() const { return replacements_.size(); }
-    [[nodiscard]] plugin::Instance& slot() { return *seat_; }
+    [[nodiscard]] std::size_t pending() const { return replacements_.size(); }
+    [[nodiscard]] plugin::Instance& slot() { return *slot_; }
 
     std::optional<std::string> outcome;
     std::filesystem::path release{std::filesystem::temp_directory_path() /
@@ -104,7 +104,7 @@ private:
     plugin::Admitted admitted_;
     plugin::WorkerLimits limits_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;
-    std::unique_ptr<plugin::Instance> seat_;
+    std::unique_ptr<plugin::Instance> slot_;
     std::unique_ptr<plugin::HealthCheck> port_;
 };
 
@@ -119,29 +119,29 @@ TEST_CASE("a new instance takes the place of the old one, which is stopped and d
     CHECK(table.judge()->status == control::CheckStatus::healthy);
     CHECK(table.rebuild("healthy", "unhealthy").empty());
     CHECK(table.judge()->status == control::CheckStatus::unhealthy);
-    CHECK(table.until([&] { return table.guests() == 0; }));
+    CHECK(table.until([&] { return table.pending() == 0; }));
 }
 
-TEST_CASE("if the new one fails the old one stays, and the reason is said", "[daemon][reload]") {
+TEST_CASE("if the new instance fails, the old one stays and the error is reported", "[daemon][reload]") {
     const std::string id = GENERATE(sample, single);
     Table table{id, "unhealthy"};
     CHECK(table.rebuild("unhealthy", "throw-in-create") == "cannot be created");
     const auto found = table.judge();
     REQUIRE(found);
     CHECK(found->status == control::CheckStatus::unhealthy);
-    CHECK(table.until([&] { return table.guests() == 0; }));
+    CHECK(table.until([&] { return table.pending() == 0; }));
 }
 
-TEST_CASE("a single one that can be made neither new nor old is a fault from then on", "[daemon][reload]") {
+TEST_CASE("a single-instance check that cannot be recreated gives unknown results", "[daemon][reload]") {
     Table table{single, "healthy"};
     const auto why = table.rebuild("throw-in-create", "throw-in-create");
-    CHECK(why == "cannot be created; nor could the old one be made again: cannot be created");
+    CHECK(why == "cannot be created; the old instance could not be restored: cannot be created");
     const auto found = table.judge();
-    REQUIRE(found);  // looked, and could not tell: the verdict is held for a while, not for ever
+    REQUIRE(found);  // unknown and not skipped, so that hold_for limits the last verdict
     CHECK(found->status == control::CheckStatus::unknown);
 }
 
-TEST_CASE("a call in flight ends with the old one, whose answer counts", "[daemon][reload]") {
+TEST_CASE("a running call completes on the old instance", "[daemon][reload]") {
     Table table{sample, "late"};
     std::optional<control::Finding> slow;
     plugin::HealthCheck port{table.slot()};
@@ -152,11 +152,11 @@ TEST_CASE("a call in flight ends with the old one, whose answer counts", "[daemo
     CHECK(table.judge()->status == control::CheckStatus::unhealthy);
 }
 
-TEST_CASE("an instance whose call does not come back is not exchanged", "[daemon][reload]") {
+TEST_CASE("an instance with a hanging call is not replaced", "[daemon][reload]") {
     Table table{sample, "hang", {.grace = 5ms}};
     CHECK(table.judge(200ms)->status == control::CheckStatus::unknown);
-    CHECK(table.rebuild("hang", "healthy", {.free = 50ms}) == "its last call still runs");
-    CHECK(table.until([&] { return table.guests() == 0; }));
+    CHECK(table.rebuild("hang", "healthy", {.free = 50ms}) == "its previous call is still running");
+    CHECK(table.until([&] { return table.pending() == 0; }));
     std::ofstream{table.release} << "";
     CHECK(table.until([&] { return !table.slot().busy(); }));
     std::filesystem::remove(table.release);
@@ -172,7 +172,7 @@ TEST_CASE("an instance out of service stays so until a restart", "[daemon][reloa
     std::filesystem::remove(table.release);
 }
 
-TEST_CASE("a check that is held does not look", "[daemon][health][reload]") {
+TEST_CASE("a held check is skipped", "[daemon][health][reload]") {
     Table table{sample, "unhealthy"};
     plugin::HealthCheck port{table.slot()};
     port.hold(true);

@@ -1,4 +1,4 @@
-// Which plugins a configuration asks for: flags as op-conductor has them, and the file.
+// The list of plugins that results from op-conductor's flags and from the file.
 #include "core/daemon/plugins/plugin_requests.hpp"
 
 #include <catch2/catch.hpp>
@@ -25,7 +25,7 @@ Start plain() {
     return start;
 }
 
-PluginRequests wishes_of(const Start& start) {
+PluginRequests requests_of(const Start& start) {
     auto requests = plugin_requests(settings_of(start));
     if (!requests) FAIL(requests.error().front());
     return std::move(*requests);
@@ -37,7 +37,7 @@ std::vector<std::string> ids(const std::vector<PluginRequest>& requests) {
     return out;
 }
 
-/// The value of an option as the file would have it; empty: not said.
+/// The value of an option as text; empty if it is not set.
 std::string said(const PluginRequest& request, const std::string& key) {
     for (const auto& option : request.instance.options.entries) {
         if (option.key != key) continue;
@@ -61,8 +61,8 @@ const std::vector<std::string> go_list{"io.conductord.op-node-sync", "io.conduct
 
 }  // namespace
 
-TEST_CASE("without a word of it the checks are those of op-conductor's consensus node", "[daemon][wishes]") {
-    const auto requests = wishes_of(plain());
+TEST_CASE("the default checks are op-conductor's two checks of the consensus node", "[daemon][requests]") {
+    const auto requests = requests_of(plain());
     CHECK(ids(requests.checks) == std::vector<std::string>{go_list.begin(), go_list.begin() + 2});
     CHECK(said(requests.checks[0], "unsafe_interval") == "12s");
     CHECK(said(requests.checks[1], "min") == "1");
@@ -71,8 +71,8 @@ TEST_CASE("without a word of it the checks are those of op-conductor's consensus
     CHECK(requests.driver.instance.options.find("execution_fallback") == nullptr);
 }
 
-TEST_CASE("flags put the checks of execution layer and rollup-boost behind them, in Go's order",
-          "[daemon][wishes][4.2]") {
+TEST_CASE("flags append the execution peer and rollup-boost checks in op-conductor's order",
+          "[daemon][requests]") {
     const auto start =
         plain()
             .variable("HEALTHCHECK_EXECUTION_P2P_ENABLED", "true")
@@ -82,7 +82,7 @@ TEST_CASE("flags put the checks of execution layer and rollup-boost behind them,
             .variable("ROLLUP_BOOST_HEALTHCHECK_TIMEOUT", "7s")
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_LIMIT", "4")
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_INTERVAL_SECONDS", "60");
-    const auto requests = wishes_of(start);
+    const auto requests = requests_of(start);
     CHECK(ids(requests.checks) == go_list);
     CHECK(said(requests.checks[2], "api") == "admin");
     CHECK(said(requests.checks[2], "min") == "3");
@@ -91,7 +91,7 @@ TEST_CASE("flags put the checks of execution layer and rollup-boost behind them,
     CHECK(said(requests.checks[3], "variant") == "standard");
     CHECK(said(requests.checks[3], "tolerance_limit") == "4");
     CHECK(said(requests.checks[3], "tolerance_interval") == "1m0s");
-    // The flag bounds the exchange; the look may last a little longer.
+    // The flag limits the HTTP request, and the check gets a margin.
     CHECK(requests.checks[3].instance.timeout == Duration{7100ms});
 
     const auto endpoints = endpoints_of_flags(settings_of(start));
@@ -101,14 +101,14 @@ TEST_CASE("flags put the checks of execution layer and rollup-boost behind them,
 }
 
 TEST_CASE("the next variant asks its own URL, the peer check the URL that overrides execution.rpc",
-          "[daemon][wishes]") {
+          "[daemon][requests]") {
     const auto start = plain()
                            .variable("HEALTHCHECK_EXECUTION_P2P_ENABLED", "true")
                            .variable("HEALTHCHECK_EXECUTION_P2P_MIN_PEER_COUNT", "1")
                            .variable("HEALTHCHECK_EXECUTION_P2P_RPC_URL", "http://127.0.0.1:8551")
                            .variable("ROLLUP_BOOST_NEXT_ENABLED", "true")
                            .variable("ROLLUP_BOOST_NEXT_HEALTHCHECK_URL", "http://127.0.0.1:8081/health");
-    const auto requests = wishes_of(start);
+    const auto requests = requests_of(start);
     CHECK(ids(requests.checks) == go_list);
     CHECK(said(requests.checks[2], "api") == "net");
     CHECK(said(requests.checks[3], "variant") == "next");
@@ -120,9 +120,9 @@ TEST_CASE("the next variant asks its own URL, the peer check the URL that overri
     CHECK(endpoint(endpoints, "rollup-boost").url == "http://127.0.0.1:8081/health");
 }
 
-TEST_CASE("an instance of the file stands instead of the one that a flag asks for, at its own place",
-          "[daemon][wishes]") {
-    const auto requests = wishes_of(
+TEST_CASE("a check in the file replaces the default one and keeps its position in the file",
+          "[daemon][requests]") {
+    const auto requests = requests_of(
         plain().variable("ROLLUP_BOOST_ENABLED", "true").words({"--config", "/c.toml"}).file("/c.toml", R"(
 [[health]]
 name = "disk"
@@ -140,12 +140,11 @@ plugin = "io.conductord.el-peers"
     CHECK(said(requests.checks[3], "tolerance_limit") == "9");
     CHECK(said(requests.checks[3], "variant") == "standard");
     CHECK_FALSE(requests.checks[3].instance.timeout.has_value());
-    // No flag asks for peers: the plugin's own default holds.
+    // No flag sets the minimum, so the plugin's default applies.
     CHECK(said(requests.checks[4], "min").empty());
 }
 
-TEST_CASE("there is room for 64 checks, and the first beyond them is named with its place",
-          "[daemon][wishes]") {
+TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") {
     const auto with = [](int count) {
         std::string file;
         for (int i = 0; i < count; ++i)
@@ -158,17 +157,18 @@ TEST_CASE("there is room for 64 checks, and the first beyond them is named with 
     CHECK(
         requests.error() ==
         std::vector<std::string>{"/c.toml:187:1: health \"disk-62\": 65 health checks are too many: at most 64 "
-                                 "have room, each on a thread of its own"});
+                                 "are allowed, because each needs a thread"});
 }
 
-TEST_CASE("leadership moves by health unless flag, file or compat say otherwise", "[daemon][wishes][P-9]") {
-    CHECK(wishes_of(plain()).transfer->instance.plugin == "io.conductord.health-aware");
+TEST_CASE("the strategy is health-aware unless a flag, the file or compat selects another",
+          "[daemon][requests]") {
+    CHECK(requests_of(plain()).transfer->instance.plugin == "io.conductord.health-aware");
     auto turns = plain().variable("RAFT_ROUND_ROBIN_LEADER_TRANSFER", "true");
-    CHECK(wishes_of(turns).transfer->instance.plugin == "io.conductord.round-robin");
-    CHECK(wishes_of(turns.variable("COMPAT", "go")).transfer->instance.plugin == "io.conductord.round-robin");
+    CHECK(requests_of(turns).transfer->instance.plugin == "io.conductord.round-robin");
+    CHECK(requests_of(turns.variable("COMPAT", "go")).transfer->instance.plugin == "io.conductord.round-robin");
     auto go = plain().variable("COMPAT", "go");
-    CHECK_FALSE(wishes_of(go).transfer.has_value());
+    CHECK_FALSE(requests_of(go).transfer.has_value());
     const std::string file = "[transfer]\nname = \"mine\"\nplugin = \"org.example.mine\"\n";
-    CHECK(wishes_of(turns.words({"--config", "/c.toml"}).file("/c.toml", file)).transfer->instance.plugin ==
+    CHECK(requests_of(turns.words({"--config", "/c.toml"}).file("/c.toml", file)).transfer->instance.plugin ==
           "org.example.mine");
 }

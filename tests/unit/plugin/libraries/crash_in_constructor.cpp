@@ -1,4 +1,4 @@
-// A library that brings the process down as soon as it is mapped.
+// A library that aborts the process while it is loaded.
 #include <conductor/cpp/health_check.hpp>
 
 #include <cstdio>
@@ -6,7 +6,7 @@
 #include <fstream>
 
 namespace {
-// Who else is there by then.
+// Reports whether the bundled driver was loaded first.
 void tell_neighbours() {
     std::ifstream maps{"/proc/self/maps"};
     for (std::string line; std::getline(maps, line);)

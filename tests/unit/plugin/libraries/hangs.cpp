@@ -1,4 +1,4 @@
-// Plugins of the other kinds that hang in every function until a file appears, deaf to their cancellation.
+// A driver, a strategy and a provider that ignore cancellation and hang in every call until a file appears.
 #include <conductor/cpp/leader_transfer.hpp>
 #include <conductor/cpp/network_profile.hpp>
 #include <conductor/cpp/sequencer_driver.hpp>

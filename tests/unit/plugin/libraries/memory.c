@@ -1,5 +1,5 @@
-/* The border without our C++ layer: one library in plain C, two ids. A driver over a chain of ten blocks held
- * in memory, and a round-robin strategy that passes over members known to be unfit. For tests only. */
+/* A test library in plain C with two plugins: a driver with ten blocks in memory, and a round-robin strategy
+ * that skips members known to be unfit. */
 #include <conductor/services.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,4 +1,4 @@
-// The border without the C++ layer, wrong in one place: VARIANT names which.
+// A plugin without the C++ layer that has one defect, selected by VARIANT.
 #include <conductor/services.h>
 #include <signal.h>
 #include <unistd.h>

@@ -1,5 +1,4 @@
-// A health check that behaves as its options tell it: every way to be good, wrong, slow or broken in one
-// library.
+// A health check whose option `mode` selects a correct, wrong, slow or crashing behaviour.
 #include <conductor/cpp/health_check.hpp>
 
 #include <poll.h>
@@ -23,7 +22,7 @@ public:
     static constexpr std::array options{
         conductor::live(conductor::option_string("mode", "healthy", "what to do")),
         conductor::option_string("release", "", "a file that ends every wait"),
-        conductor::option_endpoint("node", "node", "somebody to ask"),
+        conductor::option_endpoint("node", "node", "an endpoint"),
         conductor::option_integer("min", "1", 0, 1000, "a number"),
         conductor::option_duration("time_limit", "5s", 0, 3'600'000'000'000, "a duration"),
         conductor::option_bytes("min_free", "50GiB", "a size"),
@@ -103,14 +102,14 @@ public:
     }
 
 private:
-    // A gibibyte, once, and every page of it touched.
+    // Leaks 1 GiB once and touches every page.
     void leak() {
         constexpr std::size_t size = std::size_t{1} << 30U;
         if (leaked_ != nullptr) return;
         leaked_ = static_cast<volatile char*>(std::malloc(size));
         for (std::size_t at = 0; leaked_ != nullptr && at < size; at += 4096) leaked_[at] = 1;
     }
-    // Deaf to its cancellation, as a plugin that blocks in a library call is.
+    // Ignores cancellation, like a plugin that is blocked in a library call.
     void hang() const {
         while (!exists(release_)) std::this_thread::sleep_for(std::chrono::milliseconds{1});
     }
@@ -150,7 +149,7 @@ public:
     conductor::Finding judge(const conductor_call&) override { return conductor::Finding::healthy(); }
 };
 
-/// Never two at once, and it sees to that.
+/// Fails to be created if another instance exists.
 class Single final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"org.example.single", "Single", "1.2.3", "Alone in the world"};
