@@ -6,7 +6,6 @@
 
 #include "core/base/go_text.hpp"
 #include "core/base/near_name.hpp"
-#include "core/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -96,10 +95,6 @@ bool is_slug(std::string_view text) noexcept {
 std::string did_you_mean(std::string_view wrong, std::span<const std::string> names) {
     const auto near = near_name(wrong, names);
     return near ? " did you mean \"" + *near + "\"?" : std::string{};
-}
-
-std::string joined(std::span<const std::string> names) {
-    return text::join(names);
 }
 
 }  // namespace conductor::plugin

@@ -60,7 +60,5 @@ private:
 
 /// ` did you mean "x"?` or nothing.
 [[nodiscard]] std::string did_you_mean(std::string_view wrong, std::span<const std::string> names);
-/// `a, b, c`
-[[nodiscard]] std::string joined(std::span<const std::string> names);
 
 }  // namespace conductor::plugin
