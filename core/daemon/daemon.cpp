@@ -388,6 +388,7 @@ void Daemon::open_port() {
             if (!address)
                 return fail(exit_failed, "failed to initialize consensus: failed to create raft consensus: " +
                                              address.error().text);
+            control_->readiness().advertise(address->configured, address->header);
             address_ = std::move(*address);
             if (!peers_asked_) admit_clients();
             start_replica();
@@ -398,7 +399,6 @@ void Daemon::start_replica() {
     if (stopping_ || !peers_asked_ || !address_ || !store_) return;
     const auto address = *address_;
     auto events = replica_events();
-    control_->readiness().advertise(address.configured, address.header);
     control_->listen_to(events);
     vote_question_->listen_to(events);
     raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store_), *links_,

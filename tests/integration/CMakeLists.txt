@@ -31,6 +31,13 @@ conductor_test(group
   LABELS integration)
 add_dependencies(test_group conductord simnode)
 
+# First deployment, restarts, the loss of a majority, new addresses.
+conductor_test(operating
+  SOURCES conductord.cpp operating_test.cpp sequencing.cpp
+  LINK conductor_test_sites conductor_cluster_view
+  LABELS integration)
+add_dependencies(test_operating conductord simnode)
+
 # Killed leaders and lost disks.
 conductor_test(failover
   SOURCES conductord.cpp failover_test.cpp

@@ -98,12 +98,16 @@ TEST_CASE("a daemon whose node is not there yet waits, alive and not ready, and 
     CHECK(host.produces(1));
 }
 
-TEST_CASE("a node that says that no conductor decides ends the daemon", "[sequencing][2.2.4][S-49]") {
+TEST_CASE("the daemon serves RPC and waits while op-node has no conductor enabled",
+          "[sequencing][2.2.4][S-49]") {
     SequencingHost host{"disabled"};
     (void)host.node().sim("sim_conductorEnabled", "[false]");
     host.daemon().start();
-    CHECK(host.daemon().process().wait(time_limit) == 1);
-    CHECK(host.logged("conductor is not enabled on sequencer, exiting...") > 0);
+    REQUIRE(host.logs("event=conductor_not_enabled"));
+    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.status("/readyz") == 503);
+    (void)host.node().sim("sim_conductorEnabled", "[true]");
+    CHECK(eventually(time_limit, [&] { return host.status("/readyz") == 200; }));
 }
 
 TEST_CASE("a node too old to know conductors is taken as it is, with a warning", "[sequencing][2.2.2][S-49]") {

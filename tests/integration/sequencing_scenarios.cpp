@@ -115,23 +115,6 @@ TEST_CASE("a leader one block behind whose post fails posts again, and starts on
     CHECK(host.calls(start_call) == starts + 1);
 }
 
-TEST_CASE("a daemon that finds its node producing and no leader stops it once, after its grace",
-          "[sequencing][S-38]") {
-    SequencingHost host{
-        "grace", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1s"}}};
-    const auto head = host.node().head_hash();
-    (void)host.node().cl("admin_overrideLeader");  // nobody leads who could let it start
-    REQUIRE(result_of(host.node().cl(start_call, "[\"" + head + "\"]")) == "null");
-    const auto since = Clock::now();
-    REQUIRE(host.start_daemon());
-    CHECK(eventually(time_limit, [&] { return host.calls(stop_call) > 0; }));
-    CHECK(Clock::now() - since >= 1s);
-    CHECK(host.logs("stopped sequencer"));
-    std::this_thread::sleep_for(some_rounds);
-    CHECK(host.calls(stop_call) == 1);
-    CHECK_FALSE(host.node().flag("active"));
-}
-
 TEST_CASE("a restarted daemon that regains leadership leaves its producing node alone", "[sequencing][S-27]") {
     SequencingHost host{"regain", {{"OP_CONDUCTOR_SHUTDOWN_TRANSFER_LEADERSHIP", "false"}}};
     REQUIRE(host.sequence());

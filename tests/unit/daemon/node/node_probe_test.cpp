@@ -57,12 +57,20 @@ TEST_CASE("a node that lets a conductor decide is ready", "[daemon][probe][2.2]"
     CHECK(probed.asked == 1);
 }
 
-TEST_CASE("a node that does not answers no, and the process has to end", "[daemon][probe][2.2.4][S-49]") {
+TEST_CASE("the probe waits without limit for a node that has no conductor enabled", "[daemon][probe][S-49]") {
+    const logging::Capture capture;
     Probed probed;
     probed.start();
-    probed.answer(ActiveIs{false});
+    for (int i = 0; i < 120; ++i) {
+        probed.answer(ActiveIs{false});
+        probed.core.pass(5s);
+    }
+    CHECK(capture.lines().size() == 10);  // one a minute
+    probed.answer(refused);               // the operator restarts the node
+    probed.core.pass(5s);
+    probed.answer(ActiveIs{true});
     REQUIRE(probed.outcomes.size() == 1);
-    CHECK(probed.outcomes[0].error == "conductor is not enabled on sequencer, exiting...");
+    CHECK(probed.outcomes[0].error.empty());
 }
 
 TEST_CASE("a node too old to be asked is taken for a yes, and that is known", "[daemon][probe][2.2.2][S-49]") {

@@ -156,6 +156,20 @@ TEST_CASE("an override goes on for the rest of its time after a restart, and not
     CHECK(capture.contains("leadership is still overridden by an operator") != over);
 }
 
+TEST_CASE("an expired override ends after its hook, unless the operator has renewed it", "[daemon][orders]") {
+    const bool renewed = GENERATE(false, true);
+    Home home;
+    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
+    std::function<void()> clear;
+    orders.before_expiry([&](const std::function<void()>& next) { clear = next; });
+    CHECK(home.answered([&](auto done) { orders.override_leader({true, 0s}, done); }));
+    REQUIRE(home.until([&] { return clear != nullptr; }));
+    CHECK(home.loop.told.back() == "on");
+    if (renewed) CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
+    clear();
+    CHECK(home.loop.told.back() == (renewed ? "on" : "off"));
+}
+
 TEST_CASE("a clock that was set back does not prolong an override", "[daemon][orders][P-43][P-46]") {
     Home home;
     const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;

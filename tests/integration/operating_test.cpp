@@ -1,0 +1,244 @@
+// Situations of daily operation, with real daemons: first deployment, restarts, the loss of a majority, new
+// addresses. Each test checks that the chain continues, or that the log and the status name the cause.
+#include <catch2/catch.hpp>
+
+#include <csignal>
+#include "core/cluster_view/report.hpp"
+#include "tests/integration/group.hpp"
+#include "tests/integration/sequencing.hpp"
+
+using namespace conductor;
+using namespace conductor::test;
+using namespace std::chrono_literals;
+using Catch::Contains;
+
+namespace {
+
+const Variables frequent_checks{{"OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "100ms"}};
+
+cluster_view::Report report_of(ConductorDaemon& daemon) {
+    return cluster_view::read_report(result_of(rpc_call(*daemon.client(), "conductor_status")))
+        .value_or(cluster_view::Report{});
+}
+
+bool logs_event(ConductorDaemon& daemon, const std::string& event) {
+    return daemon.process().line_with("event=" + event, time_limit).has_value();
+}
+
+std::string history_of(ConductorDaemon& daemon) {
+    std::string out;
+    for (const auto& event : report_of(daemon).events)
+        out += event.kind + " " + event.member + ": " + event.reason + "\n";
+    return out;
+}
+
+bool start_by_hand(const SimnodeProcess& node) {
+    (void)node.cl("admin_overrideLeader");
+    return eventually(time_limit, [&] {
+        return result_of(node.cl("admin_startSequencer", "[\"" + node.head_hash() + "\"]")) == "null";
+    });
+}
+
+bool seals(const SimnodeProcess& node, std::uint64_t count) {
+    const auto from = node.count("sealed");
+    return eventually(time_limit, [&] { return node.count("sealed") >= from + count; });
+}
+
+}  // namespace
+
+TEST_CASE("conductor_status reports members, heads and the reasons for changes of leadership", "[operating]") {
+    Sites sites{three("status", frequent_checks)};
+    sites.introduce();
+    REQUIRE(sites.form() == "");
+    REQUIRE(sites.sequence());
+    auto& first = sites.at(0).daemon;
+    REQUIRE(eventually(time_limit,
+                       [&] { return report_of(first).head && report_of(sites.at(1).daemon).stored_head; }));
+    const auto report = report_of(first);
+    CHECK(report.leader);
+    CHECK(report.leader_id == "seq-1");
+    CHECK(report.sequencing == true);
+    CHECK(report.not_ready.empty());
+    CHECK(report.address == first.raft_address());
+    REQUIRE(report.servers.size() == 3);
+    CHECK(report.servers[1].rpc == "http://127.0.0.1:" + std::to_string(sites.at(1).daemon.port()));
+    CHECK(eventually(time_limit, [&] { return sites.figure(0, "op_conductor_active") == 1; }));
+
+    sites.at(0).node.kill();
+    REQUIRE(eventually(time_limit, [&] { return history_of(first).find("new_leader") != std::string::npos; }));
+    CHECK_THAT(history_of(first), Contains("unhealthy seq-1: cannot connect") &&
+                                      Contains("transfer seq-1: cannot connect") &&
+                                      Contains("stepped_down seq-1"));
+    CHECK_FALSE(report_of(first).health_reason.empty());
+    // The stop cannot be confirmed, but a dead node must not count as a second sequencer.
+    CHECK(eventually(time_limit, [&] { return sites.figure(0, "op_conductor_active") == 0; }));
+    CHECK_FALSE(report_of(first).sequencing.has_value());
+}
+
+TEST_CASE("a rolling restart that leaves all members paused is warned about before and after", "[operating]") {
+    Sites sites{three("rolling", frequent_checks)};
+    sites.introduce();
+    REQUIRE(sites.form() == "");
+    REQUIRE(sites.sequence());
+    for (const std::size_t i : {1U, 2U}) {
+        REQUIRE(sites.stop(i) == 0);
+        CHECK_THAT(sites.at(i).daemon.process().output(), !Contains("event=all_paused"));
+        REQUIRE(sites.start(i));
+        REQUIRE(eventually(time_limit, [&] { return !report_of(sites.at(i).daemon).leader_id.empty(); }));
+    }
+    CHECK(logs_event(sites.at(0).daemon, "voter_paused"));
+    REQUIRE(sites.stop(0) == 0);
+    CHECK(logs_event(sites.at(0).daemon, "last_unpaused"));
+    const auto leader = sites.leader();
+    REQUIRE(leader > 0);
+    CHECK(logs_event(sites.at(static_cast<std::size_t>(leader)).daemon, "paused_leader_idle"));
+    CHECK(logs_event(sites.at(1).daemon, "all_paused"));
+}
+
+TEST_CASE("a sequencer started by hand on the only survivor keeps running, also across a restart",
+          "[operating]") {
+    Sites sites{three("survivor", frequent_checks)};
+    REQUIRE(sites.form() == "");
+    REQUIRE(sites.sequence());
+    auto& survivor = sites.at(2);
+    sites.kill(0);
+    sites.kill(1);
+    REQUIRE(start_by_hand(survivor.node));  // before the survivor has noticed that its leader is dead
+    REQUIRE(logs_event(survivor.daemon, "started_by_hand"));
+
+    survivor.daemon.set("OP_CONDUCTOR_PAUSED", "false");
+    survivor.daemon.set("OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "100ms");
+    REQUIRE(sites.stop(2) == 0);
+    REQUIRE(sites.start(2));
+    CHECK(logs_event(survivor.daemon, "started_by_hand"));
+    CHECK(seals(survivor.node, 5));
+
+    REQUIRE(sites.start(1));
+    CHECK(eventually(time_limit,
+                     [&] { return !std::filesystem::exists(survivor.daemon.store() / "started-by-hand"); }));
+}
+
+TEST_CASE("a follower stops a sequencer that is started by hand while the leader is alive", "[operating]") {
+    Sites sites{three("second-sequencer", frequent_checks)};
+    REQUIRE(sites.form() == "");
+    REQUIRE(sites.call(2, "conductor_resume").find("error") == std::string::npos);
+    REQUIRE(start_by_hand(sites.at(2).node));
+    CHECK(logs_event(sites.at(2).daemon, "seq_stop_ok"));
+}
+
+TEST_CASE("a restarted member that finds its node sequencing and no leader stops it after the grace period",
+          "[operating][S-38]") {
+    Sites sites{three("grace", frequent_checks)};
+    REQUIRE(sites.form() == "");
+    REQUIRE(sites.sequence());
+    for (std::size_t i = 0; i < sites.size(); ++i) sites.kill(i);
+    auto& first = sites.at(0);
+    first.daemon.set("OP_CONDUCTOR_PAUSED", "false");
+    first.daemon.set("OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1s");
+    const auto since = std::chrono::steady_clock::now();
+    REQUIRE(sites.start(0));
+    CHECK(logs_event(first.daemon, "seq_stop_ok"));
+    CHECK(std::chrono::steady_clock::now() - since >= 1s);
+    CHECK_FALSE(first.node.flag("active"));
+    std::this_thread::sleep_for(300ms);  // three rounds of checks, in which no second stop may follow
+    CHECK_THAT(first.node.sim("sim_status"), Contains("\"admin_stopSequencer\":1"));
+}
+
+TEST_CASE("a leader reports a node that publishes without committing, until the node is restarted",
+          "[operating]") {
+    SequencingHost host{"unstored", measured()};
+    REQUIRE(host.start_daemon());
+    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(start_by_hand(host.node()));
+    CHECK(logs_event(host.daemon(), "active_while_paused"));
+    REQUIRE(host.ask("conductor_resume") == "null");
+    REQUIRE(logs_event(host.daemon(), "publishes_unstored"));
+    CHECK(report_of(host.daemon()).publishes_unstored);
+    CHECK(eventually(time_limit, [&] { return host.figure("unstored_publishing") == 1; }));
+    (void)host.node().sim("sim_restart", "[0]");
+    CHECK(eventually(time_limit, [&] {
+        const auto report = report_of(host.daemon());
+        return report.stored_head && !report.publishes_unstored;
+    }));
+}
+
+TEST_CASE(
+    "a conductor in no cluster is not ready and leaves a running sequencer alone, also when it bootstraps",
+    "[operating]") {
+    SequencingHost host{
+        "outside", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}, {"OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "1ms"}}};
+    REQUIRE(start_by_hand(host.node()));
+    REQUIRE(host.start_daemon());
+    REQUIRE(logs_event(host.daemon(), "no_cluster"));
+    CHECK(host.status("/readyz") == 503);
+    CHECK_THAT(report_of(host.daemon()).not_ready, Contains("conductorctl member add"));
+
+    CHECK(host.ask("conductor_bootstrap") == "null");
+    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.ask("conductor_paused") == "true");
+    CHECK(host.status("/readyz") == 200);
+    CHECK_THAT(host.ask("conductor_bootstrap"), Contains("bootstrap only works on new clusters"));
+    CHECK(host.calls("admin_stopSequencer") == 0);
+}
+
+TEST_CASE("conductor_bootstrap is refused while a listed conductor is silent or in a cluster", "[operating]") {
+    Sites sites{three("bootstrap", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}})};
+    sites.introduce();
+    const auto start = [&](std::size_t i) {
+        return sites.start(i) && sites.at(i).daemon.process().line_with("OpConductor started", time_limit);
+    };
+    REQUIRE((start(0) && start(1)));
+    CHECK_THAT(sites.call(0, "conductor_bootstrap"), Contains("does not respond: seq-3"));
+    REQUIRE(start(2));
+    CHECK(result_of(sites.call(0, "conductor_bootstrap")) == "null");
+    REQUIRE(sites.leader() == 0);
+    CHECK_THAT(sites.call(1, "conductor_bootstrap"), Contains("already in a cluster: seq-1"));
+    CHECK(sites.add_voter(0, 1) == "");
+}
+
+TEST_CASE("members that all return under new addresses are not ready and name both addresses", "[operating]") {
+    Sites sites{three("moved")};
+    REQUIRE(sites.form() == "");
+    auto& first = sites.at(0).daemon;
+    const auto listed = first.raft_address();
+    for (std::size_t i = 0; i < sites.size(); ++i) sites.kill(i);
+    for (std::size_t i = 0; i < sites.size(); ++i) {
+        sites.at(i).daemon.set("OP_CONDUCTOR_CONSENSUS_PORT", "0");
+        REQUIRE(sites.start(i));
+    }
+    CHECK(logs_event(first, "address_mismatch"));
+    const auto ready = first.client()->get("/readyz");
+    REQUIRE(ready.has_value());
+    CHECK(ready->status == 503);
+    CHECK_THAT(ready->body, Contains("listed as " + listed + ", advertises " + first.raft_address()));
+}
+
+TEST_CASE("a member that is listed under another name for its address is ready", "[operating]") {
+    Sites sites{three("alias")};
+    REQUIRE((sites.start(0) && sites.start(1)));
+    REQUIRE(sites.leader() == 0);
+    const auto port = std::to_string(sites.at(1).daemon.raft_port());
+    REQUIRE_THAT(sites.call(0, "conductor_addServerAsVoter", R"(["seq-2","localhost:)" + port + R"(",0])"),
+                 !Contains("\"error\""));
+    CHECK(eventually(time_limit, [&] {
+        const auto report = report_of(sites.at(1).daemon);
+        return report.servers.size() == 2 && report.not_ready.empty();
+    }));
+}
+
+TEST_CASE("the Raft port of a new member is open when its RPC responds, although a listed conductor hangs",
+          "[operating]") {
+    Sites sites{three("add-at-once")};
+    sites.introduce();
+    REQUIRE((sites.start(0) && sites.start(2)));
+    REQUIRE(sites.leader() == 0);
+    sites.at(2).daemon.process().signal(SIGSTOP);
+    auto& added = sites.at(1).daemon;
+    added.start();
+    REQUIRE(added.serves());
+    REQUIRE(result_of(sites.call(1, "conductor_leader")) == "false");
+    const auto address = report_of(added).address;
+    REQUIRE_FALSE(address.empty());  // it is set when the port opens
+    CHECK_THAT(sites.call(0, "conductor_addServerAsVoter", R"(["seq-2",")" + address + R"(",0])"),
+               Contains("\"result\":null"));
+}

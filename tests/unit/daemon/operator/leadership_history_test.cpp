@@ -1,0 +1,34 @@
+// The history of leadership in `conductor_status`: reasons and size limit.
+#include "core/daemon/operator/leadership_history.hpp"
+
+#include <catch2/catch.hpp>
+
+using namespace conductor;
+using conductor::daemon::LeadershipHistory;
+
+TEST_CASE("the history names the lost leader and the reason for a transfer, and omits retries",
+          "[daemon][history]") {
+    LeadershipHistory history{[] { return cluster_view::Event{.member = "a"}; }};
+    history.leader_changed(ServerId{"b"});
+    history.leader_changed({});
+    history.leader_changed(ServerId{"a"});
+    history.elected();
+    for (int attempt = 0; attempt < 3; ++attempt) {
+        history.observe({control::Level::warn, "", "lead_handed_on", {{"err", std::string{"behind"}}}}, {});
+        history.observe({control::Level::info, "", "lead_transfer", {}}, {});
+    }
+    const auto& events = history.events();
+    REQUIRE(events.size() == 4);
+    CHECK(events[1].kind == "leader_lost");
+    CHECK(events[1].member == "b");
+    CHECK(events[2].reason == "took over from b");
+    CHECK(events[3].reason == "behind");
+}
+
+TEST_CASE("a full history drops its oldest event", "[daemon][history]") {
+    LeadershipHistory history{[] { return cluster_view::Event{}; }};
+    for (std::uint64_t term = 1; term <= LeadershipHistory::capacity + 1; ++term)
+        history.stepped_down(Term{term}, {});
+    CHECK(history.events().size() == LeadershipHistory::capacity);
+    CHECK(history.events().front().term == 2);
+}
