@@ -92,7 +92,12 @@ enum class FailureKind : std::uint8_t {
     transfer_in_progress,
     other,
 };
-[[nodiscard]] const char* name_of(FailureKind kind) noexcept;
+[[nodiscard]] constexpr const char* name_of(FailureKind kind) noexcept {
+    constexpr const char* names[] = {
+        "timed_out", "unreachable", "remote_error",         "refused", "bad_config", "unsupported",
+        "not_found", "not_leader",  "transfer_in_progress", "other"};
+    return names[static_cast<std::size_t>(kind)];
+}
 
 struct Failed {
     FailureKind kind{FailureKind::other};

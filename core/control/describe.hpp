@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/clock.hpp"
+#include "core/base/log_line.hpp"
 
 namespace conductor::control {
 
@@ -25,7 +26,7 @@ struct LoopState {
 /// `leader: true, healthy: true, active: false`.
 [[nodiscard]] std::string to_text(const LoopState& loop_state);
 
-enum class Level : std::uint8_t { debug, info, warn, error };
+using logging::Level;
 
 struct Fact {
     const char* key{""};
@@ -56,7 +57,7 @@ enum class Counter : std::uint8_t {
 struct Count {
     Counter counter{};
     bool success{true};
-    LoopState loop_state;    ///< of state_changes
+    LoopState loop_state{};  ///< of state_changes
     const char* action{""};  ///< of failures; from a fixed set
     const char* reason{""};  ///< of failures; from a fixed set
 };

@@ -6,34 +6,34 @@
 
 namespace conductor::control {
 
-HandOverRun::HandOverRun(Instant now, HandOverOrder order, Duration stop_soft_timeout)
-    : order_{std::move(order)}, soft_until_{now + stop_soft_timeout} {
+HandOverRun::HandOverRun(Instant now, ServerId self, HandOverOrder order, Duration stop_soft_timeout)
+    : self_{std::move(self)}, order_{std::move(order)}, soft_until_{now + stop_soft_timeout} {
     ranked_ = !order_.targets.empty();
 }
 
-HandOverStep HandOverRun::begin(const ServerId& self) {
-    if (!order_.stop) return begin_transfer(self);
+HandOverStep HandOverRun::begin() {
+    if (!order_.stop) return begin_transfer();
     stop_ = Part::running;
     HandOverStep step;
     step.node = StopSequencer{};
     return step;
 }
 
-HandOverStep HandOverRun::node_answered(const ServerId& self, bool stopped, const std::string& error) {
+HandOverStep HandOverRun::node_answered(bool stopped, const std::string& error) {
     CONDUCTOR_CHECK(stop_ == Part::running);
     stop_ = stopped ? Part::done : Part::failed;
     stop_error_ = error;
     // 5.3: the transfer follows whatever became of the stop.
-    return transfer_ == Part::none ? begin_transfer(self) : HandOverStep{};
+    return transfer_ == Part::none ? begin_transfer() : HandOverStep{};
 }
 
-HandOverStep HandOverRun::tick(Instant now, const ServerId& self) {
+HandOverStep HandOverRun::tick(Instant now) {
     const auto due = next_deadline();
-    return due && now >= *due ? begin_transfer(self) : HandOverStep{};
+    return due && now >= *due ? begin_transfer() : HandOverStep{};
 }
 
 std::optional<Instant> HandOverRun::next_deadline() const {
-    if (stop_ != Part::running || transfer_ != Part::none || !order_.side_by_side) return std::nullopt;
+    if (stop_ != Part::running || transfer_ != Part::none) return std::nullopt;
     return soft_until_;
 }
 
@@ -41,20 +41,20 @@ void HandOverRun::lost_lead() {
     if (!transfer_ended()) transfer_ = Part::done;
 }
 
-HandOverStep HandOverRun::begin_transfer(const ServerId& self) {
+HandOverStep HandOverRun::begin_transfer() {
     HandOverStep step;
     transfer_ = Part::running;
-    step.lines.push_back({Level::info, "transferring leadership", "lead_transfer", {{"server", self.text()}}});
+    step.lines.push_back({Level::info, "transferring leadership", "lead_transfer", {{"server", self_.text()}}});
     if (ranked_)
-        try_next(self, step);
+        try_next(step);
     else
         step.group = RankTargets{order_.cause, order_.failed};
     return step;
 }
 
-void HandOverRun::try_next(const ServerId& self, HandOverStep& step) {
+void HandOverRun::try_next(HandOverStep& step) {
     if (at_ < order_.targets.size()) {
-        step.lines.push_back(attempt_line(self));
+        step.lines.push_back(attempt_line());
         step.group = TransferLead{order_.targets[at_]};
         return;
     }
@@ -62,14 +62,14 @@ void HandOverRun::try_next(const ServerId& self, HandOverStep& step) {
     step.group = TransferLead{};
 }
 
-Line HandOverRun::attempt_line(const ServerId& self) const {
+Line HandOverRun::attempt_line() const {
     const auto& target = order_.targets[at_];
     if (!round_robin_)
         return {Level::info, "transferring leadership to target", "", {{"target", target.text()}}};
     return {Level::info,
             "round-robin transferring leadership",
             "",
-            {{"from", self.text()},
+            {{"from", self_.text()},
              {"to", target.text()},
              {"targetAddr", at_ < round_robin_->addresses.size() ? round_robin_->addresses[at_] : ""},
              {"attempt", at_ + 1},
@@ -91,7 +91,7 @@ void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
     ++at_;
 }
 
-HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& answer) {
+HandOverStep HandOverRun::group_answered(const Answer& answer) {
     CONDUCTOR_CHECK(transfer_ == Part::running);
     HandOverStep step;
     const auto* failed = std::get_if<Failed>(&answer);
@@ -108,7 +108,7 @@ HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& ans
                  "failed to select leadership transfer targets, falling back to default selection",
                  "",
                  {{"err", failed->text}}});
-        try_next(self, step);
+        try_next(step);
         return step;
     }
 
@@ -116,7 +116,7 @@ HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& ans
     if (!failed || failed->kind == FailureKind::not_leader ||
         failed->kind == FailureKind::transfer_in_progress) {
         transfer_ = Part::done;
-        step.counts.push_back({.counter = Counter::transfers, .success = true, .loop_state = {}});
+        step.counts.push_back({Counter::transfers, true});
         return step;
     }
 
@@ -124,7 +124,7 @@ HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& ans
     if (!fallback_) {
         target_failed(step, failed->text);
         if (at_ < order_.targets.size()) {
-            try_next(self, step);
+            try_next(step);
             return step;
         }
         // Targets that a rule demands are not replaced by consensus' choice: it might know no better one.
@@ -137,12 +137,12 @@ HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& ans
                      : "all strategy targets failed, falling back to default leader transfer",
                  "",
                  {}});
-            try_next(self, step);
+            try_next(step);
             return step;
         }
     }
     transfer_ = Part::failed;
-    step.counts.push_back({.counter = Counter::transfers, .success = false, .loop_state = {}});
+    step.counts.push_back({Counter::transfers, false});
     step.lines.push_back(
         {Level::error, "failed to transfer leadership", "lead_transfer_failed", {{"err", transfer_error_}}});
     return step;
@@ -151,16 +151,6 @@ HandOverStep HandOverRun::group_answered(const ServerId& self, const Answer& ans
 std::string HandOverRun::error() const {
     std::string text = stop_ == Part::failed ? stop_error_ : std::string{};
     if (transfer_ == Part::failed) text += (text.empty() ? "" : "\n") + transfer_error_;
-    return text;
-}
-
-std::string HandOverRun::fingerprint(Instant now) const {
-    std::string text = "H" + std::to_string(static_cast<int>(stop_)) +
-                       std::to_string(static_cast<int>(transfer_)) +
-                       std::to_string(static_cast<int>(order_.cause)) + (order_.stop ? "s" : "") +
-                       (ranked_ ? "r" : "") + (fallback_ ? "f" : "") + std::to_string(at_);
-    for (const auto& target : order_.targets) text += "," + target.text();
-    if (next_deadline()) text += std::to_string((soft_until_ - now).count());
     return text;
 }
 

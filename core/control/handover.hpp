@@ -22,7 +22,6 @@ struct HandOverOrder {
     /// Nobody but these, in this order. Empty: the strategy ranks, consensus chooses when all it named have
     /// failed.
     std::vector<ServerId> targets;
-    bool side_by_side{true};           ///< false: the transfer waits for the stop's answer, as in Go
     std::vector<FailedTarget> failed;  ///< for the strategy
 };
 
@@ -37,13 +36,13 @@ struct HandOverStep {
 
 class HandOverRun {
 public:
-    HandOverRun(Instant now, HandOverOrder order, Duration stop_soft_timeout);
+    HandOverRun(Instant now, ServerId self, HandOverOrder order, Duration stop_soft_timeout);
 
-    [[nodiscard]] HandOverStep begin(const ServerId& self);
-    [[nodiscard]] HandOverStep node_answered(const ServerId& self, bool stopped, const std::string& error);
-    [[nodiscard]] HandOverStep group_answered(const ServerId& self, const Answer& answer);
+    [[nodiscard]] HandOverStep begin();
+    [[nodiscard]] HandOverStep node_answered(bool stopped, const std::string& error);
+    [[nodiscard]] HandOverStep group_answered(const Answer& answer);
     /// The soft time-out of the stop, or nothing.
-    [[nodiscard]] HandOverStep tick(Instant now, const ServerId& self);
+    [[nodiscard]] HandOverStep tick(Instant now);
     /// Leadership is gone: the transfer, if it had begun, has worked, and will not begin if it had not.
     void lost_lead();
 
@@ -54,18 +53,18 @@ public:
     [[nodiscard]] bool transferred() const { return transfer_ == Part::done; }
     [[nodiscard]] bool transfer_begun() const { return transfer_ != Part::none; }
     [[nodiscard]] bool ended() const { return stop_ended() && transfer_ended(); }
-    [[nodiscard]] const HandOverOrder& order() const { return order_; }
     /// Both errors, joined as Go joins them; empty: none.
     [[nodiscard]] std::string error() const;
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
     enum class Part : std::uint8_t { none, running, done, failed };
-    [[nodiscard]] HandOverStep begin_transfer(const ServerId& self);
-    void try_next(const ServerId& self, HandOverStep& step);
+    [[nodiscard]] HandOverStep begin_transfer();
+    void try_next(HandOverStep& step);
     void target_failed(HandOverStep& step, const std::string& why);
-    [[nodiscard]] Line attempt_line(const ServerId& self) const;
+    [[nodiscard]] Line attempt_line() const;
 
+    ServerId self_;
     HandOverOrder order_;
     Part stop_{Part::none};
     Part transfer_{Part::none};

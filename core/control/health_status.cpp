@@ -66,19 +66,17 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
 
     const bool turns = !check.counted || fails(check.counted->status) != fails(finding.status);
     if (!turns) {
-        check.pending.reset();
         check.streak = 0;
         check.counted = finding;
         return verdict(now);
     }
-    check.pending = finding;
     ++check.streak;
     const auto& settings = check.settings;
     const auto needed = fails(finding.status) ? settings.failures_to_unhealthy : settings.successes_to_healthy;
     // Before the first failure has counted the check stands as healthy, so a first success needs no streak.
     const bool first_success = !check.counted && !fails(finding.status);
     if (check.streak >= needed || first_success) {
-        check.counted = std::exchange(check.pending, std::nullopt);
+        check.counted = finding;
         check.streak = 0;
         check.since = now;
     }

@@ -112,8 +112,7 @@ private:
     struct Check {
         CheckSettings settings;
         std::optional<Finding> counted;  ///< the last finding that passed the thresholds
-        std::optional<Finding> pending;  ///< unlike `counted`, but not often enough yet
-        std::uint32_t streak{0};
+        std::uint32_t streak{0};         ///< consecutive results that contradict `counted`
         std::optional<Instant> since;
         std::optional<Instant> unknown_since;
         bool skip{false};

@@ -80,13 +80,12 @@ void Policy::lost_lead() {
 
     if (plan_ == Plan::start) abort_plan();
     if (plan_ == Plan::yield) {
-        out_.counts.push_back({.counter = Counter::transfers, .success = true, .loop_state = {}});
+        out_.counts.push_back({Counter::transfers, true});
         abort_plan();
     }
     if (plan_ != Plan::hand_over) return;
     // The transfer has worked, or is no longer ours to make. A stop that still runs goes on by itself.
-    if (run_->transfer_begun() && !run_->transfer_ended())
-        out_.counts.push_back({.counter = Counter::transfers, .success = true, .loop_state = {}});
+    if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
     run_->lost_lead();
     abandon(group_);
     if (run_->ended() || s_.stopping) {
@@ -113,7 +112,7 @@ void Policy::gained_lead() {
     for (const auto& row : s_.peers.rows) {
         if (!settings_.fencing || row.status.active != peer_status::Tristate::yes) continue;
         // P-8: said and counted, never waited for; what it builds cannot be committed.
-        out_.counts.push_back({.counter = Counter::two_active, .success = true, .loop_state = {}});
+        out_.counts.push_back({Counter::two_active, true});
         say(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
     }
 }
@@ -139,15 +138,12 @@ void Policy::on(const Judged& event) {
 }
 
 void Policy::on(const PeersSeen& event) {
-    const auto said = [](const peer_status::View& view) {
-        std::vector<std::pair<bool, std::pair<peer_status::Tristate, peer_status::Tristate>>> words;
-        words.reserve(view.rows.size());
-        for (const auto& row : view.rows)
-            words.push_back({row.asked, {row.status.overridden, row.status.active}});
-        return words;
+    const auto same = [](const peer_status::PeerEntry& a, const peer_status::PeerEntry& b) {
+        return a.asked == b.asked && a.status.overridden == b.status.overridden &&
+               a.status.active == b.status.active;
     };
     // What held a start back may be gone; the back-off stands, so that a flapping peer does not drive us.
-    const bool changed = said(s_.peers) != said(event.view);
+    const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
     if (changed && refusal_ && refusal_->hold) retry_at_.reset();
@@ -189,8 +185,7 @@ void Policy::on(const PauseRequest& event) {
     s_.waiting_since.reset();
     state_event();
     out_.replies.push_back({event.request_id, {}});
-    for (const auto ask : std::exchange(resumes_, {}))
-        out_.replies.push_back({ask, "cannot resume because it was paused meanwhile"});
+    answer_resumes("cannot resume because it was paused meanwhile");
     say(Level::info, "OpConductor has been paused", "paused", {});
 }
 
@@ -226,8 +221,7 @@ void Policy::on(const StopRequest&) {
     if (std::exchange(s_.stopping, true)) return;
     const bool ends_stop = plan_ == Plan::stop && !s_.leads && settings_.transfer_at_shutdown;
     if (!ends_stop) abort_plan();
-    for (const auto ask : std::exchange(resumes_, {}))
-        out_.replies.push_back({ask, "cannot resume because the conductor is stopping"});
+    answer_resumes("cannot resume because the conductor is stopping");
     begin_shutdown();
 }
 
@@ -277,9 +271,9 @@ void Policy::expire() {
     }
     if (start_wait_ && now_ >= *start_wait_) {
         start_wait_.reset();
-        follow(start_.waited(now_, start_inputs()));
+        follow(start_.waited());
     }
-    if (run_) follow(run_->tick(now_, settings_.self));
+    if (run_) follow(run_->tick(now_));
     if (settle_until_ && now_ >= *settle_until_) settle_until_.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
         abort_plan();
@@ -394,11 +388,7 @@ void Policy::obey(const Choice& choice) {
         case LoopAction::transfer:
         case LoopAction::hand_over:
             say(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
-            return begin_hand_over({.cause = Cause::unhealthy,
-                                    .stop = choice.action == LoopAction::hand_over,
-                                    .targets = {},
-                                    .side_by_side = settings_.stop_beside_transfer,
-                                    .failed = failed_targets()});
+            return begin_hand_over(Cause::unhealthy);
     }
 }
 

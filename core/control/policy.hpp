@@ -38,7 +38,6 @@ struct PolicySettings {
     TransferRateSettings transfer_rate;
     bool yield_when_idle{true};                           ///< P-2, `paused.yield-leadership`
     bool transfer_at_shutdown{true};                      ///< 2.4.4, `shutdown.transfer-leadership`
-    bool stop_beside_transfer{true};                      ///< P-6
     bool fencing{true};                                   ///< P-8, `control.fencing`
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
     Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
@@ -181,7 +180,8 @@ private:
     void follow(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
-    void begin_hand_over(HandOverOrder order);
+    /// If `targets` is empty, the transfer strategy ranks the voters.
+    void begin_hand_over(Cause cause, std::vector<ServerId> targets = {});
     void follow(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
@@ -197,6 +197,7 @@ private:
     void issue(Task task);
     void abandon(std::optional<Flight>& flight);
     void abort_plan();
+    void answer_resumes(const std::string& error);
     void row_succeeded();
     void row_failed(const std::string& error, const char* action, const char* reason);
     void say(Level level, const char* message, const char* event, std::vector<Fact> facts);

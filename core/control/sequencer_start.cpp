@@ -21,18 +21,24 @@ bool certain(FailureKind kind) {
            kind == FailureKind::bad_config || kind == FailureKind::unsupported;
 }
 
+// The voter whose node has the highest block above `floor`; null if there is none.
+const peer_status::PeerEntry* highest_voter_above(const peer_status::View& peers, BlockNumber floor) {
+    const peer_status::PeerEntry* highest = nullptr;
+    for (const auto& row : peers.rows) {
+        if (!row.member.voter || !row.status.head || row.status.head->number <= floor) continue;
+        highest = &row;
+        floor = row.status.head->number;
+    }
+    return highest;
+}
+
 }  // namespace
 
-StartStep SequencerStart::begin(Instant now, const StartInputs& inputs) {
-    StartStep step;
-    (void)now;
+StartStep SequencerStart::begin(const StartInputs& inputs) {
     replicated_.reset();
     ring_from_.reset();
-    if (const auto held = withheld(inputs))
-        step.action = refuse(*held);
-    else
-        step.action = confirm();
-    return step;
+    const auto held = withheld(inputs);
+    return {held ? refuse(*held) : confirm(), {}};
 }
 
 StartStep SequencerStart::answered(Instant now, const Answer& answer, const StartInputs& inputs) {
@@ -45,7 +51,7 @@ StartStep SequencerStart::answered(Instant now, const Answer& answer, const Star
             step.action = head_read(now, answer, inputs, step.lines);
             break;
         case Phase::reading_block:
-            step.action = block_read(now, answer, inputs, step.lines);
+            step.action = block_read(answer, inputs, step.lines);
             break;
         case Phase::posting:
             step.action = posted(now, answer, inputs, step.lines);
@@ -69,9 +75,7 @@ StartStep SequencerStart::answered(Instant now, const Answer& answer, const Star
     return step;
 }
 
-StartStep SequencerStart::waited(Instant now, const StartInputs& inputs) {
-    (void)now;
-    (void)inputs;
+StartStep SequencerStart::waited() const {
     CONDUCTOR_CHECK(phase_ == Phase::inserting);
     return {Task{AskHead{}}, {}};
 }
@@ -93,18 +97,16 @@ StartAction SequencerStart::confirm() {
 StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& inputs) {
     const std::string prefix = "unable to retrieve unsafe head from consensus: ";
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::unconfirmed,
-                       .text = prefix + "failed to apply barrier: " + failed->text,
-                       .who = {}});
+        return refuse(
+            {.why = StartRefusal::unconfirmed, .text = prefix + "failed to apply barrier: " + failed->text});
     const auto* confirmed = std::get_if<Confirmed>(&answer);
     CONDUCTOR_CHECK(confirmed != nullptr);
     if (confirmed->term != inputs.term)
-        return refuse(
-            {.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile", .who = {}});
+        return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed->head;
     ring_from_ = confirmed->ring_from;
     if (!replicated_ && !settings_.empty_rule)
-        return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .who = {}});
+        return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
 }
@@ -115,7 +117,6 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
         return refuse({.why = StartRefusal::head_unreadable,
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
-                       .who = {},
                        .alarm = failed->kind == FailureKind::bad_config});
     const auto* head = std::get_if<HeadIs>(&answer);
     CONDUCTOR_CHECK(head != nullptr);
@@ -135,21 +136,14 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
     // Only a run under override leaves a voter above the replicated head (5.5.8); it must not be lost. Where
     // our own node is as high we can bring it in ourselves.
     if (settings_.peers_withhold && !inputs.waived) {
-        const peer_status::PeerEntry* highest = nullptr;
-        for (const auto& row : inputs.peers.rows) {
-            if (!row.member.voter || !row.status.head) continue;
-            const auto number = row.status.head->number;
-            if (number <= head.number || number <= node_.number) continue;
-            if (!highest || highest->status.head->number < number) highest = &row;
-        }
-        if (highest) {
+        if (const auto* highest = highest_voter_above(inputs.peers, std::max(head.number, node_.number))) {
             const StartFailure because{
                 .why = StartRefusal::peer_ahead,
                 .text = "voter " + highest->member.id.text() + " is above the replicated head",
                 .who = {highest->member.id},
                 .hold = true,
                 .alarm = true};
-            if (auto hand_over = to_higher_voter(now, *highest, because)) return *hand_over;
+            if (auto hand_over = transfer_to(now, {highest}, because)) return *hand_over;
             return refuse(because);
         }
     }
@@ -163,8 +157,8 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
                       {"node_hash", to_hex(node_.hash)},
                       {"node_num", node_.number.value()}}});
     if (node_.number < head.number) return repair_gap(now, inputs);
-    if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch, .who = {}});
-    if (node_.number == head.number) return on_fork(now, inputs);
+    if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
+    if (node_.number == head.number) return on_fork();
     phase_ = Phase::reading_block;
     return Task{AskBlock{head.number}};
 }
@@ -173,11 +167,9 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
 // voter must have said so, or the operator must have waived the word of those who cannot.
 StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
     StartFailure refusal{
-        .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .who = {}, .hold = true, .alarm = true};
+        .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
     if (node_.hash == BlockHash{}) return refuse(refusal);  // not initialised yet
 
-    const peer_status::PeerEntry* highest = nullptr;
-    bool disagree = false;
     std::vector<ServerId> silent;
     std::vector<ServerId> active;
     for (const auto& row : inputs.peers.rows) {
@@ -187,31 +179,25 @@ StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
         if (!status.head || status.active == peer_status::Tristate::unknown ||
             status.overridden == peer_status::Tristate::unknown)
             silent.push_back(row.member.id);
-        if (!status.head) continue;
-        if (status.head->number > node_.number &&
-            (!highest || highest->status.head->number < status.head->number))
-            highest = &row;
-        if (status.head->number == node_.number && status.head->hash != node_.hash) {
-            disagree = true;
+        if (status.head && status.head->number == node_.number && status.head->hash != node_.hash)
             refusal.who.push_back(row.member.id);
-        }
     }
     if (!active.empty()) {
         refusal.why = StartRefusal::peer_active;
         refusal.who = active;
         return refuse(refusal);
     }
-    if (highest) {
+    if (const auto* highest = highest_voter_above(inputs.peers, node_.number)) {
         refusal.why = StartRefusal::peer_ahead;
         refusal.who = {highest->member.id};
-        if (auto hand_over = to_higher_voter(now, *highest, refusal)) return *hand_over;
+        if (auto hand_over = transfer_to(now, {highest}, refusal)) return *hand_over;
         return refuse(refusal);
     }
     if (!silent.empty() && !inputs.waived) {
         refusal.who = silent;
         return refuse(refusal);
     }
-    if (disagree) return refuse(refusal);
+    if (!refusal.who.empty()) return refuse(refusal);
     return start(inputs, node_);
 }
 
@@ -222,7 +208,7 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     const auto next = node_.number.next();
     if (!settings_.repairs) {
         if (gap == 1) return post_next(next);
-        return refuse({.why = StartRefusal::behind, .text = mismatch, .who = {}});
+        return refuse({.why = StartRefusal::behind, .text = mismatch});
     }
     const bool in_ring = ring_from_ && *ring_from_ <= next;
     const bool will_take = !too_large_ || *too_large_ < next;
@@ -234,7 +220,6 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     const bool overdue = now - *behind_since_ >= settings_.catchup_timeout;
     const StartFailure because{.why = will_take ? StartRefusal::behind : StartRefusal::post_too_large,
                                .text = mismatch,
-                               .who = {},
                                .alarm = overdue || !will_take};
     // A payload that the node will not take from us ends the rung at once; otherwise gossip gets its chance.
     if (overdue || !will_take) {
@@ -270,10 +255,9 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
                          "post_failed",
                          {{"err", failed->text}}});
         if (failed->kind != FailureKind::refused)
-            return refuse({.why = StartRefusal::post_failed, .text = failed->text, .who = {}});
+            return refuse({.why = StartRefusal::post_failed, .text = failed->text});
         if (failed->text.find("bad block hash") != std::string::npos)
-            return refuse(
-                {.why = StartRefusal::payload_corrupt, .text = failed->text, .who = {}, .alarm = true});
+            return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         too_large_ = posting_;
         return repair_gap(now, inputs);
     }
@@ -291,23 +275,21 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
         if (node_.number >= posting_)
             return node_.number >= replicated_->number ? confirm() : repair_gap(now, inputs);
     }
-    if (now >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch, .who = {}});
+    if (now >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
     return WaitUntil{std::min(now + settings_.poll_period, insert_until_)};
 }
 
 // The node is above the replicated head: only if that head is its ancestor may its blocks be brought in.
-StartAction SequencerStart::block_read(Instant now, const Answer& answer, const StartInputs& inputs,
-                                       Lines& lines) {
+StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs, Lines& lines) {
     if (const auto* failed = failure_in(answer)) {
-        if (failed->kind == FailureKind::not_found) return on_fork(now, inputs);
+        if (failed->kind == FailureKind::not_found) return on_fork();
         return refuse({.why = StartRefusal::head_unreadable,
-                       .text = "failed to get block of the replicated head from EL: " + failed->text,
-                       .who = {}});
+                       .text = "failed to get block of the replicated head from EL: " + failed->text});
     }
     const auto* block = std::get_if<HeadIs>(&answer);
     CONDUCTOR_CHECK(block != nullptr);
     if (block->head.hash != replicated_->hash) {
-        if (!every_voter_has_node_head(inputs)) return on_fork(now, inputs);
+        if (!every_voter_has_node_head(inputs)) return on_fork();
         lines.push_back({Level::warn,
                          "the replicated head is in no voter's chain, going on above the one that all have",
                          "head_superseded",
@@ -336,7 +318,6 @@ StartAction SequencerStart::fetched(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
         return refuse({.why = StartRefusal::payload_unavailable,
                        .text = "the local head is ahead and its payload cannot be had: " + failed->text,
-                       .who = {},
                        .alarm = true});
     phase_ = Phase::committing;
     return Task{CommitPayload{node_}};
@@ -344,17 +325,13 @@ StartAction SequencerStart::fetched(const Answer& answer) {
 
 StartAction SequencerStart::committed(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
-        return refuse({.why = StartRefusal::commit_failed,
-                       .text = "failed to commit the local head: " + failed->text,
-                       .who = {}});
+        return refuse(
+            {.why = StartRefusal::commit_failed, .text = "failed to commit the local head: " + failed->text});
     return confirm();
 }
 
-StartAction SequencerStart::on_fork(Instant now, const StartInputs& inputs) {
-    const StartFailure because{.why = StartRefusal::fork, .text = mismatch, .who = {}, .alarm = true};
-    if (settings_.on_fork == OnFork::transfer)
-        if (auto hand_over = to_level_voter(now, inputs, because)) return *hand_over;
-    return refuse(because);
+StartAction SequencerStart::on_fork() {
+    return refuse({.why = StartRefusal::fork, .text = mismatch, .alarm = true});
 }
 
 StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
@@ -369,7 +346,6 @@ StartAction SequencerStart::started(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
         return refuse({.why = StartRefusal::start_failed,
                        .text = "failed to start sequencer: " + failed->text,
-                       .who = {},
                        .alarm = failed->kind == FailureKind::bad_config,
                        .outcome_unknown = !certain(failed->kind)});
     const auto* done = std::get_if<Done>(&answer);
@@ -385,11 +361,9 @@ std::optional<StartFailure> SequencerStart::withheld(const StartInputs& inputs) 
     if (!inputs.peers.first_poll_ended())
         return StartFailure{.why = StartRefusal::no_first_poll,
                             .text = "peers have not been asked yet whether they are overridden",
-                            .who = {},
                             .hold = true};
     StartFailure refusal{.why = StartRefusal::peer_overridden,
                          .text = "another conductor is overridden:",
-                         .who = {},
                          .hold = true,
                          .alarm = true};
     for (const auto& row : inputs.peers.rows) {
@@ -416,16 +390,10 @@ void SequencerStart::warn_unknown(const StartInputs& inputs, Lines& lines) {
 
 std::optional<StartAction> SequencerStart::to_level_voter(Instant now, const StartInputs& inputs,
                                                           const StartFailure& because) {
-    HandOver hand_over{{}, because};
-    for (const auto& row : inputs.peers.rows) {
-        if (!peer_status::candidate(row) || row.status.head != replicated_ || tried(now, row.member.id))
-            continue;
-        hand_over.targets.push_back(row.member.id);
-    }
-    if (hand_over.targets.empty()) return std::nullopt;
-    for (const auto& id : hand_over.targets) tried_[id] = now;
-    phase_ = Phase::idle;
-    return hand_over;
+    std::vector<const peer_status::PeerEntry*> level;
+    for (const auto& row : inputs.peers.rows)
+        if (peer_status::candidate(row) && row.status.head == replicated_) level.push_back(&row);
+    return transfer_to(now, level, because);
 }
 
 // Nobody has the head: its last blocks were committed and never went round. Who lacks no more than those can be
@@ -437,34 +405,31 @@ std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const St
     std::vector<const peer_status::PeerEntry*> nearer;
     for (const auto& row : inputs.peers.rows) {
         const auto& status = row.status;
-        if (!row.member.voter || !status.head || !may_lead(status) || tried(now, row.member.id)) continue;
+        if (!row.member.voter || !status.head) continue;
         const auto number = status.head->number;
         const bool can_be_fed = number < replicated_->number && head - number.value() <= settings_.depth;
         const bool too_large_for_it = too_large_ && number < *too_large_;
         if (number > node_.number && can_be_fed && !too_large_for_it) nearer.push_back(&row);
     }
-    if (nearer.empty()) return std::nullopt;
     std::ranges::stable_sort(nearer, std::greater{}, [](const auto* row) { return row->status.head->number; });
+    return transfer_to(now, nearer, because);
+}
+
+// Health is ignored here: the target's head is needed, and a stalled chain makes every member look unhealthy.
+std::optional<StartAction> SequencerStart::transfer_to(Instant now,
+                                                       const std::vector<const peer_status::PeerEntry*>& voters,
+                                                       const StartFailure& because) {
     HandOver hand_over{{}, because};
-    for (const auto* row : nearer) {
+    for (const auto* row : voters) {
+        const bool may_lead =
+            row->status.paused == peer_status::Tristate::no && row->status.ready != peer_status::Tristate::no;
+        if (!may_lead || tried(now, row->member.id)) continue;
         hand_over.targets.push_back(row->member.id);
         tried_[row->member.id] = now;
     }
+    if (hand_over.targets.empty()) return std::nullopt;
     phase_ = Phase::idle;
     return hand_over;
-}
-
-bool SequencerStart::may_lead(const peer_status::Status& status) {
-    return status.paused == peer_status::Tristate::no && status.ready != peer_status::Tristate::no;
-}
-
-std::optional<StartAction> SequencerStart::to_higher_voter(Instant now, const peer_status::PeerEntry& row,
-                                                           const StartFailure& because) {
-    // Its health does not count: its head is what we need, and a stalled chain makes it look sick.
-    if (!may_lead(row.status) || tried(now, row.member.id)) return std::nullopt;
-    tried_[row.member.id] = now;
-    phase_ = Phase::idle;
-    return HandOver{{row.member.id}, because};
 }
 
 bool SequencerStart::tried(Instant now, const ServerId& id) const {
@@ -484,29 +449,6 @@ const char* name_of(StartRefusal why) noexcept {
         "not_inserted", "post_failed",         "post_too_large",  "payload_corrupt",
         "fork",         "payload_unavailable", "commit_failed",   "start_failed"};
     return names[static_cast<std::size_t>(why)];
-}
-
-std::string SequencerStart::fingerprint(Instant now) const {
-    const auto number = [](std::uint64_t value) { return std::to_string(value) + ","; };
-    const auto age = [&](Instant since, Duration cap) {
-        return number(static_cast<std::uint64_t>(std::min(now - since, cap).count()));
-    };
-    std::string text = number(static_cast<std::uint64_t>(phase_));
-    const auto head = [&](const Head& block) {
-        text += number(block.number.value()) + number(block.hash.bytes[0]);
-    };
-    if (phase_ != Phase::idle) {
-        if (replicated_) head(*replicated_);
-        if (ring_from_) text += "r" + number(ring_from_->value());
-        head(node_);
-        text += number(posting_.value());
-    }
-    if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
-    if (behind_since_) text += "b" + age(*behind_since_, settings_.catchup_timeout);
-    if (too_large_) text += "l" + number(too_large_->value());
-    for (const auto& [id, when] : tried_)
-        if (tried(now, id)) text += id.text() + age(when, settings_.target_memory);
-    return text;
 }
 
 }  // namespace conductor::control

@@ -18,14 +18,11 @@
 
 namespace conductor::control {
 
-enum class OnFork : std::uint8_t { off, transfer };
-
 struct StartSettings {
     bool repairs{true};         ///< false: Go's single case, a gap of exactly one (5.5 step 4)
     bool empty_rule{true};      ///< 5.5.7; false: an empty FSM never starts
     bool peers_withhold{true};  ///< 5.5.8
     std::uint64_t depth{32};    ///< `unsafe-repair-depth`: more is left to gossip, where that may bring it
-    OnFork on_fork{OnFork::off};
     Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
     Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
     Duration poll_period{std::chrono::milliseconds{50}};
@@ -55,7 +52,7 @@ enum class StartRefusal : std::uint8_t {
 struct StartFailure {
     StartRefusal why{};
     std::string text;             ///< the error as op-conductor words it
-    std::vector<ServerId> who;    ///< members that hold the start back
+    std::vector<ServerId> who{};  ///< members that hold the start back
     bool hold{false};             ///< others must change first: handing leadership on does not help by itself
     bool alarm{false};            ///< will not heal by itself
     bool outcome_unknown{false};  ///< the node may produce nevertheless
@@ -92,11 +89,11 @@ public:
     explicit SequencerStart(StartSettings settings) : settings_{settings} {}
 
     /// A new climb from the ground. Whatever was under way is forgotten.
-    [[nodiscard]] StartStep begin(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartStep begin(const StartInputs& inputs);
     /// The answer to the call of the last rung.
     [[nodiscard]] StartStep answered(Instant now, const Answer& answer, const StartInputs& inputs);
     /// The wait of the last rung has ended.
-    [[nodiscard]] StartStep waited(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartStep waited() const;
     /// The climb is given up; what is known of this reign stays.
     void abandon() { phase_ = Phase::idle; }
     /// The reign is over, or the sequencer runs: how long the node has been behind no longer counts.
@@ -126,8 +123,7 @@ private:
     [[nodiscard]] StartAction compare(Instant now, const StartInputs& inputs, Lines& lines);
     [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
-    [[nodiscard]] StartAction block_read(Instant now, const Answer& answer, const StartInputs& inputs,
-                                         Lines& lines);
+    [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs, Lines& lines);
     [[nodiscard]] bool every_voter_has_node_head(const StartInputs& inputs) const;
     [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs,
                                      Lines& lines);
@@ -136,7 +132,7 @@ private:
     [[nodiscard]] StartAction committed(const Answer& answer);
     [[nodiscard]] StartAction started(const Answer& answer);
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
-    [[nodiscard]] StartAction on_fork(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartAction on_fork();
     [[nodiscard]] StartAction post_next(BlockNumber number);
     [[nodiscard]] bool someone_may_be_above_node(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartFailure> withheld(const StartInputs& inputs) const;
@@ -144,9 +140,8 @@ private:
                                                             const StartFailure& because);
     [[nodiscard]] std::optional<StartAction> to_nearer_voter(Instant now, const StartInputs& inputs,
                                                              const StartFailure& because);
-    [[nodiscard]] static bool may_lead(const peer_status::Status& status);
-    [[nodiscard]] std::optional<StartAction> to_higher_voter(Instant now, const peer_status::PeerEntry& row,
-                                                             const StartFailure& because);
+    [[nodiscard]] std::optional<StartAction> transfer_to(
+        Instant now, const std::vector<const peer_status::PeerEntry*>& voters, const StartFailure& because);
     [[nodiscard]] bool tried(Instant now, const ServerId& id) const;
     [[nodiscard]] StartAction refuse(StartFailure refusal);
     void warn_unknown(const StartInputs& inputs, Lines& lines);

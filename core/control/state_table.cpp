@@ -7,108 +7,91 @@ namespace conductor::control {
 namespace {
 
 constexpr Duration leader_contact_poll = std::chrono::milliseconds{50};
-constexpr const char* beside_head = "a payload beside the head was refused";
-constexpr const char* came_back = "leadership was handed on a moment ago, and came back";
-
-bool any_voter(const peer_status::View& view, bool (*is)(const peer_status::PeerEntry&)) {
-    return std::any_of(view.rows.begin(), view.rows.end(),
-                       [&](const peer_status::PeerEntry& row) { return row.member.voter && is(row); });
-}
 
 // Handing over cannot help: every other voter is known, and none of them could lead. True for a sole voter.
 bool nobody_better(const peer_status::View& view) {
-    return view.all_voters_known() && !any_voter(view, peer_status::candidate);
+    return view.all_voters_known() && !std::ranges::any_of(view.rows, peer_status::candidate);
 }
 
 Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
-    if (s.active == Active::unknown) return {LoopAction::ask_active, "not known whether the node produces", {}};
+    if (s.active == Active::unknown) return {LoopAction::ask_active};
     if (s.active == Active::no)
-        return s.verdict.healthy ? Choice{LoopAction::follow, "", {}} : Choice{LoopAction::follow_sick, "", {}};
-    if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running, "", {}};
+        return s.verdict.healthy ? Choice{LoopAction::follow} : Choice{LoopAction::follow_sick};
+    if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running};
     if (s.started_by == StartedBy::other) {
-        if (!s.hears_leader) return {LoopAction::leave_running, "", {}};
+        if (!s.hears_leader) return {LoopAction::leave_running};
         // The leader may have died just before the start. Wait for its next heartbeat.
         if (s.leader_contact && *s.leader_contact < s.active_since)
-            return {LoopAction::leave_running, "", now + leader_contact_poll};
+            return {LoopAction::leave_running, now + leader_contact_poll};
     }
     const auto grace_ends = s.born + rules.startup_grace_span;
-    if (rules.startup_grace && !s.leader_known && now < grace_ends)
-        return {LoopAction::grace, "no leader known yet", grace_ends};
-    return {LoopAction::stop, "not the leader", {}};
+    if (rules.startup_grace && !s.leader_known && now < grace_ends) return {LoopAction::grace, grace_ends};
+    return {LoopAction::stop};
 }
 
 // P-3: the wait ends with health, or here: for want of progress, for somebody healthy, or for its length.
 Choice waiting(Instant now, const Situation& s, const LoopRules& rules) {
-    if (!rules.bounded_wait) return {LoopAction::wait, "", {}};
     const auto since = s.waiting_since.value_or(now);
     const auto progress = std::max(since, s.progress_at.value_or(since));
     const auto stuck_at = progress + rules.progress_span;
-    if (now >= stuck_at) return {LoopAction::hand_over, "no new block while waiting", {}, true};
+    if (now >= stuck_at) return {LoopAction::hand_over, {}, true};
 
     // A voter that has just not yet noticed the stall calls itself healthy: only after some checks on both
     // sides does its word say that it would do better.
     const auto settled_at = since + rules.recovery_settle;
-    if (now >= settled_at && any_voter(s.peers, peer_status::healthy_candidate))
-        return {LoopAction::hand_over, "another voter is healthy", {}, true};
+    if (now >= settled_at && std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate))
+        return {LoopAction::hand_over, {}, true};
 
     const auto grace_ends = since + rules.recovery_grace;
-    if (now >= grace_ends && !nobody_better(s.peers))
-        return {LoopAction::hand_over, "waited long enough", {}, true};
+    if (now >= grace_ends && !nobody_better(s.peers)) return {LoopAction::hand_over, {}, true};
 
     auto again = stuck_at;
     if (now < settled_at) again = std::min(again, settled_at);
     if (now < grace_ends) again = std::min(again, grace_ends);
-    return {LoopAction::wait, "", again};
+    return {LoopAction::wait, again};
 }
 
 // P-13: who sequenced in good health, lacks nothing but a builder, and knows nobody better, goes on as he was.
 bool lacks_builder_alone(const Situation& s, const LoopRules& rules) {
     return rules.hold_partial && s.prev == LoopState{true, true, true} && s.verdict.only_partial &&
-           !any_voter(s.peers, peer_status::healthy_candidate);
+           !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
 }
 
 std::optional<Instant> cooling_until(Instant now, const Situation& s, const LoopRules& rules) {
-    if (!rules.fault_cooldown || !s.verdict.only_faults || !s.fault_transfer_at) return std::nullopt;
+    if (!s.verdict.only_faults || !s.fault_transfer_at) return std::nullopt;
     const auto until = *s.fault_transfer_at + s.verdict.fault_cooldown.value_or(rules.fault_cooldown_span);
     return now < until ? std::optional{until} : std::nullopt;
 }
 
 Choice sick_and_idle(Instant now, const Situation& s, const LoopRules& rules) {
     const bool node_down = s.verdict.fault == FaultClass::node_down;
-    if (!s.prev.leader && !s.prev.active && !node_down)
-        return {LoopAction::start_stalled, "the chain is stalled", {}};
-    if (s.verdict.only_stale && rules.restart_stalled && s.fell_idle)
-        return {LoopAction::start_stalled, "the node was restarted", {}};
+    if (!s.prev.leader && !s.prev.active && !node_down) return {LoopAction::start_stalled};
+    if (s.verdict.only_stale && s.fell_idle) return {LoopAction::start_stalled};
     if (s.verdict.only_stale && rules.start_when_nobody_takes_over && s.transfer_failed)
-        return {LoopAction::start_stalled, "nobody took over", {}};
+        return {LoopAction::start_stalled};
     if (s.fell_idle && lacks_builder_alone(s, rules))
         return {.action = LoopAction::start_stalled,
-                .why = "only the builder is missing",
-                .look_again = {},
+
                 .as_before = true};
-    if (const auto until = cooling_until(now, s, rules))
-        return {LoopAction::hold_fault, "checks cannot look", until};
-    if (s.stays_until) return {LoopAction::hold_lead, came_back, s.stays_until};
-    return {LoopAction::transfer, "not healthy", {}};
+    if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
+    if (s.stays_until) return {LoopAction::hold_lead, s.stays_until};
+    return {LoopAction::transfer};
 }
 
 Choice sick_and_active(Instant now, const Situation& s, const LoopRules& rules) {
     const bool blocks_wait =
         s.verdict.fault == FaultClass::node_down || s.verdict.fault == FaultClass::builder_partial;
     if (s.prev == LoopState{true, false, false} && !blocks_wait && !s.wait_is_over) {
-        if (s.sibling && s.verdict.only_stale) return {LoopAction::stop_sibling, beside_head, {}};
+        if (s.sibling && s.verdict.only_stale) return {LoopAction::stop_sibling};
         return waiting(now, s, rules);
     }
     if (lacks_builder_alone(s, rules)) {
-        if (s.sibling)
-            return {
-                .action = LoopAction::stop_sibling, .why = beside_head, .look_again = {}, .as_before = true};
-        return {LoopAction::hold_partial, "only the builder is missing, and nobody better is known", {}};
+        if (s.sibling) return {.action = LoopAction::stop_sibling, .as_before = true};
+        return {LoopAction::hold_partial};
     }
-    if (const auto until = cooling_until(now, s, rules))
-        return {LoopAction::hold_fault, "checks cannot look", until};
-    if (s.stays_until) return {LoopAction::hold_lead, came_back, s.stays_until};
-    return {LoopAction::hand_over, "not healthy", {}};
+    if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
+    if (s.stays_until) return {LoopAction::hold_lead, s.stays_until};
+    return {LoopAction::hand_over};
 }
 
 }  // namespace
@@ -125,9 +108,9 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (!s.leads) return as_follower(now, s, rules);
     const auto loop_state = s.loop_state();
     if (loop_state.healthy) {
-        if (!loop_state.active) return {LoopAction::start, "", {}};
-        if (s.sibling) return {LoopAction::stop_sibling, beside_head, {}};
-        return {LoopAction::sequence, "", {}};
+        if (!loop_state.active) return {LoopAction::start};
+        if (s.sibling) return {LoopAction::stop_sibling};
+        return {LoopAction::sequence};
     }
     return loop_state.active ? sick_and_active(now, s, rules) : sick_and_idle(now, s, rules);
 }

@@ -26,11 +26,8 @@ enum class StartedBy : std::uint8_t {
 
 struct LoopRules {
     bool startup_grace{true};                 ///< 2.5.2: no stop before a leader is known or the grace is over
-    bool bounded_wait{true};                  ///< P-3
     bool hold_partial{true};                  ///< P-13, `rollup-boost.hold-partial`
-    bool restart_stalled{true};               ///< P-4: a leader that is fit but for its head's age starts again
     bool start_when_nobody_takes_over{true};  ///< the same leader, after a transfer has failed
-    bool fault_cooldown{true};                ///< plugin-abi §7.4
     Duration startup_grace_span{std::chrono::seconds{3}};  ///< `control.startup-grace`
     Duration recovery_grace{std::chrono::seconds{30}};     ///< `control.recovery-grace`
     Duration recovery_settle{std::chrono::seconds{3}};  ///< before another's health ends the wait: 3 intervals
@@ -104,10 +101,9 @@ enum class LoopAction : std::uint8_t {
 
 struct Choice {
     LoopAction action{};
-    const char* why{""};                ///< which rule decided, for logs and tests
-    std::optional<Instant> look_again;  ///< the choice may change by time alone
-    bool ends_wait{false};              ///< the wait row would apply, had it not been waited long enough
-    bool as_before{false};              ///< the row changes nothing about how the leader is judged (P-13)
+    std::optional<Instant> look_again{};  ///< the choice may change by time alone
+    bool ends_wait{false};                ///< the wait row would apply, had it not been waited long enough
+    bool as_before{false};                ///< the row changes nothing about how the leader is judged (P-13)
 };
 
 /// Which row of the table applies. `situation.paused` and `.ready` are the caller's business: then no row does.

@@ -8,24 +8,6 @@
 
 namespace conductor::daemon {
 
-namespace {
-
-logging::Level level_of(control::Level level) {
-    switch (level) {
-        case control::Level::debug:
-            return logging::Level::debug;
-        case control::Level::info:
-            return logging::Level::info;
-        case control::Level::warn:
-            return logging::Level::warn;
-        case control::Level::error:
-            return logging::Level::error;
-    }
-    return logging::Level::error;
-}
-
-}  // namespace
-
 ControlLog::ControlLog(bool compat, ControlFigures figures, const std::vector<std::string>& checks)
     : compat_{compat}, figures_{std::move(figures)} {
     for (const auto& name : checks) checks_.push_back({name, {}});
@@ -33,15 +15,14 @@ ControlLog::ControlLog(bool compat, ControlFigures figures, const std::vector<st
 
 void ControlLog::say(const control::Line& line) {
     if (listener_) listener_(line);
-    const auto level = level_of(line.level);
     auto& logger = logging::global();
-    if (!logger.enabled(level)) return;
+    if (!logger.enabled(line.level)) return;
     std::vector<logging::Field> fields;
     fields.reserve(line.facts.size() + 1);
     for (const auto& fact : line.facts)
         std::visit([&](const auto& value) { fields.push_back({fact.key, value}); }, fact.value);
     if (*line.event != '\0') fields.push_back({"event", line.event});
-    logger.log(level, line.message, fields);
+    logger.log(line.level, line.message, fields);
 }
 
 // The verdict's text is one of few, for alerts and labels; which check it was, and why, stands here.

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/base/json_view.hpp"
 
 namespace conductor::peer_status {
 
@@ -15,36 +15,20 @@ namespace {
 // A group of a hundred with long names takes a tenth of this.
 constexpr std::size_t membership_limit = std::size_t{256} << 10U;
 
-std::optional<json::RawValue> member_of(const json::RawValue& object, std::string_view name) {
-    json::MemberCursor cursor{object};
-    std::optional<json::RawValue> found;
-    while (const auto member = cursor.next())
-        if (json::key_matches(member->key, name)) found = member->value;
-    return found;
-}
-
 }  // namespace
 
 MembershipAnswer read_membership(std::string_view text, const ServerId& self,
                                  const std::vector<std::string>& addresses) {
-    const auto value = json::first_value(text);
-    if (!value || value->kind != json::Kind::object) return MembershipAnswer::silent;
-    const auto servers = member_of(*value, "servers");
-    if (!servers || servers->kind == json::Kind::null)
-        return servers ? MembershipAnswer::no_group : MembershipAnswer::silent;
-    if (servers->kind != json::Kind::array) return MembershipAnswer::silent;
-
+    const auto servers = json::View::parse(text)["servers"];
+    if (!servers.exists() || !(servers.is_null() || servers.is_array())) return MembershipAnswer::silent;
     auto membership = MembershipAnswer::no_group;
-    json::ElementCursor cursor{*servers};
-    while (const auto server = cursor.next()) {
-        if (server->kind != json::Kind::object) return MembershipAnswer::silent;
-        const auto id = member_of(*server, "id");
-        if (!id || id->kind != json::Kind::string) return MembershipAnswer::silent;
+    for (const auto& server : servers.elements()) {
+        const auto id = server["id"].string();
+        if (!id) return MembershipAnswer::silent;
         if (membership != MembershipAnswer::listed) membership = MembershipAnswer::not_listed;
-        const auto address = member_of(*server, "addr");
-        const bool here = address && address->kind == json::Kind::string &&
-                          std::ranges::find(addresses, json::unescape(address->raw)) != addresses.end();
-        if (here || json::unescape(id->raw) == self.text()) membership = MembershipAnswer::listed;
+        const auto address = server["addr"].string();
+        const bool here = address && std::ranges::find(addresses, *address) != addresses.end();
+        if (here || *id == self.text()) membership = MembershipAnswer::listed;
     }
     return membership;
 }

@@ -1,11 +1,12 @@
 #include "core/peer_status/status_json.hpp"
 
 #include <algorithm>
-#include <charconv>
 
-#include "core/base/go_text.hpp"
+#include <functional>
 #include "core/base/hex.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/base/json_view.hpp"
+#include "core/base/json_write.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::peer_status {
 
@@ -16,165 +17,98 @@ constexpr std::string_view go_protocol{"op-conductor"};
 // More would overflow a duration, and means nothing.
 constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
 
-// ---- writing -----------------------------------------------------------------------------------------------
-
-std::string in_quotes(std::string_view text) {
-    std::string out;
-    json_quote(out, text);
-    return out;
+std::optional<std::string_view> nullable(std::string_view text) {
+    if (text.empty()) return std::nullopt;
+    return text;
 }
 
-std::string text_or_null(std::string_view text) {
-    return text.empty() ? std::string{"null"} : in_quotes(text);
+std::optional<bool> nullable(Tristate flag) {
+    if (flag == Tristate::unknown) return std::nullopt;
+    return flag == Tristate::yes;
 }
 
-std::string json_of(Tristate membership) {
-    if (membership == Tristate::unknown) return "null";
-    return membership == Tristate::yes ? "true" : "false";
+std::optional<std::int64_t> nullable(const std::optional<Duration>& span) {
+    if (!span) return std::nullopt;
+    return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
 }
 
-std::string json_of(const std::optional<Duration>& span) {
-    if (!span) return "null";
-    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(*span).count());
+std::optional<json::Object> nullable(const std::optional<Head>& head) {
+    if (!head) return std::nullopt;
+    return json::Object{}.add("number", head->number.value()).add("hash", to_hex(head->hash));
 }
 
-std::string json_of(const std::optional<Head>& head) {
-    if (!head) return "null";
-    return R"({"number":)" + std::to_string(head->number.value()) + R"(,"hash":)" +
-           in_quotes(to_hex(head->hash)) + "}";
+json::Object status_object(const ServerId& id, const Status& status) {
+    constexpr std::string_view protocols[] = {"", go_protocol, our_protocol};
+    return json::Object{}
+        .add("id", id.text())
+        .add("version", nullable(status.version))
+        .add("protocol", nullable(protocols[static_cast<std::size_t>(status.protocol)]))
+        .add("leaseTimeoutMs", nullable(status.lease_timeout))
+        .add("health", nullable(to_text(status.health)))
+        .add("paused", nullable(status.paused))
+        .add("overridden", nullable(status.overridden))
+        .add("active", nullable(status.active))
+        .add("ready", nullable(status.ready))
+        .add("head", nullable(status.head));
 }
 
-std::string_view name_of(Protocol protocol) {
-    switch (protocol) {
-        case Protocol::ours:
-            return our_protocol;
-        case Protocol::go:
-            return go_protocol;
-        case Protocol::unknown:
-            break;
-    }
-    return {};
+std::optional<Head> read_head(const json::View& value) {
+    const auto number = text::to_integer<std::uint64_t>(value["number"].raw());
+    const auto hash = value["hash"].string().value_or("");
+    if (!number || !hash.starts_with("0x")) return std::nullopt;
+    Head head{BlockNumber{*number}, {}};
+    const auto bytes = from_hex(std::string_view{hash}.substr(2));
+    if (!bytes || bytes->size() != head.hash.bytes.size()) return std::nullopt;
+    std::ranges::copy(*bytes, head.hash.bytes.begin());
+    return head;
 }
 
-std::string members(const ServerId& id, const Status& status) {
-    return R"("id":)" + in_quotes(id.text()) + R"(,"version":)" + text_or_null(status.version) +
-           R"(,"protocol":)" + text_or_null(name_of(status.protocol)) + R"(,"leaseTimeoutMs":)" +
-           json_of(status.lease_timeout) + R"(,"health":)" + text_or_null(to_text(status.health)) +
-           R"(,"paused":)" + json_of(status.paused) + R"(,"overridden":)" + json_of(status.overridden) +
-           R"(,"active":)" + json_of(status.active) + R"(,"ready":)" + json_of(status.ready) + R"(,"head":)" +
-           json_of(status.head);
-}
-
-// ---- reading -----------------------------------------------------------------------------------------------
-
-using json::Kind;
-using json::RawValue;
-
-bool read(const RawValue& value, std::string& out) {
-    if (value.kind == Kind::string) out = json::unescape(value.raw);
-    return value.kind == Kind::string || value.kind == Kind::null;
-}
-
-bool read(const RawValue& value, Tristate& out) {
-    if (value.kind == Kind::boolean) out = tristate(value.raw == "true");
-    return value.kind == Kind::boolean || value.kind == Kind::null;
-}
-
-std::optional<std::uint64_t> integer(const RawValue& value) {
-    std::uint64_t number = 0;
-    const std::string digits{value.raw};
-    const auto* const end = digits.data() + digits.size();
-    const auto [stopped, error] = std::from_chars(digits.data(), end, number);
-    if (value.kind != Kind::number || error != std::errc{} || stopped != end) return std::nullopt;
-    return number;
-}
-
-bool read(const RawValue& value, std::optional<Duration>& out) {
-    if (value.kind == Kind::null) return true;
-    const auto number = integer(value);
-    if (!number || *number > longest_lease_ms) return false;
-    out = std::chrono::milliseconds{static_cast<std::int64_t>(*number)};
-    return true;
-}
-
-bool read(const RawValue& value, BlockHash& out) {
-    if (value.kind != Kind::string) return false;
-    const auto text = json::unescape(value.raw);
-    if (!text.starts_with("0x")) return false;
-    const auto bytes = from_hex(std::string_view{text}.substr(2));
-    if (!bytes || bytes->size() != out.bytes.size()) return false;
-    std::ranges::copy(*bytes, out.bytes.begin());
-    return true;
-}
-
-bool read(const RawValue& value, std::optional<Head>& out) {
-    if (value.kind == Kind::null) return true;
-    if (value.kind != Kind::object) return false;
-    std::optional<std::uint64_t> number;
-    Head head;
-    bool hashed = false;
-    json::MemberCursor cursor{value};
-    while (const auto member = cursor.next()) {
-        if (json::key_matches(member->key, "number")) number = integer(member->value);
-        if (json::key_matches(member->key, "hash")) hashed = read(member->value, head.hash);
-    }
-    if (!number || !hashed) return false;
-    head.number = BlockNumber{*number};
-    out = head;
-    return true;
-}
-
-struct Said {
-    Status status;
-    std::string id;
-    std::string protocol;
-    std::string health;
-};
-
-bool take(Said& said, const json::Member& member) {
-    const auto is = [&](std::string_view name) { return json::key_matches(member.key, name); };
-    auto& status = said.status;
-    if (is("id")) return read(member.value, said.id);
-    if (is("protocol")) return read(member.value, said.protocol);
-    if (is("version")) return read(member.value, status.version);
-    if (is("leaseTimeoutMs")) return read(member.value, status.lease_timeout);
-    if (is("health")) return read(member.value, said.health);
-    if (is("paused")) return read(member.value, status.paused);
-    if (is("overridden")) return read(member.value, status.overridden);
-    if (is("active")) return read(member.value, status.active);
-    if (is("ready")) return read(member.value, status.ready);
-    if (is("head")) return read(member.value, status.head);
-    return true;  // of a later version
+std::optional<Duration> read_lease(const json::View& value) {
+    const auto number = text::to_integer<std::uint64_t>(value.raw());
+    if (!number || *number > longest_lease_ms) return std::nullopt;
+    return std::chrono::milliseconds{static_cast<std::int64_t>(*number)};
 }
 
 }  // namespace
 
 std::string status_json(const Status& status) {
-    return "{" + members(status.id, status) + "}";
+    return status_object(status.id, status).text();
 }
 
 std::string table_json(const View& view) {
-    std::string out{"["};
-    for (const auto& row : view.rows) {
-        if (out.size() > 1) out += ',';
-        out += "{" + members(row.member.id, row.status) + R"(,"ageMs":)" + json_of(row.age) + R"(,"guessed":)" +
-               (row.member.reach == Reach::guessed ? "true" : "false") + "}";
-    }
-    return out + "]";
+    json::Array rows;
+    for (const auto& row : view.rows)
+        rows.add(status_object(row.member.id, row.status)
+                     .add("ageMs", nullable(row.age))
+                     .add("guessed", row.member.reach == Reach::guessed));
+    return rows.text();
 }
 
 std::optional<Status> read_status(std::string_view text) {
-    const auto value = json::first_value(text);
-    if (!value || value->kind != Kind::object) return std::nullopt;
-    Said said;
-    json::MemberCursor cursor{*value};
-    while (const auto member = cursor.next())
-        if (!take(said, *member)) return std::nullopt;
-    if (said.id.empty() || said.protocol != our_protocol) return std::nullopt;
-    said.status.id = ServerId{said.id};
-    said.status.protocol = Protocol::ours;
-    said.status.health = health_of(said.health);
-    return std::move(said.status);
+    const auto object = json::View::parse(text);
+    bool valid = object["protocol"].string() == our_protocol;
+    const auto field = [&](std::string_view key, auto read) {
+        auto value = std::invoke(read, object[key]);
+        valid = valid && (value.has_value() || object[key].is_null());
+        return value;
+    };
+    const auto flag = [&](std::string_view key) {
+        const auto value = field(key, &json::View::boolean);
+        return value ? tristate(*value) : Tristate::unknown;
+    };
+    Status status;
+    status.id = ServerId{field("id", &json::View::string).value_or("")};
+    status.protocol = Protocol::ours;
+    status.version = field("version", &json::View::string).value_or("");
+    status.lease_timeout = field("leaseTimeoutMs", read_lease);
+    status.health = health_of(field("health", &json::View::string).value_or(""));
+    status.paused = flag("paused");
+    status.overridden = flag("overridden");
+    status.active = flag("active");
+    status.ready = flag("ready");
+    status.head = field("head", read_head);
+    if (!valid || status.id.empty()) return std::nullopt;
+    return status;
 }
 
 }  // namespace conductor::peer_status

@@ -16,19 +16,8 @@ std::string milliseconds(Duration duration) {
 }  // namespace
 
 std::string_view to_text(Health health) noexcept {
-    switch (health) {
-        case Health::healthy:
-            return "healthy";
-        case Health::degraded:
-            return "degraded";
-        case Health::stalled:
-            return "stalled";
-        case Health::unhealthy:
-            return "unhealthy";
-        case Health::unknown:
-            break;
-    }
-    return {};
+    constexpr std::string_view names[] = {"", "healthy", "degraded", "stalled", "unhealthy"};
+    return names[static_cast<std::size_t>(health)];
 }
 
 Health health_of(std::string_view text) noexcept {
@@ -38,18 +27,16 @@ Health health_of(std::string_view text) noexcept {
 }
 
 bool View::first_poll_ended() const {
-    return std::all_of(rows.begin(), rows.end(),
-                       [](const PeerEntry& row) { return row.asked || row.member.reach == Reach::none; });
+    return std::ranges::all_of(
+        rows, [](const PeerEntry& row) { return row.asked || row.member.reach == Reach::none; });
 }
 
 bool View::all_voters_known() const {
-    return std::all_of(rows.begin(), rows.end(),
-                       [](const PeerEntry& row) { return row.known || !row.member.voter; });
+    return std::ranges::all_of(rows, [](const PeerEntry& row) { return row.known || !row.member.voter; });
 }
 
 const PeerEntry* View::find(const ServerId& id) const {
-    const auto found =
-        std::find_if(rows.begin(), rows.end(), [&](const PeerEntry& row) { return row.member.id == id; });
+    const auto found = std::ranges::find_if(rows, [&](const PeerEntry& row) { return row.member.id == id; });
     return found == rows.end() ? nullptr : &*found;
 }
 
@@ -86,8 +73,7 @@ void Table::set_members(const std::vector<Member>& members) {
     for (const auto& member : members) {
         if (member.id == settings_.self) continue;
         others.push_back(member);
-        const auto before = std::find_if(members_.begin(), members_.end(),
-                                         [&](const Member& old) { return old.id == member.id; });
+        const auto before = std::ranges::find(members_, member.id, &Member::id);
         const bool same_way = before != members_.end() && before->reach == member.reach;
         if (same_way) records[member.id] = std::move(records_[member.id]);
     }
@@ -97,8 +83,7 @@ void Table::set_members(const std::vector<Member>& members) {
 
 std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status) {
     std::vector<Note> notes;
-    const auto member =
-        std::find_if(members_.begin(), members_.end(), [&](const Member& other) { return other.id == id; });
+    const auto member = std::ranges::find(members_, id, &Member::id);
     if (member == members_.end()) return notes;  // removed while the poll was under way
     auto& record = records_[id];
     record.asked = true;
@@ -130,8 +115,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
 
 std::vector<Note> Table::silent(Instant now, const ServerId& id, const std::string& why) {
     std::vector<Note> notes;
-    const auto member =
-        std::find_if(members_.begin(), members_.end(), [&](const Member& other) { return other.id == id; });
+    const auto member = std::ranges::find(members_, id, &Member::id);
     if (member == members_.end()) return notes;
     auto& record = records_[id];
     record.asked = true;

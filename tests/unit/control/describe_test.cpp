@@ -1,5 +1,4 @@
 // Texts, repeat counters, back-off, invitations: the small parts.
-#include "core/control/invitation.hpp"
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;
@@ -61,32 +60,4 @@ TEST_CASE("every task has its lane and a name", "[control][action]") {
     CHECK(std::string{name_of(Task{TransferLead{}})} == "transfer");
     CHECK(std::string{name_of(FailureKind::other)} == "other");
     CHECK(std::string{name_of(StartRefusal::start_failed)} == "start_failed");
-}
-
-TEST_CASE("a paused conductor declines leadership once, aloud, if somebody eligible is known",
-          "[control][P-2][S-64]") {
-    Invitations invitations{true};
-    const peer_status::View view{{peer(peer_b), silent_peer(peer_c)}};
-    const Fitness paused{.paused = true, .ready = true};
-    CHECK(invitations.answer(start_of_time, peer_b, paused, view) == "not eligible for leadership: paused");
-    CHECK(invitations.answer(start_of_time + 10s, peer_b, paused, view).empty());
-    // The repetition was obeyed; a new offer is a new one.
-    CHECK_FALSE(invitations.answer(start_of_time + 11s, peer_b, paused, view).empty());
-    CHECK_FALSE(invitations.answer(start_of_time + 22s, peer_b, paused, view).empty());
-}
-
-TEST_CASE("a conductor that is not ready declines as well, and says so", "[control][P-2]") {
-    Invitations invitations{true};
-    CHECK(invitations.answer(start_of_time, peer_b, {.paused = false, .ready = false}, {{peer(peer_b)}}) ==
-          "not eligible for leadership: not ready");
-}
-
-TEST_CASE("leadership is taken where nobody is known to be eligible, where able, and where told so",
-          "[control][P-2]") {
-    Invitations invitations{true};
-    const Fitness paused{.paused = true, .ready = true};
-    CHECK(invitations.answer(start_of_time, peer_b, paused, {{silent_peer(peer_b)}}).empty());
-    CHECK(invitations.answer(start_of_time, peer_b, paused, {}).empty());
-    CHECK(invitations.answer(start_of_time, peer_b, {}, {{peer(peer_b)}}).empty());
-    CHECK(Invitations{false}.answer(start_of_time, peer_b, paused, {{peer(peer_b)}}).empty());
 }

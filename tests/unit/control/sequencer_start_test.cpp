@@ -86,7 +86,7 @@ TEST_CASE("a payload that does not become head within 2 s is a mismatch", "[cont
             attempt.answer(HeadIs{block(9)});
         if (const auto* wait = std::get_if<WaitUntil>(&attempt.action)) {
             attempt.now = wait->when;
-            attempt.take(attempt.start.waited(attempt.now, attempt.inputs()));
+            attempt.take(attempt.start.waited());
         }
     }
     CHECK(attempt.now - posted == 2s);
@@ -366,12 +366,8 @@ TEST_CASE("the replicated head of a group of one does not give way to its own no
     CHECK(attempt.refusal().why == StartRefusal::fork);
 }
 
-TEST_CASE("another branch is never rolled back: alarm, and a transfer only where that is wanted",
-          "[control][ladder][s5.5.4]") {
-    const auto on_fork = GENERATE(OnFork::off, OnFork::transfer);
-    StartSettings settings;
-    settings.on_fork = on_fork;
-    StartAttempt attempt{settings, {silent_peer(peer_b), ahead(peer_c, 10)}};
+TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[control][ladder][s5.5.4]") {
+    StartAttempt attempt{{}, {silent_peer(peer_b), ahead(peer_c, 10)}};
     const auto where = GENERATE(0, 1, 2);
     if (where == 0) {
         attempt.compare(block(10), Head{BlockNumber{10}, hash(99)});
@@ -382,13 +378,9 @@ TEST_CASE("another branch is never rolled back: alarm, and a transfer only where
         else
             attempt.fail(FailureKind::not_found);
     }
-    if (on_fork == OnFork::transfer) {
-        CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-    } else {
-        CHECK(attempt.refusal().why == StartRefusal::fork);
-        CHECK(attempt.refusal().alarm);
-        CHECK(attempt.refusal().text == "unsafe head mismatch");
-    }
+    CHECK(attempt.refusal().why == StartRefusal::fork);
+    CHECK(attempt.refusal().alarm);
+    CHECK(attempt.refusal().text == "unsafe head mismatch");
 }
 
 TEST_CASE("with compat=go only a gap of exactly one is repaired, and the start follows at once",

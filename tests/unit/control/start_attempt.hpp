@@ -16,7 +16,7 @@ struct StartAttempt {
                           std::vector<peer_status::PeerEntry> rows = {peer(peer_b), peer(peer_c)})
         : start{settings}, view{std::move(rows)} {}
 
-    void begin() { take(start.begin(now, inputs())); }
+    void begin() { take(start.begin(inputs())); }
     void answer(Answer with) { take(start.answered(now, with, inputs())); }
     void fail(FailureKind kind = FailureKind::remote_error, std::string text = "boom") {
         answer(Failed{kind, std::move(text)});

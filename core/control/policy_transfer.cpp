@@ -1,0 +1,129 @@
+// The policy transfers leadership: when the sequencer fails, when this member is paused, and at shutdown.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.hpp"
+#include "core/control/policy.hpp"
+
+namespace conductor::control {
+
+namespace {
+
+bool better_successor(const peer_status::Status& a, const peer_status::Status& b) {
+    if (a.health != b.health) return a.health < b.health;
+    return a.head.value_or(Head{}).number > b.head.value_or(Head{}).number;
+}
+
+}  // namespace
+
+void Policy::begin_hand_over(Cause cause, std::vector<ServerId> targets) {
+    plan_ = Plan::hand_over;
+    if (s_.verdict.only_faults && cause == Cause::unhealthy) s_.fault_transfer_at = now_;
+    run_.emplace(now_, settings_.self,
+                 HandOverOrder{cause, s_.active != Active::no, std::move(targets), failed_targets()},
+                 settings_.stop_soft_timeout);
+    follow(run_->begin());
+}
+
+void Policy::follow(HandOverStep step) {
+    for (auto& line : step.lines) out_.lines.push_back(std::move(line));
+    for (auto& count : step.counts) out_.counts.push_back(count);
+    for (const auto& id : step.failed) failed_targets_[id] = now_;
+    if (step.node) issue(std::move(*step.node));
+    if (step.group) {
+        if (const auto* transfer = std::get_if<TransferLead>(&*step.group)) {
+            last_target_ = transfer->target;
+            last_transfer_at_ = now_;
+        }
+        issue(std::move(*step.group));
+    }
+}
+
+void Policy::hand_over_answered(const Task& task, const Answer& answer) {
+    CONDUCTOR_CHECK(run_.has_value());
+    if (std::holds_alternative<StopSequencer>(task)) {
+        const auto error = note_stop(answer);
+        follow(run_->node_answered(error.empty(), error));
+    } else {
+        follow(run_->group_answered(answer));
+    }
+    if (run_ && run_->ended()) conclude_hand_over();
+}
+
+std::optional<Instant> Policy::stays_until() const {
+    const auto& rows = s_.peers.rows;
+    const auto others =
+        std::ranges::count_if(rows, [](const peer_status::PeerEntry& row) { return row.member.voter; });
+    return transfer_rate_.held_until(now_, static_cast<std::size_t>(others));
+}
+
+void Policy::conclude_hand_over() {
+    const auto run = *std::exchange(run_, std::nullopt);
+    const bool yielding = std::exchange(plan_, Plan::none) == Plan::yield;
+    if (run.transferred() && s_.leads) settle_until_ = now_ + settings_.settle_limit;
+    const auto error = run.error();
+    if (s_.stopping) {
+        finished_ = !run.stop_failed();
+        if (!finished_) row_failed(error, "stop", "failed");
+        return;
+    }
+    if (yielding) return;
+    if (!run.transferred()) s_.transfer_failed = true;
+    if (error.empty()) return row_succeeded();
+    row_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
+}
+
+// P-2 (c): once per reign, to somebody known to be able to act. A sequencer that an operator runs by hand under
+// a paused leader is no halt, and nothing that a yield would cure.
+void Policy::consider_yield() {
+    if (!settings_.yield_when_idle || !s_.leads || !elected_idle_ || yielded_ || plan_ != Plan::none) return;
+    const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
+    // Whom it goes to may not be able to start, and bring it back at once; looked at again with each health
+    // cycle.
+    if (!idle || stays_until()) return;
+
+    const peer_status::PeerEntry* successor = nullptr;
+    for (const auto& row : s_.peers.rows)
+        if (peer_status::candidate(row) && (!successor || better_successor(row.status, successor->status)))
+            successor = &row;
+    if (!successor) {
+        if (!std::exchange(said_no_successor_, true))
+            say(Level::warn, "leading while paused, and no other member is known to be able to take over",
+                "leads_idle", {{"server", settings_.self.text()}});
+        return;
+    }
+    yielded_ = true;
+    plan_ = Plan::yield;
+    run_.emplace(now_, settings_.self, HandOverOrder{Cause::policy, false, {successor->member.id}, {}},
+                 settings_.stop_soft_timeout);
+    follow(run_->begin());
+}
+
+// 2.4.4: stop, hand over, leave; or leave the sequencer as it is. Never longer than the limit.
+void Policy::begin_shutdown() {
+    // P-8: whoever leaves right after his reign must not leave a second sequencer behind.
+    if (settings_.transfer_at_shutdown && !hands_off() && !s_.leads &&
+        (plan_ == Plan::stop || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
+        shutdown_deadline_ = now_ + settings_.shutdown_limit;
+        if (plan_ == Plan::stop) return;
+        entry_ = s_.loop_state();
+        return begin_stop(LoopAction::stop);
+    }
+    const bool someone = std::ranges::any_of(s_.peers.rows, peer_status::candidate);
+    if (!settings_.transfer_at_shutdown || !s_.leads || hands_off() || !someone) {
+        finished_ = true;
+        return;
+    }
+    entry_ = s_.loop_state();
+    shutdown_deadline_ = now_ + settings_.shutdown_limit;
+    begin_hand_over(Cause::shutdown);
+}
+
+std::vector<FailedTarget> Policy::failed_targets() const {
+    std::vector<FailedTarget> failed;
+    for (const auto& [id, when] : failed_targets_)
+        if (now_ - when < settings_.target_memory) failed.push_back({id, now_ - when});
+    return failed;
+}
+
+}  // namespace conductor::control
