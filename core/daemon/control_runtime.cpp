@@ -99,6 +99,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                     [this] { return deps_.plugins.rows(); }, deps_.version}},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
     conductor_.membership_changed(false);  // until the log has been read
+    cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
     log_.on_line(
         [this](const control::Line& line) { history_.observe(line, conductor_.policy().situation()); });
     if (auto* strategy = deps_.plugins.transfer()) group_.rank_by(*strategy, [this] { return peers_.view(); });

@@ -208,7 +208,7 @@ bool Daemon::start_rpc() {
     rpc::add_read_methods(methods_, gate_, conductor);
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *orders_);
-    rpc::add_group_methods(methods_, control_->cluster_admin());
+    rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
     rpc::add_peer_methods(methods_, control_->node_status());
     add_status_method(methods_, *control_);
     add_bootstrap_method(methods_, [this](const control::OperatorDone& done) {

@@ -73,6 +73,11 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
     // The stop cannot be confirmed, but a dead node must not count as a second sequencer.
     CHECK(eventually(time_limit, [&] { return sites.figure(0, "op_conductor_active") == 0; }));
     CHECK_FALSE(report_of(first).sequencing.has_value());
+
+    const auto leader = static_cast<std::size_t>(sites.leader());
+    (void)sites.call(leader, "conductor_transferLeader");
+    CHECK_THAT(history_of(sites.at(leader).daemon),
+               Contains("took over from seq-1") && Contains("requested by an operator"));
 }
 
 TEST_CASE("a rolling restart that leaves all members paused is warned about before and after", "[operating]") {

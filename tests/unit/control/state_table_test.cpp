@@ -9,7 +9,7 @@ using namespace conductor::control::test;
 
 namespace {
 
-const Instant now = start_of_time + 1h;
+const Instant moment = start_of_time + 1h;
 
 Situation at(bool leads, const HealthStatus& verdict, Active active, LoopState prev = {false, true, false}) {
     Situation situation;
@@ -25,7 +25,7 @@ LoopRules go_rules() {
     return go_settings().rules;
 }
 LoopAction row_of(const Situation& situation, const LoopRules& rules = {}) {
-    return next_action(now, situation, rules).action;
+    return next_action(moment, situation, rules).action;
 }
 
 constexpr auto yes = Active::yes;
@@ -98,57 +98,57 @@ TEST_CASE("after a start nothing is stopped before a leader is known or the grac
           "[control][row][s2.5.2]") {
     auto situation = at(false, GENERATE(well(), sick()), yes);
     situation.leader_known = false;
-    situation.born = now;
-    const auto choice = next_action(now + 2999ms, situation, {});
+    situation.born = moment;
+    const auto choice = next_action(moment + 2999ms, situation, {});
     CHECK(choice.action == LoopAction::grace);
-    CHECK(choice.look_again == now + 3s);
-    CHECK(next_action(now + 3s, situation, {}).action == LoopAction::stop);
-    CHECK(next_action(now, situation, go_rules()).action == LoopAction::stop);
+    CHECK(choice.look_again == moment + 3s);
+    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::stop);
+    CHECK(next_action(moment, situation, go_rules()).action == LoopAction::stop);
     situation.leader_known = true;
-    CHECK(next_action(now, situation, {}).action == LoopAction::stop);
+    CHECK(next_action(moment, situation, {}).action == LoopAction::stop);
 }
 
 TEST_CASE("the wait ends for want of new blocks", "[control][row][P-3]") {
     auto situation = at(true, sick(), yes, led_sick);
-    situation.waiting_since = now;
-    CHECK(next_action(now + 9s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(now + 10s, situation, {}).action == LoopAction::hand_over);
-    CHECK(next_action(now + 10s, situation, {}).ends_wait);
-    situation.progress_at = now + 8s;
-    CHECK(next_action(now + 17s, situation, {}).action == LoopAction::wait);
+    situation.waiting_since = moment;
+    CHECK(next_action(moment + 9s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 10s, situation, {}).action == LoopAction::hand_over);
+    CHECK(next_action(moment + 10s, situation, {}).ends_wait);
+    situation.progress_at = moment + 8s;
+    CHECK(next_action(moment + 17s, situation, {}).action == LoopAction::wait);
 }
 
 TEST_CASE("the wait ends early for a voter known to be healthy, but not before it has settled",
           "[control][row][P-3][S-45]") {
     auto situation = at(true, sick(), yes, led_sick);
-    situation.waiting_since = now;
-    situation.progress_at = now + 3s;
+    situation.waiting_since = moment;
+    situation.progress_at = moment + 3s;
     situation.peers.rows = {peer(peer_b), silent_peer(peer_c)};
-    CHECK(next_action(now + 2s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(now + 2s, situation, {}).look_again == now + 3s);
-    CHECK(next_action(now + 3s, situation, {}).action == LoopAction::hand_over);
+    CHECK(next_action(moment + 2s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 2s, situation, {}).look_again == moment + 3s);
+    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::hand_over);
 
     situation.peers.rows[0].status.health = peer_status::Health::stalled;
-    CHECK(next_action(now + 3s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::wait);
     situation.peers.rows[0].status.health = peer_status::Health::healthy;
     situation.peers.rows[0].status.paused = peer_status::Tristate::unknown;
-    CHECK(next_action(now + 3s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::wait);
 }
 
 TEST_CASE("the wait ends after the grace, unless it is known that nobody could do better",
           "[control][row][P-3]") {
     auto situation = at(true, sick(), yes, led_sick);
-    situation.waiting_since = now;
-    situation.progress_at = now + 29s;  // it does produce
+    situation.waiting_since = moment;
+    situation.progress_at = moment + 29s;  // it does produce
     situation.peers.rows = {silent_peer(peer_b)};
-    CHECK(next_action(now + 29s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(now + 30s, situation, {}).action == LoopAction::hand_over);
+    CHECK(next_action(moment + 29s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::hand_over);
 
     situation.peers.rows = {peer(peer_b, peer_status::Health::unhealthy)};
-    CHECK(next_action(now + 30s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::wait);
     situation.peers.rows = {};  // a sole voter
-    CHECK(next_action(now + 30s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(now + 39s, situation, {}).action == LoopAction::hand_over);  // 10 s without a block
+    CHECK(next_action(moment + 30s, situation, {}).action == LoopAction::wait);
+    CHECK(next_action(moment + 39s, situation, {}).action == LoopAction::hand_over);  // 10 s without a block
 }
 
 TEST_CASE("a wait that was left is not begun again in the same spell", "[control][row][P-3]") {
@@ -193,16 +193,16 @@ TEST_CASE("checks that cannot look move leadership once per cool-down", "[contro
     verdict.only_faults = true;
     auto situation = at(true, verdict, GENERATE(yes, no), sequencing);
     CHECK(row_of(situation) != LoopAction::hold_fault);
-    situation.fault_transfer_at = now - 59s;
+    situation.fault_transfer_at = moment - 59s;
     CHECK(row_of(situation) == LoopAction::hold_fault);
-    CHECK(next_action(now, situation, {}).look_again == now + 1s);
-    situation.fault_transfer_at = now - 60s;
+    CHECK(next_action(moment, situation, {}).look_again == moment + 1s);
+    situation.fault_transfer_at = moment - 60s;
     CHECK(row_of(situation) != LoopAction::hold_fault);
     situation.verdict.fault_cooldown = 90s;
-    CHECK(next_action(now, situation, {}).look_again == now + 30s);
-    situation.fault_transfer_at = now - 90s;
+    CHECK(next_action(moment, situation, {}).look_again == moment + 30s);
+    situation.fault_transfer_at = moment - 90s;
     CHECK(row_of(situation) != LoopAction::hold_fault);
-    situation.fault_transfer_at = now;
+    situation.fault_transfer_at = moment;
     situation.verdict.only_faults = false;
     CHECK(row_of(situation) != LoopAction::hold_fault);
 }
@@ -215,8 +215,8 @@ TEST_CASE("a refused sibling stops a sequencing leader", "[control][row][P-51]")
 
 TEST_CASE("a choice that time may change says when to look again", "[control][row]") {
     auto situation = at(true, sick(), yes, led_sick);
-    situation.waiting_since = now;
-    for (auto at_time = now; at_time < now + 60s;) {
+    situation.waiting_since = moment;
+    for (auto at_time = moment; at_time < moment + 60s;) {
         const auto choice = next_action(at_time, situation, {});
         if (choice.action != LoopAction::wait) break;
         REQUIRE(choice.look_again.has_value());
