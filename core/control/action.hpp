@@ -1,6 +1,5 @@
-// The calls that control may ask its shell to make, one at a time per lane, and the answers they come back
-// with. Two lanes, because a hanging node must not keep leadership here (P-6): calls to the sequencer's node,
-// and calls to the group. Values only. Pure.
+// The calls that the policy can request, and their results. One call to the sequencer node and one to Raft may
+// be in flight at the same time, so that a hanging node cannot delay a leadership transfer. Pure.
 #pragma once
 
 #include <cstdint>
@@ -16,12 +15,12 @@
 namespace conductor::control {
 
 using peer_status::Head;
-using Call = Ordinal<struct CallTag>;  ///< names one action until its answer; never reused
+using Call = Ordinal<struct CallTag>;  ///< identifies one call; never reused
 
-/// Why leadership is handed over; strategies read it (plugin-abi §3).
+/// The reason for a leadership transfer, as transfer strategies receive it.
 enum class Cause : std::uint8_t { unhealthy = 1, shutdown = 2, operator_asked = 3, policy = 4 };
 
-// ---- asked of the node: at most one is in flight ---------------------------------------------------------
+// ---- calls to the node --------------------------------------------------------------------------------------
 
 struct AskActive {};  ///< → ActiveIs
 struct AskHead {};    ///< newest block of the execution layer → HeadIs
@@ -30,21 +29,21 @@ struct AskBlock {
 };  ///< its canonical block of that height → HeadIs, not_found
 struct PostPayload {
     BlockNumber number;
-};  ///< hand over the payload the ring holds → Done, refused: too large
+};  ///< post a payload from the log → Done; `refused` if it is too large
 struct FetchPayload {
     Head block;
-};  ///< payload_at, hash checked; the shell keeps it → Done
+};  ///< read it from the node and check its hash; the port keeps it → Done
 struct StartSequencer {
     BlockHash head;
-};  ///< → Done; any failure: outcome unknown
-struct StopSequencer {};  ///< → Done with the head, if told; any failure: outcome unknown
+};  ///< → Done; after a failure the outcome is unknown
+struct StopSequencer {};  ///< → Done, maybe with the head; after a failure the outcome is unknown
 
-// ---- asked of the group: at most one is in flight --------------------------------------------------------
+// ---- calls to Raft ------------------------------------------------------------------------------------------
 
-struct ConfirmLead {};  ///< read-index, then our applied state → Confirmed
+struct ConfirmLead {};  ///< read-index request, then read the replicated head → Confirmed
 struct CommitPayload {
     Head block;
-};  ///< commit what FetchPayload brought → Done
+};  ///< commit the result of FetchPayload → Done
 struct FailedTarget {
     ServerId id;
     Duration age{};
@@ -52,10 +51,10 @@ struct FailedTarget {
 };
 struct RankTargets {  ///< ask the transfer strategy → Ranked; from memory, no network
     Cause cause{};
-    std::vector<FailedTarget> failed;  ///< of the last 30 s (P-9)
+    std::vector<FailedTarget> failed;  ///< targets that failed in the last 30 s
 };
-struct TransferLead {  ///< → Done once this node leads no more
-    ServerId target;   ///< empty: consensus chooses
+struct TransferLead {  ///< → Done once this member no longer leads
+    ServerId target;   ///< empty: Raft chooses
 };
 
 using Task = std::variant<AskActive, AskHead, AskBlock, PostPayload, FetchPayload, StartSequencer,
@@ -65,7 +64,7 @@ enum class CallTarget : std::uint8_t { node, group };
 [[nodiscard]] constexpr CallTarget target_of(const Task& task) noexcept {
     return task.index() < 7 ? CallTarget::node : CallTarget::group;
 }
-/// A word from a fixed set, for metrics and logs.
+/// The label for metrics and logs.
 [[nodiscard]] constexpr const char* name_of(const Task& task) noexcept {
     constexpr const char* names[] = {"active", "head",    "block",  "post", "fetch",   "start",
                                      "stop",   "confirm", "commit", "rank", "transfer"};
@@ -75,16 +74,16 @@ enum class CallTarget : std::uint8_t { node, group };
 struct Action {
     Call call;
     Task task;
-    Duration limit{};  ///< at its end the call is abandoned by us, whether the shell has answered or not
+    Duration limit{};  ///< after this time the policy abandons the call
 };
 
 // ---- answers -----------------------------------------------------------------------------------------------
 
 enum class FailureKind : std::uint8_t {
     timed_out,
-    unreachable,   ///< nobody answered
+    unreachable,   ///< no response
     remote_error,  ///< answered with an error; may be tried again
-    refused,       ///< the same call again is pointless
+    refused,       ///< a retry would fail too
     bad_config,    ///< an operator must change something
     unsupported,
     not_found,
@@ -101,10 +100,10 @@ enum class FailureKind : std::uint8_t {
 
 struct Failed {
     FailureKind kind{FailureKind::other};
-    std::string text;  ///< as the other side said it: operators and alerts match it
+    std::string text;  ///< unchanged from the other side, because alerts match it
 };
 struct Done {
-    bool already{false};  ///< it was so before the call
+    bool already{false};  ///< the node was in the requested state before the call
     std::optional<BlockHash> head;
 };
 struct ActiveIs {
@@ -118,14 +117,14 @@ struct Confirmed {
     std::optional<Head> head;              ///< the replicated payload; empty: no payload was ever committed
     std::optional<BlockNumber> ring_from;  ///< payloads from here up to `head` can be posted; empty: none
 };
-/// What the log lines of op-conductor's round-robin say besides the targets (5.7).
+/// Further fields for the log lines of op-conductor's round-robin transfer.
 struct RoundRobin {
     std::vector<std::string> addresses;  ///< of the targets, in their order
     std::size_t voters{0};
 };
 struct Ranked {
-    std::vector<ServerId> targets;            ///< best first; empty: consensus chooses
-    std::optional<RoundRobin> round_robin{};  ///< the strategy is Go's, and so are its words
+    std::vector<ServerId> targets;            ///< best first; empty: Raft chooses
+    std::optional<RoundRobin> round_robin{};  ///< if set, op-conductor's log messages are used
 };
 
 using Answer = std::variant<Failed, Done, ActiveIs, HeadIs, Confirmed, Ranked>;

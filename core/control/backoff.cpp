@@ -23,7 +23,7 @@ Duration Backoff::next(Urgency urgency) {
     const auto most = std::max(least, halted ? settings_.max : settings_.tolerable_max);
     auto wait = least;
     for (std::uint32_t i = 0; i < tries_ && wait < most; ++i) wait = std::min(most, wait * 2);
-    // Counted only as far as doubling goes: an action that fails for days must not wrap around.
+    // Counting ends at the maximum, so that the counter cannot overflow.
     if (wait < most) ++tries_;
     if (!settings_.jitter || wait < Duration{4}) return wait;
     return wait +

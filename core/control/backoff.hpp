@@ -1,6 +1,6 @@
-// How long to wait before a failed action is tried again (conductor.md 5.11.2): 50 ms doubling to 2 s while
-// nobody produces blocks, 2 s doubling to 10 s otherwise, with jitter on top so that members do not retry in
-// step. Never less than the stated wait. Pure: the randomness is a seed.
+// The delay before a failed action is retried (docs/design/control-loop.md#retries): 50 ms doubling to 2 s
+// while no sequencer is known to run, 2 s doubling to 10 s otherwise. Jitter is only ever added; it keeps
+// members from retrying in step. Pure: the randomness comes from a seed.
 #pragma once
 
 #include <cstdint>
@@ -10,8 +10,8 @@
 namespace conductor::control {
 
 enum class Urgency : std::uint8_t {
-    halted,    ///< nobody produces blocks as far as we know
-    tolerable  ///< somebody else does
+    halted,    ///< no sequencer is known to produce blocks
+    tolerable  ///< the chain continues meanwhile
 };
 
 struct BackoffSettings {

@@ -21,70 +21,70 @@ ControlLoop::ControlLoop(PolicySettings policy, const HealthSchedulerSettings& h
       posted_{std::make_shared<Posted>(Posted{this})} {
     CONDUCTOR_CHECK(deps_.eligibility != nullptr);
     CONDUCTOR_CHECK(deps_.leave != nullptr);
-    tell(Tick{});
+    enqueue(Tick{});
 }
 
 ControlLoop::~ControlLoop() {
     deps_.core.cancel_alarm();
 }
 
-// ---- what is told ------------------------------------------------------------------------------------------
+// ---- events -------------------------------------------------------------------------------------------------
 
 void ControlLoop::elected(Term term) {
     leads_ = leader_known_ = true;
     term_ = term;
-    tell_role();
+    enqueue_role();
 }
 
 void ControlLoop::stepped_down(Term term) {
     leads_ = leader_known_ = false;
     term_ = term;
-    tell_role();
+    enqueue_role();
 }
 
 void ControlLoop::leader_changed(bool known) {
-    // A leader that is elected says so itself: until then it may not act as one.
+    // This member may act as leader only after elected().
     leader_known_ = known;
-    tell_role();
+    enqueue_role();
 }
 
-void ControlLoop::tell_role() {
-    tell(RoleChanged{leads_, term_, leader_known_});
+void ControlLoop::enqueue_role() {
+    enqueue(RoleChanged{leads_, term_, leader_known_});
 }
 
 void ControlLoop::head_moved(Head head) {
-    // Only the newest counts: a replay at start tells of many.
+    // Only the newest head matters, and the replay at startup reports many.
     if (!inbox_.empty() && std::holds_alternative<HeadMoved>(inbox_.back())) inbox_.pop_back();
-    tell(HeadMoved{head});
+    enqueue(HeadMoved{head});
 }
 
 void ControlLoop::sibling_refused() {
-    tell(SiblingRefused{});
+    enqueue(SiblingRefused{});
 }
 
 void ControlLoop::peers_seen(peer_status::View view) {
-    tell(PeersSeen{std::move(view)});
+    enqueue(PeersSeen{std::move(view)});
 }
 
 void ControlLoop::node_ready() {
-    tell(NodeReady{});
+    enqueue(NodeReady{});
 }
 
 void ControlLoop::shut_down(std::function<void()> finished) {
     stopped_.store(true);
     if (finished_) return later(std::move(finished));
     on_finished_.push_back(std::move(finished));
-    tell(StopRequest{});
+    enqueue(StopRequest{});
 }
 
-// ---- what operators ask ------------------------------------------------------------------------------------
+// ---- operators' requests ------------------------------------------------------------------------------------
 
 template <class OperatorRequest>
 void ControlLoop::ask(OperatorDone done) {
     later([this, done = std::move(done)]() mutable {
         const OperatorRequestId ask{++last_ask_};
         asks_.emplace(ask, std::move(done));
-        tell(OperatorRequest{ask});
+        enqueue(OperatorRequest{ask});
     });
 }
 
@@ -101,11 +101,11 @@ void ControlLoop::waive_peer_check(OperatorDone done) {
 }
 
 void ControlLoop::override_leader(LeaderOverride order, OperatorDone done) {
-    // It changes answers only, and those at once: a restarted daemon must not deny it while its core is not yet
-    // at work (5.5.8).
+    // The flag is set before posting, so that a restarted daemon reports its saved override even before the
+    // core thread runs.
     const bool changes = overridden_.exchange(order.on) != order.on;
     later([this, changes, order = std::move(order), done = std::move(done)] {
-        tell(OverrideSet{order.on});
+        enqueue(OverrideSet{order.on});
         if (!changes) return done({});
         const Fact by{"by", order.by};
         const Fact lasts{"lasts", order.lasts ? go_duration(*order.lasts) : "until cleared"};
@@ -119,15 +119,15 @@ void ControlLoop::override_leader(LeaderOverride order, OperatorDone done) {
 
 void ControlLoop::stop(OperatorDone done) {
     later([this, done = std::move(done)] {
-        stopped_.store(true);  // the answer says that the connection ends
-        done({});              // 2.4.5: whoever asks over RPC is answered before RPC ends
+        stopped_.store(true);  // makes the RPC response announce that the connection closes
+        done({});              // respond before the RPC server stops
         deps_.leave();
     });
 }
 
 // ---- turns -------------------------------------------------------------------------------------------------
 
-void ControlLoop::tell(Event event) {
+void ControlLoop::enqueue(Event event) {
     inbox_.push_back(std::move(event));
     request_turn();
 }
@@ -143,20 +143,20 @@ void ControlLoop::request_turn() {
     later([this] { turn(); });
 }
 
-// What has become due, then everything that has come in, then the one alarm. What a port tells while it is
-// called, an answer at once for instance, has a turn of its own.
+// Starts the health checks that are due, processes the queued events, and sets the alarm. An event that arrives
+// during the turn, such as an immediate response, gets the next turn.
 void ControlLoop::turn() {
     if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact());
     const auto now = deps_.core.now();
     if (!finished_ && scheduler_.next_deadline(now) <= now) follow(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {
         if (const auto* answered = std::get_if<Answered>(&event)) in_flight_.erase(answered->call);
-        obey(policy_.step(now, event));
+        carry_out(policy_.step(now, event));
     }
-    if (const auto due = policy_.next_deadline(); due && *due <= now) obey(policy_.step(now, Tick{}));
+    if (const auto due = policy_.next_deadline(); due && *due <= now) carry_out(policy_.step(now, Tick{}));
 
-    if (const auto eligible = eligibility(); eligible != told_eligibility_)
-        deps_.eligibility(told_eligibility_ = eligible);
+    if (const auto eligible = eligibility(); eligible != reported_eligibility_)
+        deps_.eligibility(reported_eligibility_ = eligible);
     const auto ended = deps_.core.now();
     deps_.observer.turned(ended - turn_ended_.value_or(now));
     turn_ended_ = ended;
@@ -174,8 +174,9 @@ void ControlLoop::set_alarm() {
     });
 }
 
-// From top to bottom (policy.hpp). What other threads read is true before anybody is told of it.
-void ControlLoop::obey(const Decision& decision) {
+// Carries out the decision in the order of its members. The state is published first, so that a caller never
+// sees the old state after its response.
+void ControlLoop::carry_out(const Decision& decision) {
     publish();
     for (const auto call : decision.abandon)
         if (const auto flight = in_flight_.extract(call)) port(flight.mapped()).abandon(call);
@@ -196,19 +197,20 @@ void ControlLoop::perform(const Action& action) {
     in_flight_.emplace(action.call, where);
     auto answered = [posted = std::weak_ptr{posted_}, call = action.call](Answer answer) {
         const auto alive = posted.lock();
-        if (!alive || !alive->conductor->in_flight_.contains(call)) return;  // given up
-        alive->conductor->tell(Answered{call, std::move(answer)});
+        if (!alive || !alive->conductor->in_flight_.contains(call)) return;  // abandoned
+        alive->conductor->enqueue(Answered{call, std::move(answer)});
     };
     port(where).make(action, std::move(answered));
 }
 
 void ControlLoop::follow(const SchedulerOutput& step) {
     if (step.wall_jumped)
-        deps_.observer.say({Level::warn, "the wall clock has jumped, skipping one verdict", "wall_jumped", {}});
+        deps_.observer.say(
+            {Level::warn, "the wall clock has jumped, skipping one round of health checks", "wall_jumped", {}});
     if (step.verdict) {
         if (step.ended) deps_.observer.round_ended(*step.verdict);
-        date(*step.verdict);
-        tell(Judged{*step.verdict, step.again});
+        note_health(*step.verdict);
+        enqueue(HealthReported{*step.verdict, step.again});
     }
     for (const auto& begin : step.begin) {
         CONDUCTOR_CHECK(begin.check < deps_.checks.size());
@@ -219,13 +221,13 @@ void ControlLoop::follow(const SchedulerOutput& step) {
             auto& self = *alive->conductor;
             if (finding) self.deps_.observer.check_ended(begin.check, self.deps_.core.now() - begun, *finding);
             self.follow(self.scheduler_.found(self.deps_.core.now(), begin.run_id, finding));
-            self.request_turn();  // the alarm may have to come earlier
+            self.request_turn();  // the next deadline may have moved
         };
         deps_.checks[begin.check]->judge(begin.limit, std::move(found));
     }
 }
 
-void ControlLoop::date(const HealthStatus& verdict) {
+void ControlLoop::note_health(const HealthStatus& verdict) {
     const bool same = verdict.healthy == verdict_.healthy && verdict.degraded == verdict_.degraded &&
                       verdict.text == verdict_.text;
     if (!verdict_since_ || !same) verdict_since_ = deps_.core.now();

@@ -1,5 +1,5 @@
-// What an operator reads and counts, as data: decisions carry lines and counts, the shell logs and adds. The
-// messages and keys of conductor.md 7.5 are matched by alerts and must stay as they are. Pure.
+// Log lines and metric increments as values. The policy returns them, and the daemon writes them. Messages and
+// keys that op-conductor also has must not change, because alerts match them. Pure.
 #pragma once
 
 #include <chrono>
@@ -16,7 +16,7 @@
 
 namespace conductor::control {
 
-/// As op-conductor names the state: the sequencer's node is judged healthy, and believed to produce.
+/// The state as op-conductor logs it: this member leads, its sequencer is healthy, its sequencer is active.
 struct LoopState {
     bool leader{false};
     bool healthy{true};
@@ -36,7 +36,7 @@ struct Fact {
     }
 };
 
-/// One line of the log. `event` is the stable name that ours adds (7.5.1); empty: none.
+/// One log line. `event` is its stable key (docs/log-events.md), or empty.
 struct Line {
     Level level{Level::info};
     const char* message{""};
@@ -45,14 +45,14 @@ struct Line {
 };
 
 enum class Counter : std::uint8_t {
-    starts,          ///< sequencer_starts_count: success=false means it ran already (5.5 step 6)
-    stops,           ///< sequencer_stops_count: success=false means it was stopped already (5.4.3)
+    starts,          ///< sequencer_starts_count; success=false: it was running already
+    stops,           ///< sequencer_stops_count; success=false: it was stopped already
     transfers,       ///< leader_transfers_count
-    state_changes,   ///< state_changes_count, with the triple
+    state_changes,   ///< state_changes_count, with `loop_state`
     start_failures,  ///< sequencer_start_failures_total
     stop_failures,   ///< sequencer_stop_failures_total
     failures,        ///< action_failures_total, with action and reason
-    two_active,      ///< leadership gained while another sequencer is known to produce (P-8)
+    two_active,      ///< elected while another sequencer is known to be active
 };
 struct Count {
     Counter counter{};
@@ -62,10 +62,10 @@ struct Count {
     const char* reason{""};  ///< of failures; from a fixed set
 };
 
-/// Lets the same error through once and then once every 30 s, with how often it came meanwhile (5.11.4).
+/// Lets a repeated error through once, and then every 30 s.
 class RepeatFilter {
 public:
-    /// Whether to log `text` now; if so, how often it was held back since it was last logged.
+    /// Empty if `text` must not be logged now. Otherwise the number of repetitions that were suppressed.
     [[nodiscard]] std::optional<std::uint64_t> pass(Instant now, const std::string& text);
     void reset() { text_.clear(); }
 

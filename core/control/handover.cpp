@@ -23,7 +23,7 @@ HandOverStep HandOverRun::node_answered(bool stopped, const std::string& error) 
     CONDUCTOR_CHECK(stop_ == Part::running);
     stop_ = stopped ? Part::done : Part::failed;
     stop_error_ = error;
-    // 5.3: the transfer follows whatever became of the stop.
+    // The transfer follows even if the stop has failed.
     return transfer_ == Part::none ? begin_transfer() : HandOverStep{};
 }
 
@@ -112,7 +112,7 @@ HandOverStep HandOverRun::group_answered(const Answer& answer) {
         return step;
     }
 
-    // Not the leader any more, or being so already, is what was wanted (5.6.2, 5.7.2).
+    // As in op-conductor, "not the leader" and "transfer in progress" count as success.
     if (!failed || failed->kind == FailureKind::not_leader ||
         failed->kind == FailureKind::transfer_in_progress) {
         transfer_ = Part::done;
@@ -127,7 +127,7 @@ HandOverStep HandOverRun::group_answered(const Answer& answer) {
             try_next(step);
             return step;
         }
-        // Targets that a rule demands are not replaced by consensus' choice: it might know no better one.
+        // If a rule of the policy named the targets, Raft's own choice is not tried: it would ignore that rule.
         const bool by_strategy = order_.cause != Cause::policy;
         if (by_strategy) {
             step.lines.push_back(

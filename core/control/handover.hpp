@@ -1,7 +1,7 @@
-// One attempt to hand leadership over (conductor.md 5.6, 5.8, P-6): stop the own sequencer where it may
-// produce, and, when it has stopped or has taken too long, transfer: to the strategy's choices in order, then
-// to whomever consensus picks. The stop goes on beside the transfer and never holds it up. Pure: policy carries
-// the tasks out, one in flight per lane, and brings back the answers.
+// One attempt to transfer leadership (docs/design/control-loop.md#transfer-of-leadership). It stops the
+// sequencer if that may be active. When the stop has ended or `control.stop-soft-timeout` has passed, it tries
+// the strategy's targets in order, and then lets Raft choose. A slow stop continues during the transfer. Pure:
+// the policy makes the calls and passes their results in.
 #pragma once
 
 #include <cstdint>
@@ -18,20 +18,20 @@ namespace conductor::control {
 
 struct HandOverOrder {
     Cause cause{Cause::unhealthy};
-    bool stop{false};  ///< the node may produce: stop it
-    /// Nobody but these, in this order. Empty: the strategy ranks, consensus chooses when all it named have
-    /// failed.
+    bool stop{false};  ///< the sequencer may be active, so stop it first
+    /// The only targets to try, in order. If empty, the strategy ranks the voters, and Raft chooses after all
+    /// of them have failed.
     std::vector<ServerId> targets;
     std::vector<FailedTarget> failed;  ///< for the strategy
 };
 
-/// What the policy must do next for this attempt; any of them may be absent.
+/// The policy's next steps for this attempt. Every member may be empty.
 struct HandOverStep {
     std::optional<Task> node;
     std::optional<Task> group;
     std::vector<Line> lines;
     std::vector<Count> counts;
-    std::vector<ServerId> failed;  ///< targets that a transfer has just failed to
+    std::vector<ServerId> failed;  ///< targets that have just failed
 };
 
 class HandOverRun {
@@ -41,9 +41,9 @@ public:
     [[nodiscard]] HandOverStep begin();
     [[nodiscard]] HandOverStep node_answered(bool stopped, const std::string& error);
     [[nodiscard]] HandOverStep group_answered(const Answer& answer);
-    /// The soft time-out of the stop, or nothing.
+    /// Begins the transfer if the stop has exceeded its soft timeout.
     [[nodiscard]] HandOverStep tick(Instant now);
-    /// Leadership is gone: the transfer, if it had begun, has worked, and will not begin if it had not.
+    /// This member no longer leads. A running transfer counts as successful, and no new one begins.
     void lost_lead();
 
     [[nodiscard]] std::optional<Instant> next_deadline() const;
@@ -53,7 +53,7 @@ public:
     [[nodiscard]] bool transferred() const { return transfer_ == Part::done; }
     [[nodiscard]] bool transfer_begun() const { return transfer_ != Part::none; }
     [[nodiscard]] bool ended() const { return stop_ended() && transfer_ended(); }
-    /// Both errors, joined as Go joins them; empty: none.
+    /// The errors of stop and transfer, one per line as in op-conductor; empty if there is none.
     [[nodiscard]] std::string error() const;
     [[nodiscard]] std::string fingerprint(Instant now) const;
 

@@ -16,14 +16,14 @@ std::vector<CheckSettings> settings_of(const std::vector<CheckPlan>& plans) {
     return settings;
 }
 
-// Missed turns are dropped, not made up for.
+// Missed runs are skipped.
 void move_past(Instant& due, Duration interval, Instant now) {
     if (due > now) return;
     due += ((now - due) / interval + 1) * interval;
 }
 
-// The detail is for the log and changes with every look.
-bool says_the_same(HealthStatus a, HealthStatus b) {
+// Ignores the detail, which is only logged and changes with every run.
+bool same_status(HealthStatus a, HealthStatus b) {
     a.detail.clear();
     b.detail.clear();
     return a == b;
@@ -59,7 +59,7 @@ SchedulerOutput HealthScheduler::wake(Instant now, std::chrono::nanoseconds wall
     }
     begin_due(now, at_beat, step);
     close_if_over(now, step);
-    give_if_changed(now, step);
+    report_if_changed(now, step);
     return step;
 }
 
@@ -74,7 +74,7 @@ SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std
     awaited_.erase(run_id);
     if (finding) (void)aggregator_.record(now, static_cast<std::size_t>(check - checks_.begin()), *finding);
     close_if_over(now, step);
-    give_if_changed(now, step);
+    report_if_changed(now, step);
     return step;
 }
 
@@ -94,8 +94,8 @@ std::vector<CheckReport> HealthScheduler::report(Instant now) const {
     return reports;
 }
 
-// Whoever hangs could not look, which is no proof of anything (plugin-abi §7.3): the fold knows for how long
-// that may be so.
+// A timeout proves nothing about the sequencer, so its result is "unknown". HealthAggregator decides how long
+// that is tolerated.
 void HealthScheduler::expire(Instant now) {
     for (std::size_t i = 0; i < checks_.size(); ++i) {
         auto& running = checks_[i].running;
@@ -129,14 +129,14 @@ void HealthScheduler::close(Instant now, SchedulerOutput& step) {
     open_ = false;
     awaited_.clear();
     auto verdict = aggregator_.verdict(now);
-    step.again = given_early_ && says_the_same(verdict, given_);
+    step.again = given_early_ && same_status(verdict, given_);
     step.verdict = given_ = std::move(verdict);
     step.ended = true;
 }
 
-void HealthScheduler::give_if_changed(Instant now, SchedulerOutput& step) {
+void HealthScheduler::report_if_changed(Instant now, SchedulerOutput& step) {
     auto verdict = aggregator_.verdict(now);
-    if (says_the_same(verdict, given_)) return;
+    if (same_status(verdict, given_)) return;
     step.verdict = given_ = std::move(verdict);
     given_early_ = open_;
 }

@@ -1,8 +1,8 @@
-// When which health check looks, and when what they found is a verdict (conductor.md 4, plugin-abi §7.1). Each
-// check has its own interval and its own limit, without jitter; one that still runs when its turn comes misses
-// that turn. Rounds have the beat of `healthcheck.interval`: a round ends when the checks that began with it
-// have ended, at the latest at the next beat, and then the verdict is given whether it has changed or not. A
-// change between two rounds is given at once. Pure; owned by the core thread.
+// Decides when each health check runs and when the health status is reported
+// (docs/design/control-loop.md#health-status). Each check has its own interval and timeout, without jitter. A
+// check that is still running when it is due is skipped once. A round begins every `healthcheck.interval`. It
+// ends when its checks have ended or the next round begins, and then reports the status even if that is
+// unchanged. A change is reported at once. Pure; core thread.
 #pragma once
 
 #include <chrono>
@@ -18,7 +18,7 @@
 
 namespace conductor::control {
 
-/// Names one look of one check; never reused.
+/// Identifies one run of one check; never reused.
 using CheckRunId = Ordinal<struct CheckRunIdTag>;
 
 struct CheckPlan {
@@ -29,7 +29,7 @@ struct CheckPlan {
 
 struct HealthSchedulerSettings {
     Duration beat{std::chrono::seconds{1}};  ///< `healthcheck.interval`
-    /// How far the wall clock may move against the steady one before a verdict is skipped (4.7.4).
+    /// If the wall clock jumps by more than this, the next result of every check is dropped.
     Duration wall_tolerance{std::chrono::seconds{3}};
     std::vector<CheckPlan> checks;
 };
@@ -41,22 +41,22 @@ struct SchedulerOutput {
         Duration limit{};
     };
     std::vector<Begin> begin;
-    std::optional<HealthStatus> verdict;  ///< to be taken over now
-    bool ended{false};                    ///< a round has ended with it
-    bool again{false};                    ///< this round has given the same verdict before, when it changed
+    std::optional<HealthStatus> verdict;  ///< the status to report now
+    bool ended{false};                    ///< a round has ended
+    bool again{false};                    ///< this round has already reported the same status
     bool wall_jumped{false};              ///< the next finding of every check will be dropped
 };
 
 class HealthScheduler {
 public:
-    /// The first looks are due one interval after `now`.
+    /// The first runs are due one interval after `now`.
     HealthScheduler(const HealthSchedulerSettings& settings, Instant now);
 
-    /// Time has passed. `wall` since the Unix epoch.
+    /// Processes all deadlines up to `now`. `wall` is the time since the Unix epoch.
     [[nodiscard]] SchedulerOutput wake(Instant now, std::chrono::nanoseconds wall);
-    /// A look has ended; nothing: its check was busy. One that was given up at its limit is ignored.
+    /// A run has ended. `finding` is empty if the check was busy. A run that has timed out before is ignored.
     [[nodiscard]] SchedulerOutput found(Instant now, CheckRunId run_id, const std::optional<Finding>& finding);
-    /// When to wake it at the latest.
+    /// The latest time for the next wake().
     [[nodiscard]] Instant next_deadline(Instant now) const;
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;
 
@@ -77,7 +77,7 @@ private:
     void begin_due(Instant now, bool at_beat, SchedulerOutput& step);
     void close_if_over(Instant now, SchedulerOutput& step);
     void close(Instant now, SchedulerOutput& step);
-    void give_if_changed(Instant now, SchedulerOutput& step);
+    void report_if_changed(Instant now, SchedulerOutput& step);
 
     Duration beat_;
     std::vector<Check> checks_;
@@ -85,8 +85,8 @@ private:
     WallWatch wall_;
     Instant next_beat_;
     bool open_{false};
-    bool given_early_{false};       ///< the open round has given a verdict, `given_`
-    std::set<CheckRunId> awaited_;  ///< of the open round
+    bool given_early_{false};       ///< the open round has already reported `given_`
+    std::set<CheckRunId> awaited_;  ///< runs that the open round waits for
     std::uint64_t runs_{0};
     HealthStatus given_;
 };

@@ -40,7 +40,7 @@ peer_status::Health own_health(const HealthStatus& verdict, const std::optional<
                                const std::optional<peer_status::Head>& fsm_head) {
     if (verdict.healthy) return verdict.degraded ? peer_status::Health::degraded : peer_status::Health::healthy;
     if (verdict.only_partial) return peer_status::Health::degraded;
-    // P-47: fit means reachable and level with the replicated head, however old that head is.
+    // A node that responds and has the replicated head can lead, however old that head is.
     if (verdict.only_stale && el_head && fsm_head && *el_head == *fsm_head) return peer_status::Health::stalled;
     return peer_status::Health::unhealthy;
 }
@@ -73,7 +73,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
     ++check.streak;
     const auto& settings = check.settings;
     const auto needed = fails(finding.status) ? settings.failures_to_unhealthy : settings.successes_to_healthy;
-    // Before the first failure has counted the check stands as healthy, so a first success needs no streak.
+    // A check without a result counts as healthy, so its first success needs no streak.
     const bool first_success = !check.counted && !fails(finding.status);
     if (check.streak >= needed || first_success) {
         check.counted = finding;
@@ -117,7 +117,7 @@ HealthStatus HealthAggregator::verdict(Instant now) const {
         faults = faults && stands.fault;
         verdict.fault_cooldown =
             std::max(verdict.fault_cooldown.value_or(Duration::zero()), check.settings.fault_cooldown);
-        if (!std::exchange(verdict.healthy, false)) continue;  // an earlier gate has given the text
+        if (!std::exchange(verdict.healthy, false)) continue;  // the first failing gate gives the text
 
         verdict.fault = fault;
         if (stands.finding) {

@@ -1,7 +1,6 @@
-// Folds what the health checks find into one verdict (conductor.md 4, plugin-abi §7): gates decide, the first
-// failing one in configured order gives the text, thresholds damp single samples. It never waits:
-// a check that has not answered yet does not count, and the loop is woken by whatever record() returns. Pure;
-// owned by the core thread.
+// Combines the results of the health checks into one status (docs/design/control-loop.md#health-status). Only
+// gates decide, and the first failing gate in configured order gives the error text. Thresholds suppress single
+// outliers. A check that has no result yet does not count. Pure; core thread.
 #pragma once
 
 #include <cstddef>
@@ -33,36 +32,36 @@ enum class FaultClass : std::uint8_t {
     builder_down,
 };
 
-/// What one check found. `reason` is a word from the check's declared set, `detail` is for the log.
+/// The result of one run. `reason` is one of the check's declared reasons; `detail` is for the log.
 struct Finding {
     CheckStatus status{CheckStatus::unknown};
     FaultClass fault{FaultClass::hard};
     std::string reason;
     std::string detail;
     std::chrono::nanoseconds since_unix{
-        0};  ///< so since when, as the check says; 0: it does not. Is shown, never decides
+        0};  ///< start of this state according to the check, or 0; only displayed
 };
 
-/// What the control loop knows of the sequencer's health.
+/// The combined health of the sequencer.
 struct HealthStatus {
-    bool healthy{true};                  ///< true before the first check, as in Go
-    FaultClass fault{FaultClass::hard};  ///< of the first failing gate; means nothing while healthy
-    std::string text;                    ///< its error identity (4.3), also a metric label; empty while healthy
+    bool healthy{true};                  ///< true before the first check, as in op-conductor
+    FaultClass fault{FaultClass::hard};  ///< of the first failing gate; unused while healthy
+    std::string text;                    ///< error text and metric label; empty while healthy
     std::string detail;
-    bool only_stale{false};    ///< every failing gate is STALE: fit, but the chain stands still (P-47)
+    bool only_stale{false};    ///< every failing gate is STALE: the chain has stalled
     bool only_partial{false};  ///< every failing gate is BUILDER_PARTIAL
-    bool only_faults{false};   ///< unhealthy for no better reason than checks that could not look for too long
-    bool degraded{false};      ///< healthy, with a gate that is not at its best
-    /// The longest that a failing gate wants between two transfers which faults alone have caused; empty: the
-    /// usual one.
+    bool only_faults{false};   ///< unhealthy only because checks gave no result for too long
+    bool degraded{false};      ///< healthy, but a gate reports "degraded"
+    /// The minimum time between two transfers that are caused by `only_faults`: the largest value among the
+    /// failing gates. Empty: the default.
     std::optional<Duration> fault_cooldown;
     friend bool operator==(const HealthStatus&, const HealthStatus&) = default;
 };
 
-/// The error identity of 4.3. A reason is named behind HARD only, and only if it is not empty.
+/// The error text for a class of fault. A non-empty `reason` is appended for `hard` only.
 [[nodiscard]] std::string identity(FaultClass fault, const std::string& reason);
 
-/// How this node describes itself to its peers (1.7.3).
+/// The health that this member reports to the others.
 [[nodiscard]] peer_status::Health own_health(const HealthStatus& verdict,
                                              const std::optional<peer_status::Head>& el_head,
                                              const std::optional<peer_status::Head>& fsm_head);
@@ -73,38 +72,38 @@ enum class OnUnknown : std::uint8_t { hold, unhealthy, healthy };
 struct CheckSettings {
     std::string instance;
     CheckRole role{CheckRole::gate};
-    bool names_reason{true};  ///< false: HARD reads exactly as in Go, for the checks that Go has too
+    bool names_reason{true};  ///< false for op-conductor's checks, whose error text has no reason
     std::uint32_t failures_to_unhealthy{1};
     std::uint32_t successes_to_healthy{1};
     OnUnknown on_unknown{OnUnknown::hold};
     Duration hold_for{std::chrono::seconds{3}};
-    Duration fault_cooldown{std::chrono::seconds{60}};  ///< plugin-abi §7.4
+    Duration fault_cooldown{std::chrono::seconds{60}};  ///< see HealthStatus::fault_cooldown
 };
 
 /// One check as `conductor_healthReport` shows it.
 struct CheckReport {
     std::string instance;
     CheckRole role{CheckRole::gate};
-    CheckStatus status{CheckStatus::unknown};  ///< what counts, after thresholds
+    CheckStatus status{CheckStatus::unknown};  ///< the effective status, after thresholds
     FaultClass fault{FaultClass::hard};
     std::string reason;
     std::string detail;
-    std::optional<Instant> since;            ///< so since when, as we counted; empty: never answered
-    std::chrono::nanoseconds since_unix{0};  ///< as the check says; 0: it does not
-    std::optional<Duration> took;            ///< its last look; empty: none has ended
+    std::optional<Instant> since;            ///< last change of `status`; empty before the first result
+    std::chrono::nanoseconds since_unix{0};  ///< the same according to the check, or 0
+    std::optional<Duration> took;            ///< duration of the last run; empty if none has ended
 };
 
 class HealthAggregator {
 public:
     explicit HealthAggregator(std::vector<CheckSettings> checks);
 
-    /// What check number `check` found just now.
+    /// Records a result of check number `check`, and returns the new status.
     [[nodiscard]] HealthStatus record(Instant now, std::size_t check, const Finding& finding);
-    /// The verdict as of now; differs from the last one where a held verdict has run out.
+    /// The current status. It changes without a new result when `hold_for` runs out.
     [[nodiscard]] HealthStatus verdict(Instant now) const;
     /// When verdict() may change by itself.
     [[nodiscard]] std::optional<Instant> next_deadline(Instant now) const;
-    /// The wall clock has jumped: the next finding of every check is dropped (4.7.4).
+    /// Drops the next result of every check, after a jump of the wall clock.
     void skip_next();
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;
 
@@ -120,14 +119,14 @@ private:
     struct CheckState {
         CheckStatus status{CheckStatus::unknown};
         const Finding* finding{nullptr};
-        bool fault{false};  ///< unhealthy because it could not look for too long
+        bool fault{false};  ///< unhealthy because it gave no result for too long
     };
     [[nodiscard]] static CheckState state_of(Instant now, const Check& check);
 
     std::vector<Check> checks_;
 };
 
-/// Tells a jump of the wall clock from time that passed (4.7.4, P-46).
+/// Detects jumps of the wall clock.
 class WallWatch {
 public:
     explicit WallWatch(Duration tolerance) : tolerance_{tolerance} {}

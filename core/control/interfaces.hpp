@@ -1,5 +1,5 @@
-// What control and rpc ask of the rest of the house. Implemented by replica (and by doubles in tests); whoever
-// calls knows neither Raft nor disk. Thread and bound stand at each member.
+// The interfaces through which RPC methods reach Raft and the control loop. Callers depend on neither the Raft
+// implementation nor the store. Each interface states its thread and its time limit.
 #pragma once
 
 #include <chrono>
@@ -17,8 +17,8 @@
 
 namespace conductor::control {
 
-/// Why a commit did not succeed. `text` is what a client of op-conductor expects to read behind
-/// `failed to apply payload envelope: ` or, where `from_state_machine`, `… to FSM: `.
+/// The reason for a failed commit. As in op-conductor, `text` follows `failed to apply payload envelope: `, or
+/// `… to FSM: ` if `from_state_machine` is set.
 struct CommitError {
     std::string text;
     bool from_state_machine{false};
@@ -30,9 +30,9 @@ using CommitDone = std::function<void(Result<void, CommitError>)>;
 class Committer {
 public:
     virtual ~Committer() = default;
-    /// `done` is called exactly once, on the core thread, after a quorum has the payload on disk and it is
-    /// applied here, or with the reason why not. From any thread. Bounded by `raft.apply-timeout` until
-    /// accepted; afterwards by leadership.
+    /// Any thread. `done` runs exactly once on the core thread: with success after a quorum has the payload on
+    /// disk and this member has applied it, or with an error. `raft.apply-timeout` limits the wait until Raft
+    /// accepts the entry. After that, a loss of leadership ends the wait.
     virtual void commit(payload::Envelope envelope, CommitDone done) = 0;
 };
 
@@ -46,53 +46,54 @@ struct MembershipView {
     bool known{false};  ///< false: no configuration exists yet
 };
 
-/// What this node believes of its group. From any thread; never blocks.
+/// This member's view of the cluster. Any thread; never blocks.
 class GroupView {
 public:
     virtual ~GroupView() = default;
-    /// Whether this node leads and its lease still runs, judged now.
+    /// This member leads, and its lease is valid at the time of the call.
     virtual bool holds_lease() const = 0;
     virtual LeaderView leader() const = 0;
     virtual MembershipView membership() const = 0;
-    /// Empty: ready. Otherwise what keeps this node from serving (starting, store mute, vote held).
+    /// The reason that `/readyz` gives; empty if this member is ready.
     virtual std::string not_ready() const = 0;
 };
 
-/// What the control loop says of this node. From any thread; never blocks.
+/// The state of the control loop. Any thread; never blocks.
 class ControlView {
 public:
     virtual ~ControlView() = default;
     virtual bool paused() const = 0;
     virtual bool stopped() const = 0;
-    /// The last verdict that the loop has taken over; true before the first.
+    /// The loop's current health status; true before the first check.
     virtual bool sequencer_healthy() const = 0;
     virtual bool leader_overridden() const = 0;
 };
 
-/// How what an operator asked for has ended; empty: done.
+/// Receives the result of an operator's request. An empty error means success.
 using OperatorDone = std::function<void(std::string error)>;
 
-/// To be taken for the leader whatever Raft says (3.4.8), or the end of that.
+/// Sets or clears the override, which makes this member report leadership regardless of Raft.
 struct LeaderOverride {
     bool on{false};
-    std::optional<std::chrono::seconds> lasts{};  ///< then it clears itself (P-43); empty: it stands
-    std::string by{};                             ///< who asked, `host:port`
+    std::optional<std::chrono::seconds> lasts{};  ///< empty: it does not expire
+    std::string by{};                             ///< the caller, as `host:port`
 };
 
-/// What an operator may ask of the control loop. From any thread; each `done` is called exactly once, on core,
-/// unless the loop has gone.
+/// Operators' requests to the control loop. Any thread. Each `done` runs exactly once on the core thread,
+/// unless the loop has been destroyed.
 class ControlOperator {
 public:
     virtual ~ControlOperator() = default;
-    /// In force when `done` is called: no start and no stop follows. At once, whatever is in flight. `by` asks.
+    /// No start or stop is issued after `done`. Does not wait for calls in flight. `by` is the caller.
     virtual void pause(std::string by, OperatorDone done) = 0;
-    /// Asks the node first whether it produces; bounded by the limit of that question.
+    /// First asks the node whether it sequences, within the timeout of that call.
     virtual void resume(OperatorDone done) = 0;
-    /// The word of members that cannot be asked is waived until the next start (5.5.7, 5.5.8). Leader only.
+    /// Lets the leader start without the reports of other members, until the next successful start
+    /// (docs/design/control-loop.md#empty-log). Leader only.
     virtual void waive_peer_check(OperatorDone done) = 0;
-    /// Changes answers, never actions (I-6).
+    /// Changes RPC responses, never the actions of the loop.
     virtual void override_leader(LeaderOverride order, OperatorDone done) = 0;
-    /// Begins the shut-down of the process; `done` comes before it ends.
+    /// Begins the shutdown of the process. `done` runs before the process ends.
     virtual void stop(OperatorDone done) = 0;
 };
 
@@ -100,23 +101,23 @@ enum class MemberChange : std::uint8_t { add_voter, add_nonvoter, demote_voter, 
 struct ChangeRequest {
     MemberChange change{};
     ServerId id;
-    std::string address;  ///< of the two additions
-    LogIndex version;     ///< 0: unconditional; otherwise that of the membership which is to be changed
+    std::string address;  ///< for add_voter and add_nonvoter
+    LogIndex version;     ///< the expected version of the membership; 0: any
     /// Optional. Called at most once, before a successful `done`, with advice for the operator.
     std::function<void(std::string)> warn{};
 };
 
-/// What an operator may ask of the group. From any thread; each `done` is called exactly once, on core, unless
-/// the group's part of the process has ended. Errors are worded as op-conductor words them.
+/// Operators' requests to the cluster. Any thread. Each `done` runs exactly once on the core thread, unless
+/// Raft has been stopped. Errors have op-conductor's texts.
 class GroupOperator {
 public:
     virtual ~GroupOperator() = default;
-    /// Whoever is to be added must take a connection first. Done once committed.
+    /// A new member must accept a test connection first. Succeeds once the change is committed.
     virtual void change(ChangeRequest request, OperatorDone done) = 0;
-    /// No `target`: consensus chooses; one that is empty is nobody's id. Bounded by `raft.transfer-timeout`.
+    /// Without a `target` Raft chooses; an empty id matches no member. Limited by `raft.transfer-timeout`.
     virtual void transfer(std::optional<ServerId> target, std::string address, OperatorDone done) = 0;
-    /// Makes the newest block of this node's execution layer, which must be `hash`, the replicated head,
-    /// whatever its number (5.10.5). Leader only, and only while every member is known to be conductord.
+    /// Makes the newest block of this member's execution client the replicated head, even if its number is
+    /// lower. The block must have `hash`. Leader only, and only if every member is known to run conductord.
     virtual void reset_head(BlockHash hash, OperatorDone done) = 0;
 };
 

@@ -1,7 +1,7 @@
-// What the conductor needs of the machine around it: a thread with a clock and one alarm, the two lanes of
-// calls, the health checks, and somebody who writes down what it says. The daemon implements it over Asio,
-// plugins and the replica; tests over a clock that they turn by hand. Nothing here may block: whoever needs a
-// worker brings his own and comes back by posting. All on core unless a member says otherwise.
+// The environment of the control loop: a thread with a clock and one alarm, ports for calls to the node and to
+// Raft, the health checks, and an observer for log and metrics. The daemon implements them with Asio, plugins
+// and Raft; tests use virtual time. No method may block: slow work runs on another thread and posts its result.
+// Core thread, unless stated otherwise.
 #pragma once
 
 #include <chrono>
@@ -23,22 +23,21 @@ public:
     [[nodiscard]] virtual Instant now() const = 0;
     /// Wall time since the Unix epoch; may step in either direction.
     [[nodiscard]] virtual std::chrono::nanoseconds wall() const = 0;
-    /// Runs `work` on core after what runs there now, in the order of the calls. From any thread.
+    /// Queues `work` for the core thread, in order of the calls. Any thread.
     virtual void post(std::function<void()> work) = 0;
-    /// Runs `work` on core once `when` has come, at once if it has passed. Takes the place of the alarm before.
+    /// Runs `work` on the core thread at `when`, or at once if that has passed. Replaces the previous alarm.
     virtual void wake_at(Instant when, std::function<void()> work) = 0;
     virtual void cancel_alarm() = 0;
 };
 
-/// Makes the calls of one lane. The conductor has at most one in flight that it has not given up.
+/// Makes the calls to the node, or those to Raft. At most one call is in flight, apart from abandoned ones.
 class CallPort {
 public:
     virtual ~CallPort() = default;
-    /// Begins the call. `done` gets its answer, of the kind that action.hpp names for the task, or Failed; on
-    /// core, once, perhaps from inside this member.
+    /// Begins the call. `done` receives the result that action.hpp names for the task, or Failed. It runs once
+    /// on the core thread, possibly before this returns.
     virtual void make(const Action& action, std::function<void(Answer)> done) = 0;
-    /// Nobody waits for that call any more: end it as soon as it will end. What it says then is dropped. It may
-    /// have ended already.
+    /// Cancels the call as soon as possible; its result will be ignored. The call may have ended already.
     virtual void abandon(Call call) = 0;
 };
 
@@ -46,26 +45,26 @@ public:
 class HealthCheck {
 public:
     virtual ~HealthCheck() = default;
-    /// Looks once, at most for `limit`. `done` gets what it found, on core, once, perhaps from inside this
-    /// member; nothing: its last look still runs, so it did not look.
+    /// Runs the check for at most `limit`. `done` runs once on the core thread, possibly before this returns.
+    /// Its argument is empty if the previous run has not ended yet.
     virtual void judge(Duration limit, std::function<void(std::optional<Finding>)> done) = 0;
 };
 
-/// Whether this node should be given leadership (P-2).
+/// Whether this member should become leader (docs/design/control-loop.md#leader-that-is-paused-or-not-ready).
 struct Eligibility {
     bool eligible{true};
-    bool other_eligible{false};  ///< another member is known that is
+    bool other_eligible{false};  ///< another member is known to be eligible
     std::string why;             ///< empty while eligible
     friend bool operator==(const Eligibility&, const Eligibility&) = default;
 };
 
-/// Writes down what the conductor says and counts. Must not block and calls nothing back.
+/// Receives the log lines and counts of the loop. It must not block or call the loop.
 class ControlObserver {
 public:
     virtual ~ControlObserver() = default;
     virtual void say(const Line& line) = 0;
     virtual void count(const Count& count) = 0;
-    /// A round of health checks has ended with this verdict (healthchecks_count).
+    /// A round of health checks has ended with this status (healthchecks_count).
     virtual void round_ended(const HealthStatus& verdict) = 0;
     /// Check number `check` has answered (health_check_*).
     virtual void check_ended(std::size_t /*check*/, Duration /*took*/, const Finding&) {}

@@ -1,4 +1,4 @@
-// Events and the choice of what to do next; how it is done stands in policy_plans.cpp.
+// The policy processes events and chooses the next action. The files policy_*.cpp carry the actions out.
 #include "core/control/policy.hpp"
 
 #include <algorithm>
@@ -9,17 +9,17 @@
 namespace conductor::control {
 
 void turn_to_go(PolicySettings& settings) {
-    settings.yield_when_idle = false;     // P-2
-    settings.rules.hold_partial = false;  // P-13
-    // Go passes leadership on whenever it is sick. Its elections take longer than ours, which would otherwise
-    // bring leadership back some hundred times a second.
+    settings.yield_when_idle = false;
+    settings.rules.hold_partial = false;
+    // op-conductor transfers leadership whenever it is unhealthy. Elections are faster here, so without a small
+    // delay leadership would return several hundred times a second.
     settings.transfer_rate.first = settings.transfer_rate.most = std::chrono::milliseconds{100};
-    settings.transfer_at_shutdown = false;  // 2.4.4
-    settings.rules.startup_grace = false;   // 2.5.2
+    settings.transfer_at_shutdown = false;
+    settings.rules.startup_grace = false;
     settings.rules.start_when_nobody_takes_over = false;
-    settings.start.repairs = false;         // 5.5.4
-    settings.start.empty_rule = false;      // 5.5.7
-    settings.start.peers_withhold = false;  // 5.5.8
+    settings.start.repairs = false;
+    settings.start.empty_rule = false;
+    settings.start.peers_withhold = false;
 }
 
 Policy::Policy(PolicySettings settings, Instant now)
@@ -28,11 +28,11 @@ Policy::Policy(PolicySettings settings, Instant now)
       start_{settings_.start},
       backoff_{settings_.backoff},
       transfer_rate_{settings_.transfer_rate} {
-    s_.born = now;
+    s_.grace_from = now;
     s_.paused = settings_.paused;
     s_.ready = settings_.ready;
     s_.active = settings_.active;
-    // 2.1: not the leader, healthy until a check says otherwise.
+    // As in op-conductor, the initial state is follower and healthy.
     s_.prev = {false, true, s_.active == Active::yes};
     prev_presumed_ = s_.active == Active::unknown;
 }
@@ -44,7 +44,7 @@ Decision Policy::step(Instant now, const Event& event) {
     std::visit([this](const auto& what) { on(what); }, event);
     expire();
     advance();
-    verdict_is_news_ = false;
+    health_is_new_ = false;
     out_.finished = finished_;
     return std::move(out_);
 }
@@ -54,10 +54,10 @@ Decision Policy::step(Instant now, const Event& event) {
 void Policy::on(const RoleChanged& event) {
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
-    // A reign that ended and began again between two events is another reign.
-    const bool new_reign = event.leads && s_.leads && event.term != s_.term;
-    const bool lost = s_.leads && (!event.leads || new_reign);
-    const bool gained = event.leads && (!s_.leads || new_reign);
+    // A new term means that leadership was lost and regained between two events.
+    const bool new_term = event.leads && s_.leads && event.term != s_.term;
+    const bool lost = s_.leads && (!event.leads || new_term);
+    const bool gained = event.leads && (!s_.leads || new_term);
     s_.term = event.term;
     if (lost) lost_lead();
     if (gained) gained_lead();
@@ -65,10 +65,10 @@ void Policy::on(const RoleChanged& event) {
 
 void Policy::lost_lead() {
     s_.leads = false;
-    // An answer alone does not count: leadership may have stayed.
+    // A transfer is counted here and not at its response, after which this member may still lead.
     if (settle_until_ || (run_ && run_->transfer_begun())) transfer_rate_.handed_over(now_);
-    state_event();
-    say(Level::info, "Leadership status changed", "leader_lost",
+    reset_backoff();
+    log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     start_.reset();
     refusal_.reset();
@@ -84,7 +84,7 @@ void Policy::lost_lead() {
         abort_plan();
     }
     if (plan_ != Plan::hand_over) return;
-    // The transfer has worked, or is no longer ours to make. A stop that still runs goes on by itself.
+    // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
     if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
     run_->lost_lead();
     abandon(group_);
@@ -101,40 +101,40 @@ void Policy::lost_lead() {
 
 void Policy::gained_lead() {
     s_.leads = true;
-    state_event();
-    say(Level::info, "Leadership status changed", "leader_gained",
+    reset_backoff();
+    log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
     elected_idle_ = hands_off();
-    yielded_ = said_no_successor_ = false;
-    // P-9: whom we handed over to a moment ago has not kept it.
+    yielded_ = warned_no_successor_ = false;
+    // Leadership has returned soon after a transfer, so that target counts as failed.
     if (last_transfer_at_ && !last_target_.empty() && now_ - *last_transfer_at_ < settings_.target_memory)
         failed_targets_[last_target_] = now_;
     for (const auto& row : s_.peers.rows) {
         if (!settings_.fencing || row.status.active != peer_status::Tristate::yes) continue;
-        // P-8: said and counted, never waited for; what it builds cannot be committed.
+        // The start does not wait for that sequencer, because it cannot commit its blocks.
         out_.counts.push_back({Counter::two_active, true});
-        say(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
+        log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
     }
 }
 
-void Policy::on(const Judged& event) {
+void Policy::on(const HealthReported& event) {
     const auto before = std::exchange(s_.verdict, event.verdict);
-    verdict_is_news_ = !event.again;
+    health_is_new_ = !event.again;
     refresh_due_ = true;
     if (event.again) return;
     const auto error = event.verdict.healthy ? Fact{"error", nullptr} : Fact{"error", event.verdict.text};
-    say(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
+    log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
     if (!event.verdict.healthy)
-        say(Level::error, "Sequencer is unhealthy", "unhealthy",
+        log(Level::error, "Sequencer is unhealthy", "unhealthy",
             {{"server", settings_.self.text()}, {"err", event.verdict.text}});
     if (event.verdict.healthy != before.healthy)
-        say(Level::info, "Health state changed", "health_changed",
+        log(Level::info, "Health state changed", "health_changed",
             {{"old", before.healthy}, {"new", event.verdict.healthy}});
     if (event.verdict.healthy) {
         s_.transfer_failed = s_.wait_is_over = false;
         s_.waiting_since.reset();
     }
-    if (event.verdict.healthy != before.healthy || event.verdict.fault != before.fault) state_event();
+    if (event.verdict.healthy != before.healthy || event.verdict.fault != before.fault) reset_backoff();
 }
 
 void Policy::on(const PeersSeen& event) {
@@ -142,7 +142,8 @@ void Policy::on(const PeersSeen& event) {
         return a.asked == b.asked && a.status.overridden == b.status.overridden &&
                a.status.active == b.status.active;
     };
-    // What held a start back may be gone; the back-off stands, so that a flapping peer does not drive us.
+    // The obstacle to a start may be gone, so retry now. The backoff keeps its length, so that a flapping
+    // member cannot cause a busy loop.
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
@@ -154,8 +155,8 @@ void Policy::on(const HeadMoved& event) {
         s_.progress_at = now_;
         transfer_rate_.reset();
     } else if (s_.leads && event.head != *newest_) {
-        // Only an operator's reset does that (I-3): who is above this head has blocks of the branch that he
-        // gave up.
+        // Only an operator's reset moves the head without raising it. Nodes above the new head are on the
+        // abandoned branch and must not prevent the start.
         waived_ = true;
     }
     newest_ = event.head;
@@ -163,30 +164,30 @@ void Policy::on(const HeadMoved& event) {
 
 void Policy::on(const NodeReady&) {
     s_.ready = true;
-    s_.born = now_;  // a leader had no chance to show itself before (2.5.2)
+    s_.grace_from = now_;  // the startup grace period begins now
     refresh_due_ = true;
-    state_event();
+    reset_backoff();
 }
 
 void Policy::on(const MembershipChanged& event) {
-    if (event.in_cluster && !s_.in_cluster) s_.born = now_;  // the grace period begins again
+    if (event.in_cluster && !s_.in_cluster) s_.grace_from = now_;  // the grace period begins again
     s_.in_cluster = event.in_cluster;
 }
 
 void Policy::on(const SiblingRefused&) {
-    // Paused, the sequencer is the operator's; its next try will be refused again.
+    // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
     if (s_.leads && !hands_off()) s_.sibling = true;
 }
 
 void Policy::on(const PauseRequest& event) {
     s_.paused = true;
     abort_plan();
-    finished_ = finished_ || s_.stopping;  // what was left to do there is no longer ours to do
+    finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
     s_.waiting_since.reset();
-    state_event();
+    reset_backoff();
     out_.replies.push_back({event.request_id, {}});
     answer_resumes("cannot resume because it was paused meanwhile");
-    say(Level::info, "OpConductor has been paused", "paused", {});
+    log(Level::info, "OpConductor has been paused", "paused", {});
 }
 
 void Policy::on(const ResumeRequest& event) {
@@ -196,11 +197,11 @@ void Policy::on(const ResumeRequest& event) {
     }
     if (!s_.paused) {
         out_.replies.push_back({event.request_id, {}});
-        say(Level::info, "OpConductor has been resumed", "resumed", {});
-        state_event();
+        log(Level::info, "OpConductor has been resumed", "resumed", {});
+        reset_backoff();
         return;
     }
-    // What was asked before the operator spoke does not tell what is true now.
+    // A query that began before the resume may return an outdated state.
     if (refreshing()) abandon(node_);
     resumes_.push_back(event.request_id);
     issue(AskActive{});
@@ -212,9 +213,9 @@ void Policy::on(const WaivePeerCheckRequest& event) {
         return;
     }
     waived_ = true;
-    state_event();
+    reset_backoff();
     out_.replies.push_back({event.request_id, {}});
-    say(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
+    log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
 }
 
 void Policy::on(const StopRequest&) {
@@ -233,11 +234,11 @@ void Policy::on(const Answered& event) {
         deliver(task, event.answer);
         return;
     }
-    // An answer to a call that was abandoned: whatever it says is out of date.
+    // The call was abandoned, so its response is ignored.
 }
 
 void Policy::deliver(const Task& task, const Answer& answer) {
-    if (std::holds_alternative<AskActive>(task)) return active_told(answer);
+    if (std::holds_alternative<AskActive>(task)) return active_reported(answer);
     switch (plan_) {
         case Plan::stop:
             return stop_ended(answer);
@@ -249,11 +250,11 @@ void Policy::deliver(const Task& task, const Answer& answer) {
         case Plan::none:
             break;
     }
-    CONDUCTOR_CHECK(plan_ != Plan::none);  // no plan, no flight
+    CONDUCTOR_CHECK(plan_ != Plan::none);  // every other call belongs to a plan
 }
 
-/// The state has changed by what others did: what failed before may work now (5.11.2).
-void Policy::state_event() {
+/// Ends the backoff after a success or a change of state, because a failed action may work now.
+void Policy::reset_backoff() {
     backoff_.reset();
     retry_at_.reset();
     errors_.reset();
@@ -261,7 +262,7 @@ void Policy::state_event() {
 
 // ---- time --------------------------------------------------------------------------------------------------
 
-// A shell that does not answer must not wedge us: at its limit a call counts as timed out here.
+// The policy enforces the time limits itself, so that a port that never responds cannot block it.
 void Policy::expire() {
     for (auto* flight : {&node_, &group_}) {
         if (!*flight || now_ < (*flight)->deadline) continue;
@@ -296,64 +297,65 @@ std::optional<Instant> Policy::next_deadline() const {
     if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
     if (hands_off() || s_.stopping) return next;
     consider(retry_at_);
-    consider(look_again_);
+    consider(recheck_at_);
     consider(settle_until_);
     return next;
 }
 
-// ---- what next ---------------------------------------------------------------------------------------------
+// ---- the next action ----------------------------------------------------------------------------------------
 
 void Policy::advance() {
     if (finished_) return;
     if (s_.stopping) {
-        // P-8: what is left is a stop that has failed.
+        // During shutdown only a failed stop is retried.
         if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);
         return;
     }
     if (hands_off()) return while_idle();
     if (s_.leads) s_.started_by = StartedBy::loop;
 
-    // Each turn either begins something, or stands on a row that asks for nothing.
     s_.stays_until = stays_until();
     const auto choice = next_action(now_, s_, settings_.rules);
-    look_again_ = choice.look_again;
-    void_what_no_longer_applies(choice);
+    recheck_at_ = choice.recheck_at;
+    cancel_outdated_plan(choice);
     if (plan_ != Plan::none) return;
     if (settle_until_ || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
     retry_at_.reset();
-    obey(choice);
+    apply_choice(choice);
 }
 
 void Policy::while_idle() {
-    look_again_.reset();
+    recheck_at_.reset();
     consider_yield();
     refresh_if_due();
 }
 
-// 5.11.3: a plan goes on only while the row that it serves, or its like, applies.
-void Policy::void_what_no_longer_applies(const Choice& choice) {
+// A plan continues only while the state table still asks for that kind of action.
+void Policy::cancel_outdated_plan(const Choice& choice) {
     const bool starting = choice.action == LoopAction::start || choice.action == LoopAction::start_stalled;
     if (plan_ == Plan::start && !starting) abort_plan();
     if (plan_ == Plan::start && action_ != choice.action) {
-        // As if it had been begun in this row: a chain that stalls meanwhile is waited for once it is started.
+        // The start counts as begun in the new row. If the chain has stalled meanwhile, the leader then waits
+        // for health after the start.
         action_ = choice.action;
         entry_ = choice.as_before ? s_.prev : s_.loop_state();
     }
-    // Leadership has come back, but a stop is on its way: it is given a moment to end, not ten seconds.
+    // If leadership has returned during a stop, the stop gets `stop_soft_timeout` instead of the full
+    // `node_limit`.
     const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
     if (plan_ == Plan::stop && !stopping && s_.leads && node_)
         node_->deadline = std::min(node_->deadline, now_ + settings_.stop_soft_timeout);
 }
 
-void Policy::obey(const Choice& choice) {
+void Policy::apply_choice(const Choice& choice) {
     if (choice.ends_wait) s_.wait_is_over = true;
     if (choice.action != LoopAction::wait) s_.waiting_since.reset();
     action_ = choice.action;
     entry_ = choice.as_before ? s_.prev : s_.loop_state();
     switch (choice.action) {
         case LoopAction::follow_sick:
-            if (verdict_is_news_)
-                say(Level::error, "server (follower) is not healthy", "follower_unhealthy",
+            if (health_is_new_)
+                log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
                     {{"server", settings_.self.text()}});
             [[fallthrough]];
         case LoopAction::follow:
@@ -371,9 +373,9 @@ void Policy::obey(const Choice& choice) {
             const std::string waiting = "waiting for sequencing to become healthy by itself";
             if (!s_.waiting_since) {
                 s_.waiting_since = now_;
-                look_again_ = next_action(now_, s_, settings_.rules).look_again;
+                recheck_at_ = next_action(now_, s_, settings_.rules).recheck_at;
             }
-            say_failed_step(waiting, "waiting");
+            log_failed_step(waiting, "waiting");
             return refresh_if_due();
         }
         case LoopAction::ask_active:
@@ -387,12 +389,12 @@ void Policy::obey(const Choice& choice) {
             return begin_start(choice.action);
         case LoopAction::transfer:
         case LoopAction::hand_over:
-            say(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+            log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
             return begin_hand_over(Cause::unhealthy);
     }
 }
 
-// P-4: the belief is refreshed with every health cycle, and after each stop until the node confirms it (P-8).
+// Asks the node whether it sequences: after every round of health checks, and after a stop.
 void Policy::refresh_if_due() {
     if (!refresh_due_ || node_) return;
     issue(AskActive{});

@@ -1,9 +1,8 @@
-// The control loop of a conductor as one machine: step(now, event) → decision. It keeps the sequencer's node in
-// step with leadership: which row of the state table applies (row), how a start is climbed (ladder), how
-// leadership is handed on (handover), when a failure is tried again (backoff). It decides; the shell performs
-// the actions and brings back every answer. It reads no clock, node, peer or entropy, it never sleeps, and an
-// operator's word is answered in the step that brings it (5.11.1). Pure; owned by the core thread. A value: a
-// copy goes its own way.
+// The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It keeps the
+// sequencer in step with leadership. state_table chooses the action, sequencer_start and handover carry it out,
+// and backoff delays retries. ControlLoop makes the calls and passes their results in. The policy uses no
+// clock, network or entropy, and never waits, so a pause takes effect in the step that receives it. Pure; core
+// thread. Copies are independent.
 #pragma once
 
 #include <cstdint>
@@ -24,33 +23,33 @@
 
 namespace conductor::control {
 
-/// Names what an operator asked for, until it is answered. Chosen by the shell, never reused.
+/// Identifies an operator's request. The caller chooses it and never reuses it.
 using OperatorRequestId = Ordinal<struct OperatorRequestIdTag>;
 
 struct PolicySettings {
     ServerId self;
     bool paused{false};  ///< at start
-    bool ready{true};    ///< at start; false: NodeReady comes
+    bool ready{true};    ///< at start; if false, NodeReady follows
     Active active{Active::unknown};
     LoopRules rules;
     StartSettings start;
     BackoffSettings backoff;
     TransferRateSettings transfer_rate;
-    bool yield_when_idle{true};                           ///< P-2, `paused.yield-leadership`
-    bool transfer_at_shutdown{true};                      ///< 2.4.4, `shutdown.transfer-leadership`
-    bool fencing{true};                                   ///< P-8, `control.fencing`
+    bool yield_when_idle{true};                           ///< `paused.yield-leadership`
+    bool transfer_at_shutdown{true};                      ///< `shutdown.transfer-leadership`
+    bool fencing{true};                                   ///< warn about another active sequencer
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
     Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
-    Duration refresh_limit{std::chrono::seconds{5}};      ///< for asking whether it produces
+    Duration refresh_limit{std::chrono::seconds{5}};      ///< for AskActive
     Duration confirm_limit{std::chrono::seconds{5}};      ///< `raft.apply-timeout`
     Duration transfer_limit{std::chrono::seconds{5}};     ///< `raft.transfer-timeout`
     Duration rank_limit{std::chrono::milliseconds{500}};
-    Duration settle_limit{std::chrono::seconds{1}};  ///< for the role to follow a transfer that worked
+    Duration settle_limit{std::chrono::seconds{1}};  ///< for stepping down after a successful transfer
     Duration shutdown_limit{std::chrono::seconds{5}};
-    Duration wedged_after{std::chrono::seconds{10}};   ///< 7.3 `start_wedged`
-    Duration target_memory{std::chrono::seconds{30}};  ///< P-9
+    Duration wedged_after{std::chrono::seconds{10}};   ///< failing starts raise `start_wedged` after this
+    Duration target_memory{std::chrono::seconds{30}};  ///< a failed transfer target is avoided this long
 };
-/// `compat=go` (1.6.6): turns off what differs from Go by default, and nothing that guards data.
+/// Applies `compat=go`: turns off the rules that op-conductor lacks, except those that protect data.
 void turn_to_go(PolicySettings& settings);
 
 // ---- events ------------------------------------------------------------------------------------------------
@@ -59,13 +58,13 @@ struct Tick {};  ///< next_deadline() has come
 struct RoleChanged {
     bool leads{false};
     Term term;
-    bool leader_known{false};  ///< of this node or another, now
+    bool leader_known{false};  ///< this member or another is known to lead now
 };
-/// The verdict after a health cycle, changed or not: each one also has the node asked whether it produces
-/// (P-4).
-struct Judged {
+/// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
+/// sequences.
+struct HealthReported {
     HealthStatus verdict;
-    bool again{false};  ///< told before in the same cycle: nobody reads it twice
+    bool again{false};  ///< already reported in this round, so it is not logged again
 };
 struct PeersSeen {
     peer_status::View view;
@@ -73,9 +72,9 @@ struct PeersSeen {
 struct HeadMoved {
     Head head;
 };  ///< the replicated head, as applied here
-/// The probe of 2.2 has ended well, and the log is ours: from now on the node is ruled from here.
+/// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
 struct NodeReady {};
-struct SiblingRefused {};  ///< a payload beside the head was refused here as leader (P-51)
+struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
 struct MembershipChanged {
     bool in_cluster{true};
 };
@@ -97,7 +96,7 @@ struct Answered {
     Call call;
     Answer answer;
 };
-using Event = std::variant<Tick, RoleChanged, Judged, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
+using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
                            MembershipChanged, StartedByHand, OverrideSet, PauseRequest, ResumeRequest,
                            WaivePeerCheckRequest, StopRequest, Answered>;
 
@@ -105,17 +104,17 @@ using Event = std::variant<Tick, RoleChanged, Judged, PeersSeen, HeadMoved, Node
 
 struct Reply {
     OperatorRequestId request_id;
-    std::string error;  ///< empty: done
+    std::string error;  ///< empty on success
 };
 
-/// What the shell must now do, from top to bottom.
+/// The caller carries these out in the order of the members.
 struct Decision {
-    std::vector<Call> abandon;  ///< cancel these; their answers, if they come, are not waited for
+    std::vector<Call> abandon;  ///< calls to cancel; their responses are ignored
     std::vector<Reply> replies;
-    std::vector<Action> actions;  ///< at most one per lane is in flight
+    std::vector<Action> actions;  ///< at most one per CallTarget is in flight
     std::vector<Line> lines;
     std::vector<Count> counts;
-    bool finished{false};  ///< control is over: the process may leave
+    bool finished{false};  ///< the shutdown is complete, and the process may exit
 };
 
 class Policy {
@@ -123,31 +122,32 @@ public:
     Policy(PolicySettings settings, Instant now);
 
     [[nodiscard]] Decision step(Instant now, const Event& event);
-    /// When to come back with a Tick at the latest; empty: nothing is waited for. May lie in the past: at once.
+    /// The latest time for the next Tick, which may be in the past. Empty if there is no deadline.
     [[nodiscard]] std::optional<Instant> next_deadline() const;
     /// Reports the time of the last message from the leader, for the following steps.
     void set_leader_contact(std::optional<Instant> at) { s_.leader_contact = at; }
 
     [[nodiscard]] const Situation& situation() const { return s_; }
-    /// Why the last climb did not start; empty: it did, or there was none in this reign.
+    /// The failure of the last start; empty if it succeeded or there was none in this term.
     [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return refusal_; }
-    /// 7.3: a start has been failing for too long, or will not heal by itself.
+    /// Starts have been failing for `wedged_after`, or the failure needs an operator.
     [[nodiscard]] bool start_wedged(Instant now) const;
-    /// Everything that decides what happens next, relative to `now`: equal texts, equal futures. For tests.
+    /// The state relative to `now`: policies with equal texts behave equally. Defined in
+    /// tests/model/fingerprint.cpp.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
     enum class Plan : std::uint8_t { none, stop, start, hand_over, yield };
-    struct Flight {
+    struct PendingCall {
         Call call;
         Task task;
         Instant deadline;
     };
 
-    // What came in (policy.cpp).
+    // Events (policy.cpp).
     void on(const Tick&) {}
     void on(const RoleChanged& event);
-    void on(const Judged& event);
+    void on(const HealthReported& event);
     void on(const PeersSeen& event);
     void on(const HeadMoved& event);
     void on(const NodeReady&);
@@ -162,18 +162,18 @@ private:
     void on(const Answered& event);
     void lost_lead();
     void gained_lead();
-    void state_event();
+    void reset_backoff();
     void expire();
     void deliver(const Task& task, const Answer& answer);
 
-    // What to do about it (policy.cpp).
+    // The choice of the next action (policy.cpp).
     void advance();
     void while_idle();
-    void void_what_no_longer_applies(const Choice& choice);
-    void obey(const Choice& choice);
+    void cancel_outdated_plan(const Choice& choice);
+    void apply_choice(const Choice& choice);
     void refresh_if_due();
 
-    // The plans (policy_plans.cpp).
+    // Actions (policy_sequencer.cpp, policy_transfer.cpp).
     void begin_stop(LoopAction action);
     void stop_ended(const Answer& answer);
     void begin_start(LoopAction action);
@@ -185,24 +185,24 @@ private:
     void follow(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
-    /// Leadership came back from others that could not use it either: not yet to be passed on again.
+    /// The end of the rate limit on transfers; empty if a transfer is allowed now.
     [[nodiscard]] std::optional<Instant> stays_until() const;
     void consider_yield();
     void begin_shutdown();
-    void active_told(const Answer& answer);
-    /// Updates the belief, counts and lines of a stop call; the error if it failed.
+    void active_reported(const Answer& answer);
+    /// Records the result of a stop in state, metrics and log. Returns the error, if any.
     std::string note_stop(const Answer& answer);
 
-    // Shared means.
+    // Calls, retries and log lines (policy_calls.cpp).
     void issue(Task task);
-    void abandon(std::optional<Flight>& flight);
+    void abandon(std::optional<PendingCall>& flight);
     void abort_plan();
     void answer_resumes(const std::string& error);
     void row_succeeded();
     void row_failed(const std::string& error, const char* action, const char* reason);
-    void say(Level level, const char* message, const char* event, std::vector<Fact> facts);
-    void say_step(const char* message, const char* event);
-    void say_failed_step(const std::string& error, const char* event);
+    void log(Level level, const char* message, const char* event, std::vector<Fact> facts);
+    void log_step(const char* message, const char* event);
+    void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool hands_off() const { return s_.paused || !s_.ready; }
     [[nodiscard]] bool refreshing() const;
     [[nodiscard]] StartInputs start_inputs() const { return {s_.term, s_.peers, waived_, newest_}; }
@@ -216,10 +216,10 @@ private:
     std::uint64_t calls_{0};
 
     Plan plan_{Plan::none};
-    LoopAction action_{LoopAction::follow};  ///< that the plan carries out
-    LoopState entry_;                        ///< the triple when that row was entered
-    std::optional<Flight> node_;
-    std::optional<Flight> group_;
+    LoopAction action_{LoopAction::follow};  ///< the action that the plan carries out
+    LoopState entry_;                        ///< the state in which that action began
+    std::optional<PendingCall> node_;
+    std::optional<PendingCall> group_;
     SequencerStart start_;
     std::optional<Instant> start_wait_;
     std::optional<HandOverRun> run_;
@@ -227,22 +227,21 @@ private:
     Backoff backoff_;
     TransferRateLimit transfer_rate_;
     std::optional<Instant> retry_at_;
-    std::optional<Instant> look_again_;
+    std::optional<Instant> recheck_at_;
     std::optional<Instant> settle_until_;
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
     bool refresh_due_{true};
-    bool stop_denied_{false};  ///< a stop was obeyed, they say, and the node went on
-    bool verdict_is_news_{false};
+    bool stop_denied_{false};  ///< the node confirmed a stop but kept sequencing
+    bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
     std::optional<Head> newest_;
     bool waived_{false};
 
-    bool prev_presumed_{
-        false};  ///< the triple before ours holds a guess: whether the node produced at our start
-    bool elected_idle_{false};  ///< this reign began while paused or not ready
-    bool yielded_{false};       ///< in this reign
-    bool said_no_successor_{false};
+    bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
+    bool elected_idle_{false};   ///< elected while paused or not ready
+    bool yielded_{false};        ///< has tried to yield in this term
+    bool warned_no_successor_{false};
     std::map<ServerId, Instant> failed_targets_;
     ServerId last_target_;
     std::optional<Instant> last_transfer_at_;

@@ -10,19 +10,19 @@ namespace conductor::control {
 void Policy::issue(Task task) {
     const auto target = target_of(task);
     auto& flight = target == CallTarget::node ? node_ : group_;
-    if (target == CallTarget::node && refreshing()) abandon(node_);  // a question gives way to a deed
+    if (target == CallTarget::node && refreshing()) abandon(node_);  // any call replaces AskActive
     CONDUCTOR_CHECK(!flight.has_value());
 
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
-    if (starts || stops) CONDUCTOR_CHECK(!hands_off());  // I-4
-    if (starts) CONDUCTOR_CHECK(s_.leads);               // I-2
+    if (starts || stops) CONDUCTOR_CHECK(!hands_off());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);               // invariant "confirmed start"
     if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
-    if (starts) say_step("starting sequencer", "seq_start");
-    if (stops) say_step("stopping sequencer", "seq_stop");
-    if (std::holds_alternative<PostPayload>(task)) say(Level::debug, "posting unsafe head to op-node", "", {});
+    if (starts) log_step("starting sequencer", "seq_start");
+    if (stops) log_step("stopping sequencer", "seq_stop");
+    if (std::holds_alternative<PostPayload>(task)) log(Level::debug, "posting unsafe head to op-node", "", {});
     const auto limit = limit_of(task);
-    flight = Flight{Call{++calls_}, std::move(task), now_ + limit};
+    flight = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
     out_.actions.push_back({flight->call, flight->task, limit});
 }
 
@@ -34,9 +34,9 @@ Duration Policy::limit_of(const Task& task) const {
     return settings_.confirm_limit;
 }
 
-void Policy::abandon(std::optional<Flight>& flight) {
+void Policy::abandon(std::optional<PendingCall>& flight) {
     if (!flight) return;
-    // An action that was decided in this very step has not left yet.
+    // A call from the current step has not been made yet, so it is simply removed.
     const auto unsent = std::find_if(out_.actions.begin(), out_.actions.end(),
                                      [&](const Action& action) { return action.call == flight->call; });
     if (unsent != out_.actions.end())
@@ -47,13 +47,13 @@ void Policy::abandon(std::optional<Flight>& flight) {
 }
 
 void Policy::abort_plan() {
-    const auto in_flight = [&](const std::optional<Flight>& flight, auto kind) {
+    const auto in_flight = [&](const std::optional<PendingCall>& flight, auto kind) {
         return flight && std::holds_alternative<decltype(kind)>(flight->task);
     };
     if (in_flight(node_, StartSequencer{}) || in_flight(node_, StopSequencer{})) {
         s_.active = Active::unknown;
         refresh_due_ = true;
-        say(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",
+        log(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",
             {{"action", std::string{name_of(node_->task)}}});
     }
     abandon(node_);
@@ -69,9 +69,9 @@ void Policy::answer_resumes(const std::string& error) {
 }
 
 void Policy::row_succeeded() {
-    state_event();
+    reset_backoff();
     if (entry_ == s_.prev) return;
-    say(Level::info, "state changed", "state_changed",
+    log(Level::info, "state changed", "state_changed",
         {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(entry_)}});
     out_.counts.push_back({.counter = Counter::state_changes, .success = true, .loop_state = entry_});
     s_.prev = entry_;
@@ -80,33 +80,33 @@ void Policy::row_succeeded() {
 
 void Policy::row_failed(const std::string& error, const char* action, const char* reason) {
     const bool produces = s_.leads && s_.verdict.healthy && s_.active == Active::yes;
-    const bool someone_else = !s_.leads && s_.hears_leader;
-    const bool has_time = (produces || someone_else) && !s_.stopping;
+    const bool other_leads = !s_.leads && s_.hears_leader;
+    const bool has_time = (produces || other_leads) && !s_.stopping;
     retry_at_ = now_ + backoff_.next(has_time ? Urgency::tolerable : Urgency::halted);
     out_.counts.push_back(
         {.counter = Counter::failures, .success = false, .loop_state = {}, .action = action, .reason = reason});
-    say(Level::debug, "exiting action with status and error", "",
+    log(Level::debug, "exiting action with status and error", "",
         {{"status", to_text(entry_)}, {"err", error}});
-    say_failed_step(error, "step_failed");
+    log_failed_step(error, "step_failed");
 }
 
-void Policy::say_failed_step(const std::string& error, const char* event) {
+void Policy::log_failed_step(const std::string& error, const char* event) {
     const auto held = errors_.pass(now_, error);
     if (!held) return;
     const Fact err{"err", error};
     const Fact status{"status", to_text(entry_)};
     const auto facts =
         *held == 0 ? std::vector{err, status} : std::vector{err, status, Fact{"repeated", *held}};
-    say(Level::error, "failed to execute step, queueing another one to retry", event, facts);
+    log(Level::error, "failed to execute step, queueing another one to retry", event, facts);
 }
 
-void Policy::say(Level level, const char* message, const char* event, std::vector<Fact> facts) {
+void Policy::log(Level level, const char* message, const char* event, std::vector<Fact> facts) {
     out_.lines.push_back({level, message, event, std::move(facts)});
 }
 
-void Policy::say_step(const char* message, const char* event) {
+void Policy::log_step(const char* message, const char* event) {
     const auto loop_state = s_.loop_state();
-    say(Level::info, message, event,
+    log(Level::info, message, event,
         {{"server", settings_.self.text()},
          {"leader", loop_state.leader},
          {"healthy", loop_state.healthy},

@@ -10,22 +10,22 @@ namespace conductor::control {
 void Policy::begin_stop(LoopAction action) {
     plan_ = Plan::stop;
     action_ = action;
-    say(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+    log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
     issue(StopSequencer{});
 }
 
 void Policy::stop_ended(const Answer& answer) {
     plan_ = Plan::none;
     const auto error = note_stop(answer);
-    finished_ = s_.stopping && error.empty();  // then it was the last thing to do
+    finished_ = s_.stopping && error.empty();  // the stop was the last step of the shutdown
     if (!error.empty()) return row_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
-    s_.fell_idle = action_ == LoopAction::stop_sibling && s_.leads;  // it is to start again, stalled or not
+    s_.fell_idle = action_ == LoopAction::stop_sibling && s_.leads;  // restart it even if the chain has stalled
     row_succeeded();
 }
 
 std::string Policy::note_stop(const Answer& answer) {
     if (const auto* failed = std::get_if<Failed>(&answer)) {
-        // It is presumed to produce until it says otherwise.
+        // The sequencer counts as active until the node reports otherwise.
         s_.active = Active::yes;
         if (failed->kind == FailureKind::unreachable || failed->kind == FailureKind::timed_out)
             s_.node_silent = true;
@@ -37,12 +37,12 @@ std::string Policy::note_stop(const Answer& answer) {
     CONDUCTOR_CHECK(done != nullptr);
     s_.active = Active::no;
     s_.node_silent = s_.sibling = s_.fell_idle = false;
-    refresh_due_ = refresh_due_ || !s_.leads;  // P-8: not believed before the node has said so
+    refresh_due_ = refresh_due_ || !s_.leads;  // a follower verifies the stop
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
-        say(Level::warn, "sequencer already stopped", "seq_stop_ok", {});
+        log(Level::warn, "sequencer already stopped", "seq_stop_ok", {});
     else
-        say(Level::info, "stopped sequencer", "seq_stop_ok",
+        log(Level::info, "stopped sequencer", "seq_stop_ok",
             {{"latestHead", to_hex(done->head.value_or(BlockHash{}))}});
     return {};
 }
@@ -50,7 +50,7 @@ std::string Policy::note_stop(const Answer& answer) {
 void Policy::begin_start(LoopAction action) {
     plan_ = Plan::start;
     action_ = action;
-    say(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+    log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
     follow(start_.begin(start_inputs()));
 }
 
@@ -67,7 +67,7 @@ void Policy::follow(StartStep step) {
     const auto& hand_over = std::get<HandOver>(step.action);
     refusal_ = hand_over.because;
     if (!start_failing_since_) start_failing_since_ = now_;
-    say(Level::warn, "another voter should lead", "lead_handed_on",
+    log(Level::warn, "another voter should lead", "lead_handed_on",
         {{"why", std::string{name_of(hand_over.because.why)}}, {"err", hand_over.because.text}});
     begin_hand_over(Cause::policy, hand_over.targets);
 }
@@ -76,15 +76,15 @@ void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
     s_.node_silent = s_.sibling = s_.fell_idle = s_.transfer_failed = false;
-    if (!started.already) s_.wait_is_over = false;  // or it is stopped before it can make a block
+    if (!started.already) s_.wait_is_over = false;  // give it time to make a block
     waived_ = false;
     refusal_.reset();
     start_failing_since_.reset();
     out_.counts.push_back({Counter::starts, !started.already});
     if (started.already)
-        say(Level::warn, "sequencer already started.", "seq_start_ok", {});
+        log(Level::warn, "sequencer already started.", "seq_start_ok", {});
     else
-        say(Level::info, "started sequencer", "seq_start_ok",
+        log(Level::info, "started sequencer", "seq_start_ok",
             {{"head", to_hex(started.head)}, {"term", s_.term.value()}});
     row_succeeded();
 }
@@ -96,18 +96,18 @@ void Policy::refused(const StartFailure& refusal) {
     if (refusal.outcome_unknown) s_.active = Active::unknown;
     out_.counts.push_back({Counter::start_failures, false});
 
-    // 5.3: a leader that is sick and cannot start hands on. Not so where the start is held back by a rule that
-    // binds the next leader as well: then only somebody known healthy makes a difference.
-    const bool someone_healthy = std::ranges::any_of(s_.peers.rows, peer_status::healthy_candidate);
-    // And where leadership has come back from others that could not either, it stays for a while.
-    if (action_ != LoopAction::start_stalled || (refusal.hold && !someone_healthy) || stays_until())
+    // An unhealthy leader that cannot start transfers leadership. If the obstacle would hold back the next
+    // leader too, it does so only if a healthy voter is known.
+    const bool healthy_voter = std::ranges::any_of(s_.peers.rows, peer_status::healthy_candidate);
+    // The rate limit on transfers applies here too.
+    if (action_ != LoopAction::start_stalled || (refusal.hold && !healthy_voter) || stays_until())
         return row_failed(refusal.text, "start", name_of(refusal.why));
-    say(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
+    log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
         {{"server", settings_.self.text()}, {"err", refusal.text}});
     begin_hand_over(Cause::unhealthy);
 }
 
-void Policy::active_told(const Answer& answer) {
+void Policy::active_reported(const Answer& answer) {
     s_.node_silent = std::holds_alternative<Failed>(answer);
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);
@@ -117,28 +117,30 @@ void Policy::active_told(const Answer& answer) {
                        name_of(failed->kind));
         return;
     }
-    const auto* told = std::get_if<ActiveIs>(&answer);
-    CONDUCTOR_CHECK(told != nullptr);
-    const auto before = std::exchange(s_.active, peer_status::tristate(told->active));
-    if (told->active && before != Active::yes) s_.active_since = now_;
-    if (!told->active && (!s_.leads || hands_off())) s_.started_by = StartedBy::other;
-    // Go has asked before it begins (2.1): who finds its node producing has not been idle before.
-    if (std::exchange(prev_presumed_, false)) s_.prev.active = told->active;
+    const auto* reported = std::get_if<ActiveIs>(&answer);
+    CONDUCTOR_CHECK(reported != nullptr);
+    const auto before = std::exchange(s_.active, peer_status::tristate(reported->active));
+    if (reported->active && before != Active::yes) s_.active_since = now_;
+    if (!reported->active && (!s_.leads || hands_off())) s_.started_by = StartedBy::other;
+    // op-conductor asks the node before its loop begins, so the first response also sets the previous state.
+    if (std::exchange(prev_presumed_, false)) s_.prev.active = reported->active;
     if (before != s_.active) {
-        say(Level::info, "sequencer active status updated", "active_changed", {{"active", told->active}});
+        log(Level::info, "sequencer active status updated", "active_changed", {{"active", reported->active}});
         if (before == Active::yes && s_.leads) s_.fell_idle = true;
-        // Out of doubt is not out of trouble: a start that fails again and again keeps its back-off.
-        if (before != Active::unknown || action_ == LoopAction::ask_active) state_event();
+        // Learning the outcome of a failed start is no change of state, so repeated failures keep their
+        // backoff.
+        if (before != Active::unknown || action_ == LoopAction::ask_active) reset_backoff();
     }
-    // A stop that was no stop is made again at once, and from then on with pauses.
-    const bool denies = told->active && before == Active::no && !s_.leads;
+    // If the node keeps sequencing after a confirmed stop, the stop is repeated: once immediately, then with
+    // backoff.
+    const bool denies = reported->active && before == Active::no && !s_.leads;
     if (denies && stop_denied_) retry_at_ = now_ + backoff_.next(Urgency::tolerable);
-    stop_denied_ = denies || (stop_denied_ && told->active);
+    stop_denied_ = denies || (stop_denied_ && reported->active);
     if (resumes_.empty()) return;
     answer_resumes({});
     s_.paused = false;
-    state_event();
-    say(Level::info, "OpConductor has been resumed", "resumed", {});
+    reset_backoff();
+    log(Level::info, "OpConductor has been resumed", "resumed", {});
 }
 
 }  // namespace conductor::control

@@ -73,13 +73,14 @@ void Policy::conclude_hand_over() {
     row_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
 }
 
-// P-2 (c): once per reign, to somebody known to be able to act. A sequencer that an operator runs by hand under
-// a paused leader is no halt, and nothing that a yield would cure.
+// A leader that was elected while paused or not ready transfers leadership once per term, to a member that
+// reports to be fit and not paused. It does not while an operator runs its sequencer by hand, because blocks
+// are being produced.
 void Policy::consider_yield() {
     if (!settings_.yield_when_idle || !s_.leads || !elected_idle_ || yielded_ || plan_ != Plan::none) return;
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
-    // Whom it goes to may not be able to start, and bring it back at once; looked at again with each health
-    // cycle.
+    // The target may fail to start and return leadership at once, so the rate limit applies. The next round of
+    // health checks tries again.
     if (!idle || stays_until()) return;
 
     const peer_status::PeerEntry* successor = nullptr;
@@ -87,8 +88,8 @@ void Policy::consider_yield() {
         if (peer_status::candidate(row) && (!successor || better_successor(row.status, successor->status)))
             successor = &row;
     if (!successor) {
-        if (!std::exchange(said_no_successor_, true))
-            say(Level::warn, "leading while paused, and no other member is known to be able to take over",
+        if (!std::exchange(warned_no_successor_, true))
+            log(Level::warn, "leading while paused, and no other member is known to be able to take over",
                 "leads_idle", {{"server", settings_.self.text()}});
         return;
     }
@@ -99,9 +100,10 @@ void Policy::consider_yield() {
     follow(run_->begin());
 }
 
-// 2.4.4: stop, hand over, leave; or leave the sequencer as it is. Never longer than the limit.
+// A leader stops its sequencer and transfers leadership, within `shutdown_limit`. It leaves the sequencer as it
+// is if it is paused or not ready, if no member can take over, or if `shutdown.transfer-leadership` is off.
 void Policy::begin_shutdown() {
-    // P-8: whoever leaves right after his reign must not leave a second sequencer behind.
+    // A member that has just lost leadership stops its sequencer first, or two sequencers would run.
     if (settings_.transfer_at_shutdown && !hands_off() && !s_.leads &&
         (plan_ == Plan::stop || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
         shutdown_deadline_ = now_ + settings_.shutdown_limit;
@@ -109,8 +111,8 @@ void Policy::begin_shutdown() {
         entry_ = s_.loop_state();
         return begin_stop(LoopAction::stop);
     }
-    const bool someone = std::ranges::any_of(s_.peers.rows, peer_status::candidate);
-    if (!settings_.transfer_at_shutdown || !s_.leads || hands_off() || !someone) {
+    const bool has_successor = std::ranges::any_of(s_.peers.rows, peer_status::candidate);
+    if (!settings_.transfer_at_shutdown || !s_.leads || hands_off() || !has_successor) {
         finished_ = true;
         return;
     }

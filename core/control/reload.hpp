@@ -1,5 +1,4 @@
-// Reading the configuration again while everything is at work (plugin-abi §11). Implemented by the daemon and
-// by doubles in tests.
+// The interface for reloading the configuration at run time (docs/plugins.md#reload). The daemon implements it.
 #pragma once
 
 #include <functional>
@@ -8,20 +7,20 @@
 
 namespace conductor::control {
 
-/// What became of it. The first three lists name instances; an instance whose configuration is the same is in
-/// none of them.
+/// The result of a reload. `reloaded`, `kept` and `needs_restart` name plugin instances; an unchanged instance
+/// is in none of them.
 struct ReloadReport {
-    std::vector<std::string> problems;       ///< not empty: refused as a whole, nothing has changed
-    std::vector<std::string> reloaded;       ///< at work with new options
-    std::vector<std::string> kept;           ///< the new one failed, the old one stays; the log says why
-    std::vector<std::string> needs_restart;  ///< changed otherwise than by options that may change at work
-    std::vector<std::string> options;        ///< of the program: changed, and waiting for a restart
+    std::vector<std::string> problems;       ///< if not empty, the reload was refused and nothing has changed
+    std::vector<std::string> reloaded;       ///< running with the new options
+    std::vector<std::string> kept;           ///< the new instance failed and the old one runs; see the log
+    std::vector<std::string> needs_restart;  ///< changed in a way that cannot be applied at run time
+    std::vector<std::string> options;        ///< changed options of the daemon, which need a restart
 };
 
 class ConfigReloader {
 public:
     virtual ~ConfigReloader() = default;
-    /// From any thread; waits for nothing. `done` comes once, on core, unless the process ends first.
+    /// Any thread; never blocks. `done` runs once on the core thread, unless the process ends first.
     virtual void reload(std::function<void(ReloadReport)> done) = 0;
 };
 

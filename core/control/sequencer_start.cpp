@@ -15,7 +15,7 @@ const Failed* failure_in(const Answer& answer) {
     return std::get_if<Failed>(&answer);
 }
 
-// Whether the node certainly did not start: it answered, and the answer was no.
+// True if the node responded with an error, so it has certainly not started.
 bool certain(FailureKind kind) {
     return kind == FailureKind::remote_error || kind == FailureKind::refused ||
            kind == FailureKind::bad_config || kind == FailureKind::unsupported;
@@ -87,8 +87,8 @@ void SequencerStart::reset() {
     warned_unknown_ = false;
 }
 
-// 5.5 step 1, by read-index: I-2 and P-14. Again after every repair, so that no start stands on a head that was
-// confirmed before the repair took its time.
+// Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
+// because both may have changed meanwhile.
 StartAction SequencerStart::confirm() {
     phase_ = Phase::confirming;
     return Task{ConfirmLead{}};
@@ -133,8 +133,9 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
                      {{"consensus", head.number.value()}, {"node", node_.number.value()}}});
     if (head.hash == node_.hash) behind_since_.reset();
 
-    // Only a run under override leaves a voter above the replicated head (5.5.8); it must not be lost. Where
-    // our own node is as high we can bring it in ourselves.
+    // A voter can be above the replicated head only after an override, and those blocks must not be lost
+    // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
+    // itself.
     if (settings_.peers_withhold && !inputs.waived) {
         if (const auto* highest = highest_voter_above(inputs.peers, std::max(head.number, node_.number))) {
             const StartFailure because{
@@ -163,12 +164,12 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
     return Task{AskBlock{head.number}};
 }
 
-// 5.5.7: nothing was ever committed, so nothing says where the chain stands but the members themselves. Each
-// voter must have said so, or the operator must have waived the word of those who cannot.
+// No payload was ever committed, so only the members know where the chain stands. Every voter must have
+// reported, unless the operator has waived the check (docs/design/control-loop.md#empty-log).
 StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
     StartFailure refusal{
         .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
-    if (node_.hash == BlockHash{}) return refuse(refusal);  // not initialised yet
+    if (node_.hash == BlockHash{}) return refuse(refusal);  // the node is not initialized yet
 
     std::vector<ServerId> silent;
     std::vector<ServerId> active;
@@ -201,7 +202,7 @@ StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
     return start(inputs, node_);
 }
 
-// 5.5.4: post what the node lacks, in ascending order, while the ring holds all of it.
+// Posts the missing payloads in ascending order, if the log has all of them.
 StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     if (!behind_since_) behind_since_ = now;
     const auto gap = replicated_->number.value() - node_.number.value();
@@ -214,14 +215,15 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     const bool will_take = !too_large_ || *too_large_ < next;
     const bool can_post = in_ring && will_take;
     if (can_post && gap <= settings_.depth) return post_next(next);
-    const bool can_post_all = can_post && settings_.depth > 1;  // 1 is op-conductor's rule, and wished for
-    if (can_post_all && !someone_may_be_above_node(inputs)) return post_next(next);
+    const bool can_post_all = can_post && settings_.depth > 1;  // a depth of 1 asks for op-conductor's rule
+    if (can_post_all && !voter_may_be_above_node(inputs)) return post_next(next);
 
     const bool overdue = now - *behind_since_ >= settings_.catchup_timeout;
     const StartFailure because{.why = will_take ? StartRefusal::behind : StartRefusal::post_too_large,
                                .text = mismatch,
                                .alarm = overdue || !will_take};
-    // A payload that the node will not take from us ends the rung at once; otherwise gossip gets its chance.
+    // If the node refuses a payload, leadership is transferred at once. Otherwise gossip gets
+    // `control.catchup-timeout` first.
     if (overdue || !will_take) {
         if (auto hand_over = to_level_voter(now, inputs, because)) return *hand_over;
         if (auto hand_over = to_nearer_voter(now, inputs, because)) return *hand_over;
@@ -230,10 +232,11 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     return refuse(because);
 }
 
-// Where nobody is, gossip has nothing to bring. op-node publishes no block that is a minute old: whoever makes
-// good a long outage is alone with its blocks, and once it is lost they are in the log alone. An op-conductor
-// cannot tell its head, nor can a voter whose RPC was never reached; they usually have them.
-bool SequencerStart::someone_may_be_above_node(const StartInputs& inputs) const {
+// If no voter is above this node, gossip cannot deliver the missing blocks. This happens after a long outage:
+// op-node publishes no block older than a minute, so if the catching-up sequencer is lost, its blocks exist
+// only in the log. An op-conductor, or a voter that has never responded, reports no head but usually has the
+// blocks.
+bool SequencerStart::voter_may_be_above_node(const StartInputs& inputs) const {
     return std::ranges::any_of(inputs.peers.rows, [&](const peer_status::PeerEntry& row) {
         const auto& status = row.status;
         const bool above = status.head && status.head->number > node_.number;
@@ -261,14 +264,15 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
         too_large_ = posting_;
         return repair_gap(now, inputs);
     }
-    // Go starts at once, and the node usually answers that its head is another block (5.5 step 4).
+    // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
     if (!settings_.repairs) return start(inputs, *replicated_);
     phase_ = Phase::inserting;
     insert_until_ = now + settings_.insert_limit;
     return Task{AskHead{}};
 }
 
-// A long way takes minutes: each block is a chance to see that somebody has come back who has them all.
+// A long repair takes minutes. It is decided again after each block, because a voter with all blocks may have
+// returned.
 StartAction SequencerStart::inserted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* head = std::get_if<HeadIs>(&answer)) {
         node_ = head->head;
@@ -279,7 +283,8 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
     return WaitUntil{std::min(now + settings_.poll_period, insert_until_)};
 }
 
-// The node is above the replicated head: only if that head is its ancestor may its blocks be brought in.
+// The node is above the replicated head. Its newest block may be committed if the replicated head is an
+// ancestor of it.
 StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs, Lines& lines) {
     if (const auto* failed = failure_in(answer)) {
         if (failed->kind == FailureKind::not_found) return on_fork();
@@ -291,7 +296,7 @@ StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& 
     if (block->head.hash != replicated_->hash) {
         if (!every_voter_has_node_head(inputs)) return on_fork();
         lines.push_back({Level::warn,
-                         "the replicated head is in no voter's chain, going on above the one that all have",
+                         "no voter's node has the replicated head, continuing on the head that all have",
                          "head_superseded",
                          {{"consensus_hash", to_hex(replicated_->hash)},
                           {"consensus_num", replicated_->number.value()},
@@ -302,9 +307,9 @@ StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& 
     return Task{FetchPayload{node_}};
 }
 
-// A block that was under way when the majority was lost is refused, stays in the log, and is committed when the
-// majority is back. By then a run under override has put another one in its place. Our own node's word alone is
-// not enough: it may be a node of another chain.
+// A commit that failed when the majority was lost stays in the log, and is committed when the majority returns.
+// By then an overridden sequencer may have replaced that block. All voters must agree on the new head, because
+// this node alone could belong to another chain.
 bool SequencerStart::every_voter_has_node_head(const StartInputs& inputs) const {
     const auto& rows = inputs.peers.rows;
     const auto agrees = [&](const peer_status::PeerEntry& row) {
@@ -317,7 +322,7 @@ bool SequencerStart::every_voter_has_node_head(const StartInputs& inputs) const 
 StartAction SequencerStart::fetched(const Answer& answer) {
     if (const auto* failed = failure_in(answer))
         return refuse({.why = StartRefusal::payload_unavailable,
-                       .text = "the local head is ahead and its payload cannot be had: " + failed->text,
+                       .text = "the local head is ahead and its payload cannot be read: " + failed->text,
                        .alarm = true});
     phase_ = Phase::committing;
     return Task{CommitPayload{node_}};
@@ -335,7 +340,7 @@ StartAction SequencerStart::on_fork() {
 }
 
 StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
-    // The peers may have spoken since the climb began.
+    // A member may have reported an override since this attempt began.
     if (const auto held = withheld(inputs)) return refuse(*held);
     if (inputs.newest && (!replicated_ || inputs.newest->number > replicated_->number)) return confirm();
     phase_ = Phase::starting;
@@ -355,7 +360,7 @@ StartAction SequencerStart::started(const Answer& answer) {
     return started;
 }
 
-// 5.5.8. A member whose RPC is unknown cannot hold a start back; warn_unknown() names it.
+// An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
 std::optional<StartFailure> SequencerStart::withheld(const StartInputs& inputs) const {
     if (!settings_.peers_withhold) return std::nullopt;
     if (!inputs.peers.first_poll_ended())
@@ -383,7 +388,7 @@ void SequencerStart::warn_unknown(const StartInputs& inputs, Lines& lines) {
     if (names.empty() || warned_unknown_) return;
     warned_unknown_ = true;
     lines.push_back({Level::warn,
-                     "cannot tell whether every other conductor is free of override, going on",
+                     "override state of some conductors is unknown, starting anyway",
                      "peers_unknown",
                      {{"unknown", names}}});
 }
@@ -396,9 +401,9 @@ std::optional<StartAction> SequencerStart::to_level_voter(Instant now, const Sta
     return transfer_to(now, level, because);
 }
 
-// Nobody has the head: its last blocks were committed and never went round. Who lacks no more than those can be
-// fed them from the ring; without this rule we, whom only gossip can help, would keep the chain standing. Its
-// health does not count, since a stalled chain makes whoever lacks a block look sick.
+// No voter has the replicated head, because its last blocks were committed but never gossiped. A voter that
+// lacks at most `depth` blocks can repair its node from the log. Without this rule this member would wait for
+// gossip while the chain stands still.
 std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const StartInputs& inputs,
                                                            const StartFailure& because) {
     const auto head = replicated_->number.value();
@@ -407,9 +412,9 @@ std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const St
         const auto& status = row.status;
         if (!row.member.voter || !status.head) continue;
         const auto number = status.head->number;
-        const bool can_be_fed = number < replicated_->number && head - number.value() <= settings_.depth;
+        const bool can_be_repaired = number < replicated_->number && head - number.value() <= settings_.depth;
         const bool too_large_for_it = too_large_ && number < *too_large_;
-        if (number > node_.number && can_be_fed && !too_large_for_it) nearer.push_back(&row);
+        if (number > node_.number && can_be_repaired && !too_large_for_it) nearer.push_back(&row);
     }
     std::ranges::stable_sort(nearer, std::greater{}, [](const auto* row) { return row->status.head->number; });
     return transfer_to(now, nearer, because);

@@ -1,7 +1,7 @@
-// The start ladder (conductor.md 5.5): what must be true, and what may be repaired, before a leader's sequencer
-// is told to produce. Confirm leadership, compare heads, post what the node lacks, commit what only the node
-// has, start on the replicated head and on nothing older. One action per rung; every refusal is data. It never
-// reads a peer's silence as consent. Pure: policy carries its rungs out and brings back the answers.
+// The steps by which a leader starts its sequencer (docs/design/control-loop.md#starting-the-sequencer):
+// confirm leadership, compare the heads, post missing payloads or commit the node's newer head, and start on
+// exactly the replicated head. Each step is one call, and a failure is returned as a value. Silence of a member
+// never counts as consent. Pure: the policy makes the calls and passes their results in.
 #pragma once
 
 #include <cstdint>
@@ -19,31 +19,31 @@
 namespace conductor::control {
 
 struct StartSettings {
-    bool repairs{true};         ///< false: Go's single case, a gap of exactly one (5.5 step 4)
-    bool empty_rule{true};      ///< 5.5.7; false: an empty FSM never starts
-    bool peers_withhold{true};  ///< 5.5.8
-    std::uint64_t depth{32};    ///< `unsafe-repair-depth`: more is left to gossip, where that may bring it
+    bool repairs{true};         ///< false: repair only a gap of one block, as op-conductor does
+    bool empty_rule{true};      ///< false: never start on an empty log
+    bool peers_withhold{true};  ///< a member that is overridden or ahead prevents the start
+    std::uint64_t depth{32};    ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
     Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
     Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
     Duration poll_period{std::chrono::milliseconds{50}};
-    Duration target_memory{std::chrono::seconds{30}};  ///< no second hand-over to one member within this (P-9)
+    Duration target_memory{std::chrono::seconds{30}};  ///< minimum time between transfers to one member
 };
 
 enum class StartRefusal : std::uint8_t {
     unconfirmed,      ///< leadership or the replicated head could not be confirmed
-    no_first_poll,    ///< the peers have not been asked yet since our start
+    no_first_poll,    ///< the other members have not been polled yet
     peer_overridden,  ///< another member reports leaderOverridden
-    peer_active,      ///< empty FSM, and another sequencer produces
-    peer_ahead,       ///< a voter's node is above the replicated head, and cannot be handed leadership
-    no_unsafe_head,   ///< empty FSM, and not every voter has said what 5.5.7 asks for
-    head_unreadable,  ///< the node did not tell its head
+    peer_active,      ///< the log is empty, and another sequencer is active
+    peer_ahead,       ///< a voter's node is above the replicated head and cannot take over
+    no_unsafe_head,   ///< the log is empty, and reports of voters are missing or disagree
+    head_unreadable,  ///< the node did not return its head
     behind,           ///< the node lacks more than can be posted
     not_inserted,     ///< posted, but it did not become the node's head in time
     post_failed,
-    post_too_large,       ///< the node will not take this payload from us: only gossip or another leader helps
-    payload_corrupt,      ///< the replicated payload does not hash to its block: a person must act
-    fork,                 ///< the node stands on another branch: never rolled back silently
-    payload_unavailable,  ///< the node is ahead, and its payload cannot be had
+    post_too_large,       ///< the node refuses the payload; only gossip or another leader helps
+    payload_corrupt,      ///< the replicated payload has a wrong block hash; needs an operator
+    fork,                 ///< the node is on another branch; never rolled back automatically
+    payload_unavailable,  ///< the node is ahead, and its payload cannot be read
     commit_failed,
     start_failed,
 };
@@ -51,20 +51,20 @@ enum class StartRefusal : std::uint8_t {
 
 struct StartFailure {
     StartRefusal why{};
-    std::string text;             ///< the error as op-conductor words it
+    std::string text;             ///< op-conductor's text, if it has this error
     std::vector<ServerId> who{};  ///< members that hold the start back
-    bool hold{false};             ///< others must change first: handing leadership on does not help by itself
-    bool alarm{false};            ///< will not heal by itself
-    bool outcome_unknown{false};  ///< the node may produce nevertheless
+    bool hold{false};             ///< another member must change; a transfer alone does not help
+    bool alarm{false};            ///< needs an operator
+    bool outcome_unknown{false};  ///< the sequencer may have started nevertheless
 };
 struct Started {
-    bool already{false};  ///< the node produced before the call
+    bool already{false};  ///< the sequencer was active before the call
     BlockHash head;
 };
 struct WaitUntil {
     Instant when;
 };
-/// Someone else should lead, and nobody but these: in this order, without consensus' own choice at the end.
+/// Transfer leadership to one of these members, in order. Raft's own choice is not tried.
 struct HandOver {
     std::vector<ServerId> targets;
     StartFailure because;
@@ -76,11 +76,11 @@ struct StartStep {
     std::vector<Line> lines;
 };
 
-/// What the ladder may look at, at the moment of each step.
+/// The current state, passed to each step.
 struct StartInputs {
     Term term;
     const peer_status::View& peers;
-    bool waived{false};          ///< `conductor_waivePeerCheck` holds
+    bool waived{false};          ///< `conductor_waivePeerCheck` is in force
     std::optional<Head> newest;  ///< the replicated head as applied here just now
 };
 
@@ -88,18 +88,18 @@ class SequencerStart {
 public:
     explicit SequencerStart(StartSettings settings) : settings_{settings} {}
 
-    /// A new climb from the ground. Whatever was under way is forgotten.
+    /// Begins a new attempt and discards a running one.
     [[nodiscard]] StartStep begin(const StartInputs& inputs);
-    /// The answer to the call of the last rung.
+    /// Processes the result of the last call.
     [[nodiscard]] StartStep answered(Instant now, const Answer& answer, const StartInputs& inputs);
-    /// The wait of the last rung has ended.
+    /// Continues after a WaitUntil.
     [[nodiscard]] StartStep waited() const;
-    /// The climb is given up; what is known of this reign stays.
+    /// Ends the attempt, and keeps the state that belongs to the term.
     void abandon() { phase_ = Phase::idle; }
-    /// The reign is over, or the sequencer runs: how long the node has been behind no longer counts.
+    /// Also clears the state of the term. Call it when leadership is lost or the sequencer runs.
     void reset();
 
-    /// Everything that decides what happens next, relative to `now`: equal texts, equal futures. For tests.
+    /// See Policy::fingerprint().
     [[nodiscard]] std::string fingerprint(Instant now) const;
 
 private:
@@ -134,7 +134,7 @@ private:
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
     [[nodiscard]] StartAction on_fork();
     [[nodiscard]] StartAction post_next(BlockNumber number);
-    [[nodiscard]] bool someone_may_be_above_node(const StartInputs& inputs) const;
+    [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartFailure> withheld(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartAction> to_level_voter(Instant now, const StartInputs& inputs,
                                                             const StartFailure& because);
@@ -148,16 +148,16 @@ private:
 
     StartSettings settings_;
     Phase phase_{Phase::idle};
-    std::optional<Head> replicated_;  ///< as confirmed in this climb
+    std::optional<Head> replicated_;  ///< as confirmed in this attempt
     std::optional<BlockNumber> ring_from_;
     Head node_;  ///< the node's newest block
     BlockNumber posting_;
     Instant insert_until_{};
-    // Across the climbs of one reign:
+    // Kept across the attempts of one term:
     std::optional<Instant> behind_since_;
     std::optional<BlockNumber> too_large_;
     bool warned_unknown_{false};
-    // Across reigns:
+    // Kept across terms:
     std::map<ServerId, Instant> tried_;
 };
 

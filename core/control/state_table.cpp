@@ -8,8 +8,8 @@ namespace {
 
 constexpr Duration leader_contact_poll = std::chrono::milliseconds{50};
 
-// Handing over cannot help: every other voter is known, and none of them could lead. True for a sole voter.
-bool nobody_better(const peer_status::View& view) {
+// A transfer cannot help: every other voter responds, and none could lead. True for a sole voter.
+bool no_successor(const peer_status::View& view) {
     return view.all_voters_known() && !std::ranges::any_of(view.rows, peer_status::candidate);
 }
 
@@ -24,26 +24,27 @@ Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
         if (s.leader_contact && *s.leader_contact < s.active_since)
             return {LoopAction::leave_running, now + leader_contact_poll};
     }
-    const auto grace_ends = s.born + rules.startup_grace_span;
+    const auto grace_ends = s.grace_from + rules.startup_grace_span;
     if (rules.startup_grace && !s.leader_known && now < grace_ends) return {LoopAction::grace, grace_ends};
     return {LoopAction::stop};
 }
 
-// P-3: the wait ends with health, or here: for want of progress, for somebody healthy, or for its length.
+// The wait ends if no block appears, if another voter is healthy, or after `recovery_grace`
+// (docs/design/control-loop.md#waiting-for-health).
 Choice waiting(Instant now, const Situation& s, const LoopRules& rules) {
     const auto since = s.waiting_since.value_or(now);
     const auto progress = std::max(since, s.progress_at.value_or(since));
     const auto stuck_at = progress + rules.progress_span;
     if (now >= stuck_at) return {LoopAction::hand_over, {}, true};
 
-    // A voter that has just not yet noticed the stall calls itself healthy: only after some checks on both
-    // sides does its word say that it would do better.
+    // A voter that has not noticed the stall yet still reports to be healthy. Its report counts only after a
+    // few rounds of checks.
     const auto settled_at = since + rules.recovery_settle;
     if (now >= settled_at && std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate))
         return {LoopAction::hand_over, {}, true};
 
     const auto grace_ends = since + rules.recovery_grace;
-    if (now >= grace_ends && !nobody_better(s.peers)) return {LoopAction::hand_over, {}, true};
+    if (now >= grace_ends && !no_successor(s.peers)) return {LoopAction::hand_over, {}, true};
 
     auto again = stuck_at;
     if (now < settled_at) again = std::min(again, settled_at);
@@ -51,7 +52,7 @@ Choice waiting(Instant now, const Situation& s, const LoopRules& rules) {
     return {LoopAction::wait, again};
 }
 
-// P-13: who sequenced in good health, lacks nothing but a builder, and knows nobody better, goes on as he was.
+// A leader that was healthy and now lacks only its builder keeps sequencing, unless a healthy voter is known.
 bool lacks_builder_alone(const Situation& s, const LoopRules& rules) {
     return rules.hold_partial && s.prev == LoopState{true, true, true} && s.verdict.only_partial &&
            !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
@@ -63,7 +64,7 @@ std::optional<Instant> cooling_until(Instant now, const Situation& s, const Loop
     return now < until ? std::optional{until} : std::nullopt;
 }
 
-Choice sick_and_idle(Instant now, const Situation& s, const LoopRules& rules) {
+Choice unhealthy_and_stopped(Instant now, const Situation& s, const LoopRules& rules) {
     const bool node_down = s.verdict.fault == FaultClass::node_down;
     if (!s.prev.leader && !s.prev.active && !node_down) return {LoopAction::start_stalled};
     if (s.verdict.only_stale && s.fell_idle) return {LoopAction::start_stalled};
@@ -78,7 +79,7 @@ Choice sick_and_idle(Instant now, const Situation& s, const LoopRules& rules) {
     return {LoopAction::transfer};
 }
 
-Choice sick_and_active(Instant now, const Situation& s, const LoopRules& rules) {
+Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& rules) {
     const bool blocks_wait =
         s.verdict.fault == FaultClass::node_down || s.verdict.fault == FaultClass::builder_partial;
     if (s.prev == LoopState{true, false, false} && !blocks_wait && !s.wait_is_over) {
@@ -112,7 +113,7 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
         if (s.sibling) return {LoopAction::stop_sibling};
         return {LoopAction::sequence};
     }
-    return loop_state.active ? sick_and_active(now, s, rules) : sick_and_idle(now, s, rules);
+    return loop_state.active ? unhealthy_and_active(now, s, rules) : unhealthy_and_stopped(now, s, rules);
 }
 
 }  // namespace conductor::control

@@ -1,5 +1,5 @@
-// What this node says of itself, and what it knows of the others, for whoever asks over RPC (conductor.md
-// 3.4.9). Implemented by the daemon and by doubles in tests.
+// The interface behind the RPC methods that report this member's state, the other members, health checks and
+// plugins. The daemon implements it.
 #pragma once
 
 #include <chrono>
@@ -15,8 +15,7 @@ namespace conductor::control {
 
 using UnixTime = std::chrono::nanoseconds;  ///< since the Unix epoch, by the wall clock
 
-/// Since when a check says what it says: in its own words, unless those are of the future or none; else as
-/// counted.
+/// The start of a check's current state. The check's own value wins, unless it is missing or in the future.
 [[nodiscard]] inline std::optional<UnixTime> shown_since(const CheckReport& report,
                                                          const std::optional<UnixTime>& counted, UnixTime now) {
     const bool said = report.since_unix > UnixTime::zero() && report.since_unix <= now;
@@ -27,14 +26,14 @@ struct HealthReport {
     struct Check {
         CheckReport report;
         std::string plugin;             ///< its id
-        std::optional<UnixTime> since;  ///< so since when; empty: never answered
+        std::optional<UnixTime> since;  ///< start of its state; empty before the first result
     };
     HealthStatus verdict;
-    std::optional<UnixTime> since;  ///< empty: no verdict yet
+    std::optional<UnixTime> since;  ///< empty before the first result
     std::vector<Check> checks;      ///< in configured order
 };
 
-/// One plugin at work, as `conductor_plugins` shows it.
+/// One plugin instance, as `conductor_plugins` shows it.
 struct PluginRow {
     std::string instance;
     std::string id;
@@ -42,16 +41,16 @@ struct PluginRow {
     std::string version;
     std::string abi;    ///< of the library, `0.1`
     std::string path;   ///< of the library
-    std::string state;  ///< of a check `healthy, 3 ms` once it has one, `at work`, or why it is out of service
-    std::string note;   ///< behind it, what a person should know of its configuration; mostly empty
+    std::string state;  ///< `healthy, 3 ms` for a check with a result, `at work`, or why it is out of service
+    std::string note;   ///< a remark on its configuration, appended to `state`; usually empty
 };
 
-/// From any thread; each `done` is called exactly once, on core, unless that part of the process has ended.
+/// Any thread. Each `done` runs exactly once on the core thread, unless the provider has been stopped.
 class StatusProvider {
 public:
     virtual ~StatusProvider() = default;
-    /// Asks the execution layer for its head first, for no longer than a peer would wait; without an answer the
-    /// head is unknown.
+    /// First asks the execution client for its head. If that takes longer than a polling member would wait, the
+    /// head is reported as unknown.
     virtual void own_status(std::function<void(peer_status::Status)> done) = 0;
     virtual void peers(std::function<void(peer_status::View)> done) = 0;
     virtual void health(std::function<void(HealthReport)> done) = 0;

@@ -6,7 +6,7 @@ namespace conductor::control {
 
 namespace {
 
-constexpr std::size_t enough = 64;  // more than any group has voters, and doublings beyond them
+constexpr std::size_t enough = 64;  // more than the voters of any cluster plus all doublings
 
 }  // namespace
 
@@ -16,7 +16,7 @@ void TransferRateLimit::handed_over(Instant now) {
 }
 
 std::size_t TransferRateLimit::times(Instant now) const {
-    return now - last_ < settings_.spell ? times_ : 0;
+    return now - last_ < settings_.reset_after ? times_ : 0;
 }
 
 std::optional<Instant> TransferRateLimit::held_until(Instant now, std::size_t others) const {

@@ -1,9 +1,8 @@
-// How often one member may pass leadership on while nobody can produce. A hand-over that works ends every wait
-// of whoever gets leadership, so without a rule of its own a group in which nobody can start passes leadership
-// round as fast as elections go. This rule needs no message: each member counts its own hand-overs, whoever led
-// in between. It may try every other voter once; from then on hand-overs keep 2 s from each other, then 4,
-// doubling to 30. A new block shows that somebody can, and ends the spell; so does a minute without a hand-over
-// of this member. Pure.
+// Limits leadership transfers while no member can produce blocks
+// (docs/design/control-loop.md#limits-on-transfers). An election resets the new leader's backoff, so leadership
+// would otherwise circle as fast as elections go. Each member counts only its own transfers, which needs no
+// messages. It may try every other voter once. Further transfers are 2 s apart, doubling to 30 s. A new block,
+// or a minute without a transfer by this member, resets the count. Pure.
 #pragma once
 
 #include <cstdint>
@@ -14,9 +13,9 @@
 namespace conductor::control {
 
 struct TransferRateSettings {
-    Duration first{std::chrono::seconds{2}};  ///< between the last free hand-over and the next
+    Duration first{std::chrono::seconds{2}};  ///< the first delay
     Duration most{std::chrono::seconds{30}};
-    Duration spell{std::chrono::seconds{60}};  ///< counted from the last hand-over
+    Duration reset_after{std::chrono::seconds{60}};  ///< the count is reset this long after the last transfer
 };
 
 class TransferRateLimit {
@@ -24,12 +23,12 @@ public:
     explicit TransferRateLimit(TransferRateSettings settings) : settings_{settings} {}
 
     void handed_over(Instant now);
-    /// Blocks are made again, here or elsewhere.
+    /// Call it when any member has produced a block.
     void reset() noexcept { times_ = 0; }
-    /// Until when leadership stays here, able or not; nothing: it may go at once. `others`: voters beside this
-    /// member.
+    /// The earliest time for the next transfer; empty if it is allowed now. `others` is the number of other
+    /// voters.
     [[nodiscard]] std::optional<Instant> held_until(Instant now, std::size_t others) const;
-    /// How often in this spell, as far as that can make a difference. For tests.
+    /// The number of transfers since the last reset, capped.
     [[nodiscard]] std::size_t times(Instant now) const;
     [[nodiscard]] Instant last() const noexcept { return last_; }
 

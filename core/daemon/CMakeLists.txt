@@ -6,7 +6,7 @@ conductor_module(daemon BATCH 15
     conductor_plugin conductor_plugin_http conductor_plugin_networks conductor_raft_node conductor_relay conductor_rpc conductor_storage conductor_transport)
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_daemon PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
-# Glue: what every block passes is compiled in payload, rpc and replica.
+# The commit path is in other modules, so -O1 is enough here.
 target_compile_options(conductor_daemon PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
 
 add_executable(conductord main.cpp)

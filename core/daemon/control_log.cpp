@@ -25,21 +25,22 @@ void ControlLog::say(const control::Line& line) {
     logger.log(line.level, line.message, fields);
 }
 
-// The verdict's text is one of few, for alerts and labels; which check it was, and why, stands here.
+// The health status has one of a few fixed texts, for alerts and labels. These lines add the check and its
+// reason.
 void ControlLog::check_ended(std::size_t check, Duration took, const control::Finding& found) {
     figures_.check_ended(check, took, found);
     if (check >= checks_.size() || checks_[check].name.empty()) return;
     auto& [name, repeats] = checks_[check];
     if (found.status == control::CheckStatus::unknown) {
         if (!repeats.pass(now(), found.detail)) return;
-        logging::warn("health check cannot look",
+        logging::warn("health check gave no result",
                       {{"check", name}, {"err", found.detail}, {"event", "check_faulty"}});
         return;
     }
     if (found.status != control::CheckStatus::unhealthy) return repeats.reset();
     if (!repeats.pass(now(), found.reason)) return;
     logging::error(
-        "health check holds something against the sequencer",
+        "health check reports an unhealthy sequencer",
         {{"check", name}, {"reason", found.reason}, {"detail", found.detail}, {"event", "check_unhealthy"}});
 }
 

@@ -1,5 +1,4 @@
-// What the control loop says, as log lines (conductor.md 7.5); what it counts goes on to whoever keeps figures.
-// Core thread.
+// Writes the lines of the control loop to the log, and passes its counts on to the metrics. Core thread.
 #pragma once
 
 #include <functional>
@@ -11,7 +10,7 @@
 
 namespace conductor::daemon {
 
-/// Who keeps the figures of the control loop.
+/// Callbacks that record the metrics of the control loop.
 struct ControlFigures {
     std::function<void(const control::Count&)> count = [](const auto&) {};
     std::function<void(const control::HealthStatus&)> round_ended = [](const auto&) {};
@@ -22,12 +21,12 @@ struct ControlFigures {
 
 class ControlLog final : public control::ControlObserver {
 public:
-    /// `compat`: `log.compat`, a line for every good round as in Go, not only for the first.
-    /// `checks` in the order of their plans: those that speak for themselves, as the bundled ones do, are
-    /// unnamed. What another one holds against the sequencer is said here, with its name and reason.
+    /// `compat` is `log.compat`: log every healthy round as op-conductor does, not only the first. `checks` has
+    /// the names of the health checks in configured order. Failures of a named check are logged here; a check
+    /// that logs its own has an empty name.
     explicit ControlLog(bool compat, ControlFigures figures = {}, const std::vector<std::string>& checks = {});
 
-    /// `listener` receives every line, whatever the log level is.
+    /// `listener` receives every line, regardless of the log level.
     void on_line(std::function<void(const control::Line&)> listener) { listener_ = std::move(listener); }
 
     void say(const control::Line& line) override;

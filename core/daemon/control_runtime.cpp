@@ -31,7 +31,7 @@ void count(metrics::Metrics& metrics, const control::Count& counted) {
             return metrics.sequencer_stop_failed();
         case control::Counter::failures:
             return metrics.action_failed(counted.action, counted.reason);
-        case control::Counter::two_active:  // P-8; not an action of the loop, so it names none
+        case control::Counter::two_active:  // not an action of the loop, so the label is fixed
             return metrics.action_failed("fence", "two_active");
     }
 }
@@ -49,7 +49,7 @@ ControlFigures figures_for(metrics::Metrics& metrics, const std::vector<control:
             check_ended, [&metrics](Duration took) { metrics.loop_turned(took); }};
 }
 
-// Bundled checks write op-conductor's lines themselves.
+// Bundled checks get an empty name, because they write op-conductor's log lines themselves.
 std::vector<std::string> foreign_checks(const std::vector<control::CheckPlan>& plans) {
     std::vector<std::string> names;
     for (const auto& plan : plans)
@@ -118,8 +118,8 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
         outage_.leader_known(loop_.now(), false);
         conductor_.stepped_down(down.term);
     };
-    // Of ourselves `elected` tells, and later: once we may act as leader. A leader known before that would be
-    // somebody else, and production found at a restart would be stopped for him.
+    // This member's own leadership is reported later, by `elected`. If it counted as a known leader now, the
+    // loop would act as a follower and stop the sequencer that it found running after a restart.
     events.leader_changed = [this](const consensus::Sender& leader) {
         const bool own = leader.id == ServerId{settings_.raft.server_id};
         const bool known = !leader.id.text().empty() && !own;
@@ -137,8 +137,8 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
     };
     events.applied = [this](Duration took) { deps_.metrics.payload_applied(took); };
     events.stored = [this](Duration took) { deps_.metrics.log_stored(took); };
-    events.members_changed = [this] { meet_members(); };
-    // Whoever wants Go's answer wants Go's consequence too: none.
+    events.members_changed = [this] { update_members(); };
+    // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
     if (!settings_.commit.go_on_sibling) events.sibling_refused = [this] { conductor_.sibling_refused(); };
 }
 
@@ -148,12 +148,13 @@ void ControlRuntime::open(raft_node::RaftNode& raft_node) {
     cluster_admin_.open(raft_node);
     node_status_.open(raft_node);
     tick();
-    rule_node();
+    enable_loop_if_ready();
 }
 
-// While another process holds the log it may lead, with this very node: what produces then is not ours to stop.
-void ControlRuntime::rule_node() {
-    if (watching_ && raft_node_ != nullptr) conductor_.node_ready();
+// The loop also waits for the store. A process that still holds the directory may be leading with the same
+// node, and its sequencer must not be stopped.
+void ControlRuntime::enable_loop_if_ready() {
+    if (probe_succeeded_ && raft_node_ != nullptr) conductor_.node_ready();
 }
 
 void ControlRuntime::restore_started_by_hand() {
@@ -204,16 +205,16 @@ void ControlRuntime::ask_node(std::function<void(std::string)> done) {
                     "Warning: conductorEnabled method not found, please upgrade your op-node to the latest "
                     "version, continuing...");
             logging::info("starting health monitor");
-            watching_ = true;
-            rule_node();
+            probe_succeeded_ = true;
+            enable_loop_if_ready();
             logging::info("health monitor started");
             chain_.begin();
             done({});
         });
 }
 
-// From inside a step of the replica: its views are those of the step before until that has ended.
-void ControlRuntime::meet_members() {
+// Posted, because the caller is inside a Raft step, and membership() changes only when the step ends.
+void ControlRuntime::update_members() {
     boost::asio::post(deps_.core, [this] {
         if (raft_node_ == nullptr || stopping_) return;
         conductor_.membership_changed(readiness_.listed().has_value());
@@ -255,7 +256,7 @@ void ControlRuntime::show_levels() {
     show_chain();
 }
 
-// The execution layer is asked once a second, and shown with what it has said last.
+// The node's head is the one from the last tick().
 void ControlRuntime::show_chain() {
     metrics::ChainFigures chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
@@ -275,9 +276,9 @@ void ControlRuntime::stop(std::function<void()> done) {
     stopping_ = true;
     probe_.reset();
     tick_loop_.cancel_alarm();
-    if (watching_) logging::info("stopping health monitor");
+    if (probe_succeeded_) logging::info("stopping health monitor");
     boost::asio::co_spawn(deps_.core, stop_parts(), [this, done = std::move(done)](const std::exception_ptr&) {
-        if (watching_) logging::info("health monitor stopped");
+        if (probe_succeeded_) logging::info("health monitor stopped");
         done();
     });
 }

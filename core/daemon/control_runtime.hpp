@@ -1,6 +1,5 @@
-// The control loop of this daemon with all that it acts through: the core thread as it sees it, the lanes to
-// the node and to the group, the probe that comes before everything else, the desk for operators' wishes, what
-// is known of the other conductors, and the figures. Composition only; core thread.
+// Connects the control loop to the sequencer node, Raft, the other conductors, the operator's RPC methods, the
+// log and the metrics. It makes no decisions. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -39,13 +38,13 @@ public:
         metrics::Metrics& metrics;
         const control::GroupView& group;
         peer_status::AddressBook peers;
-        ChainFacts chain;  ///< of the network that the nodes should be of; empty: nobody says
+        ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
         std::function<void()> leave;                        ///< an operator asks the process to stop
         std::function<void(bool)> save_started_by_hand;     ///< keeps that fact across a restart
     };
-    /// What it is given outlives it.
+    /// `settings` and all references in `deps` outlive this object.
     ControlRuntime(const config::Settings& settings, Dependencies deps);
     ControlRuntime(const ControlRuntime&) = delete;
     ControlRuntime& operator=(const ControlRuntime&) = delete;
@@ -60,20 +59,20 @@ public:
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
     void report(std::function<void(cluster_view::Report)> done);
 
-    /// What the replica tells goes to the loop.
+    /// Forwards Raft's events to the loop.
     void listen_to(raft_node::Events& events);
-    /// From now on there is a group; `raft_node` outlives this object.
+    /// `raft_node` outlives this object.
     void open(raft_node::RaftNode& raft_node);
-    /// The driver is open. `done` gets why the node will never do; empty: control begins, once open() was
-    /// called.
+    /// Probes the node; the driver must be open. `done` receives a fatal error or an empty text. The loop
+    /// begins to act once the probe has succeeded and open() has been called.
     void ask_node(std::function<void(std::string)> done);
     /// The previous process left a sequencer running that it had not started. Call it before open().
     void restore_started_by_hand();
     /// Begins the shutdown of the control loop; `finished` follows.
     void shut_down(std::function<void()> finished);
-    /// Levels for whoever scrapes.
+    /// Updates the gauges.
     void show_levels();
-    /// What runs on its own ends; `done` follows.
+    /// Ends all background tasks, then calls `done`.
     void stop(std::function<void()> done);
 
 private:
@@ -82,8 +81,8 @@ private:
     }
     [[nodiscard]] cluster_view::Event event_stamp() const;
     [[nodiscard]] cluster_view::Report report_with(const peer_status::Status& status) const;
-    void rule_node();
-    void meet_members();
+    void enable_loop_if_ready();
+    void update_members();
     void show_chain();
     void tick();
     void check_reminders();
@@ -93,7 +92,7 @@ private:
     Dependencies deps_;
     raft_node::RaftNode* raft_node_{nullptr};
     bool stopping_{false};
-    bool watching_{false};  ///< the node has answered, and is judged
+    bool probe_succeeded_{false};  ///< the probe of the node has succeeded
     Readiness readiness_{deps_.group, ServerId{settings_.raft.server_id}};
     LeadershipHistory history_{[this] { return event_stamp(); }};
     AsioLoop loop_;
@@ -112,7 +111,7 @@ private:
     OutageWatch outage_;
     control::Reminders reminders_;
     bool started_by_hand_{false};               ///< as saved
-    std::optional<peer_status::Head> el_head_;  ///< as of the last time it was asked for
+    std::optional<peer_status::Head> el_head_;  ///< from the last tick()
 };
 
 }  // namespace conductor::daemon

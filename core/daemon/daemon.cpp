@@ -37,15 +37,15 @@ constexpr auto first_start_wait = 5s;  ///< longer, because a new member is adde
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
 constexpr auto store_close_limit = 3s;
-// A failed store must end the process within 5 s (conductor.md 2.6.2), whatever else still hangs.
+// After a failure of the store the process must exit within 5 s, even if other parts hang.
 constexpr auto failed_store_limit = 4s;
 constexpr auto stop_limit = 15s;
 
-/// Ends the process with `code` unless it has ended by then: no shut-down may hang for ever.
+/// Exits with `code` after `limit`, so that a shutdown cannot hang.
 void end_within(std::chrono::seconds limit, int code) {
     std::thread{[limit, code] {
         std::this_thread::sleep_for(limit);
-        logging::error("shut-down took too long, leaving", {{"limit", limit}});
+        logging::error("shutdown took too long, exiting", {{"limit", limit}});
         ::_exit(code);
     }}.detach();  // tidy: the process ends before or with it
 }
@@ -60,7 +60,8 @@ control::Committer& committer(HashCheck* check, RaftNodeGate& gate) {
     return gate;
 }
 
-/// Its policy is in the settings already; a provider that cannot be asked twice has no facts to compare.
+/// The facts of the network profile. Its defaults are in the settings already, so a failure here only skips the
+/// comparison with the node.
 ChainFacts chain_of(const std::string& network) {
     if (network.empty()) return {};
     const auto facts = plugin::network_facts(network, plugin::network_providers());
@@ -117,15 +118,14 @@ Daemon::~Daemon() {
     }
 }
 
-// Whoever asks hears something soon: RPC and metrics come before everything that may take long
-// (conductor.md 2.2.6).
+// RPC and metrics open before all slow steps, so that clients get a response early.
 int Daemon::run() {
     logging::info("initializing OpConductor", {{"version", version_}});
     wait_for_signal();
     supervisor_.open([this] { return status(); });
     if (!load_plugins()) {
         std::fflush(nullptr);
-        ::_exit(exit_failed);  // code of a library that was refused may run
+        ::_exit(exit_failed);  // a refused library may have started threads
     }
     logging::info("starting OpConductor");
     if (start_rpc() && start_flashblocks() && start_metrics()) {
@@ -135,11 +135,11 @@ int Daemon::run() {
         stop(exit_failed);
     }
     core_.run();
-    // The last line says why, as whoever reads the end of a log expects it (conductor.md 2.6).
+    // As in op-conductor, the last log line gives the reason.
     if (!failure_.empty()) logging::crit("Application failed", {{"message", failure_}});
     if (runs_on_) {
         std::fflush(nullptr);
-        ::_exit(exit_code_);  // what the process would tear down now is under that thread's feet
+        ::_exit(exit_code_);  // destructors would free objects that the stuck thread uses
     }
     return exit_code_;
 }
@@ -175,17 +175,16 @@ bool Daemon::load_plugins() {
     return true;
 }
 
-// What operators ordered before the last end of this process still holds. Others must see an override from the
-// first moment (5.5.8); a pause is taken up in store_opened(), before control begins.
+// Restores a saved override before RPC opens, so that other members never miss it. store_opened() restores a
+// saved pause, before the control loop acts.
 void Daemon::resume_orders() {
     const auto directory = store_options(settings_).directory;
     const auto keep = settings_.control.paused_persist ? KeepPause::yes : KeepPause::no;
     orders_.emplace(core_, control_->conductor(), files_, directory, keep);
     orders_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
-    orders_->take_up({read_overrides(files_, directory).overridden, std::nullopt});
+    orders_->restore({read_overrides(files_, directory).overridden, std::nullopt});
     if (!plugins_->gate_missing()) return;
-    logging::warn("starting paused: a health check that decides is left out",
-                  {{"event", "paused_without_gate"}});
+    logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
     control_->conductor().pause({}, [](const auto&) {});
 }
 
@@ -245,7 +244,8 @@ bool Daemon::start_rpc() {
     return true;
 }
 
-// Operators add a member once its RPC answers, and an op-conductor that leads dials its raft port first.
+// RPC clients wait for the Raft port: operators add a member as soon as its RPC responds, and the leader then
+// dials that port.
 void Daemon::admit_clients_after(Duration limit) {
     admission_timer_.expires_after(limit);
     admission_timer_.async_wait([this](const auto& error) {
@@ -360,7 +360,7 @@ void Daemon::store_opened(StoreOpener::Opened opened) {
                     "failed to initialize consensus: failed to create raft consensus: " + opened.error().text);
 
     const auto saved = read_overrides(files_, store_options(settings_).directory);
-    orders_->take_up(saved);
+    orders_->restore(saved);
     if (saved.started_by_hand) control_->restore_started_by_hand();
     links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
     store_ = std::move(*opened);
@@ -411,7 +411,7 @@ void Daemon::start_replica() {
 
 raft_node::Events Daemon::replica_events() {
     raft_node::Events events;
-    // That leadership has changed is said by control; here, why it was lost.
+    // The control loop logs the change of leadership. This line adds Raft's reason.
     events.stepped_down = [](const consensus::SteppedDown& down) {
         logging::info("stepped down", {{"term", down.term}, {"why", down.why}, {"event", "stepped_down"}});
     };
@@ -426,7 +426,7 @@ raft_node::Events Daemon::replica_events() {
         }
     };
     events.lost_log = [](const ServerId& member) {
-        logging::error("a member has lost what it had acknowledged, it is no voter until it has caught up",
+        logging::error("member lost acknowledged log entries, its vote is suspended until it has caught up",
                        {{"id", member}, {"event", "member_forgetful"}});
     };
     events.starved = [](const ServerId& leader) {
@@ -443,12 +443,12 @@ raft_node::Events Daemon::replica_events() {
             return logging::error(
                 "an entry of the log cannot be read and counts as lost, as storage.give-up-unreadable says",
                 {{"index", index}, {"err", error.text}, {"event", "log_given_up"}});
-        logging::warn("an entry of the log cannot be read, it is fetched again from whoever leads",
+        logging::warn("an entry of the log cannot be read, it is fetched again from the leader",
                       {{"index", index}, {"err", error.text}, {"event", "log_damaged"}});
     };
     events.store_failed = [this](const storage::StoreError& error) {
         logging::error("storage failed, leaving", {{"err", error.text}, {"event", "storage_failed"}});
-        // Not from inside the step that reports it.
+        // Posted, because this runs inside a Raft step.
         boost::asio::post(core_, [this] { stop(exit_store_failed); });
     };
     return events;
@@ -494,7 +494,7 @@ void Daemon::fail(int code, const std::string& message) {
     stop(code);
 }
 
-// The second signal does not wait for anybody.
+// A second SIGINT or SIGTERM ends the process at once.
 void Daemon::wait_for_signal() {
     signals_.async_wait([this](const auto& error, int number) {
         if (error) return;
@@ -503,7 +503,7 @@ void Daemon::wait_for_signal() {
             return wait_for_signal();
         }
         if (stopping_) {
-            logging::warn("second signal, leaving at once", {{"signal", number}});
+            logging::warn("second signal, exiting at once", {{"signal", number}});
             ::_exit(exit_failed);
         }
         stop(exit_ok);
@@ -516,8 +516,9 @@ void Daemon::reload() {
     if (reloader_) reloader_->reload([](const control::ReloadReport&) {});
 }
 
-// Control first: it hands leadership over while everything else still works. Then RPC, so that a commit under
-// way is still answered; then the protocol with its disk, and its links; plugins last.
+// The control loop stops first, because it needs the other parts to transfer leadership. RPC follows, while
+// Raft can still complete pending commits. Then Raft, the store and the Raft connections stop, and the plugins
+// last.
 void Daemon::stop(int code) {
     if (stopping_) return;
     stopping_ = true;
@@ -543,7 +544,7 @@ void Daemon::control_over() {
 }
 
 void Daemon::rpc_stopped() {
-    // What hangs in the disk is left behind, here as with the replica: run() ends the process around it.
+    // A thread that hangs in a disk call is abandoned; run() then exits without destructors.
     if (opener_ && !opener_->stop(store_close_limit)) runs_on_ = true;
     control_->stop([this] { control_stopped(); });
 }

@@ -1,6 +1,6 @@
-// The whole program, composed: who exists, in which order they are born and stopped. RPC answers first, then
-// the store opens, then the other members may come, then the protocol starts. Runs until a signal or a failed
-// store ends it. Core thread.
+// Creates the parts of the daemon, connects them, and stops them in order (docs/design/process.md#start). The
+// RPC port opens first, then the store, then the Raft port; Raft starts last. Runs until a signal or a failure
+// of the store. Core thread.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -39,7 +39,7 @@
 
 namespace conductor::daemon {
 
-/// Exit codes (conductor.md 2.6).
+/// Exit codes (docs/design/process.md#exit-codes).
 constexpr int exit_ok = 0;
 constexpr int exit_failed = 1;
 constexpr int exit_store_failed = 74;
@@ -47,20 +47,20 @@ constexpr int exit_store_failed = 74;
 class Daemon {
 public:
     struct Origin {
-        ServiceSocket supervisor;  ///< who started us, if anybody wants to hear of us
-        ReadAgain read;            ///< where the settings come from
-        std::string effective;     ///< what they were, as config::Loaded has it
+        ServiceSocket supervisor;  ///< systemd's notification socket, if there is one
+        ReadAgain read;            ///< reads the configuration again
+        std::string effective;     ///< the effective configuration as JSON
     };
     Daemon(config::Settings settings, std::string version, Origin origin);
     ~Daemon();
     Daemon(const Daemon&) = delete;
     Daemon& operator=(const Daemon&) = delete;
 
-    /// Runs until it is ended; the exit code. What went wrong has been logged.
+    /// Runs until shutdown and returns the exit code. Errors have been logged.
     [[nodiscard]] int run();
 
 private:
-    // Birth, in this order.
+    // Startup.
     [[nodiscard]] bool load_plugins();
     [[nodiscard]] bool start_rpc();
     void say_what_is_served();
@@ -84,7 +84,7 @@ private:
     [[nodiscard]] std::string status() const;
     void fail(int code, const std::string& message);
 
-    // The end.
+    // Shutdown.
     void wait_for_signal();
     void stop(int code);
     void control_over();
@@ -99,15 +99,15 @@ private:
     const config::Settings settings_;
     const std::string version_;
     int exit_code_{exit_ok};
-    std::string failure_;  ///< why it ends before it was asked to
+    std::string failure_;  ///< the reason for a failed start
     bool stopping_{false};
-    bool runs_on_{false};  ///< a thread, in a plugin's call or in the disk, that never came back
+    bool runs_on_{false};  ///< a thread is stuck in a plugin or in a disk call
     Origin origin_;
 
-    storage::PosixFiles files_;        // before core_: what waits there for a name may hold the open store
+    storage::PosixFiles files_;        // before core_, whose handlers may own the open store
     boost::asio::io_context core_{1};  // one thread runs it
     IoThreads net_;
-    IoThreads workers_;  // read and hash blocks that the node gave: long, and nobody's connection
+    IoThreads workers_;  // converts and hashes payloads from the node, which would block connections
     boost::asio::signal_set signals_;
     ServiceManager supervisor_;
     boost::asio::steady_timer levels_timer_;
@@ -141,7 +141,7 @@ private:
     rpc::MethodTable methods_;
     std::optional<rpc::Routes> routes_;
     std::optional<http::HttpServer> server_;
-    bool admitted_{false};  ///< clients of `server_`
+    bool admitted_{false};  ///< `server_` accepts clients
     std::optional<rpc::MetricsRoute> metrics_route_;
     std::optional<http::HttpServer> metrics_server_;
     Flashblocks flashblocks_;

@@ -2,7 +2,7 @@ conductor_module(peer_status
   SOURCES status_json.cpp table.cpp
   LINK conductor_base)
 
-# What asks over the network; apart, so that whoever reads the table needs no Asio.
+# The network code is a library of its own, so that readers of the table need no Asio.
 conductor_module(peer_poller
   SOURCES address_book.cpp membership_query.cpp poller.cpp
   LINK conductor_peer_status conductor_consensus conductor_http)

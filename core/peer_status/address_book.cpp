@@ -6,7 +6,7 @@ namespace conductor::peer_status {
 
 namespace {
 
-// Of `host:port`, without the brackets of IPv6; empty where there is none.
+// The host of `host:port`, without IPv6 brackets; empty if there is none.
 std::string host_of(const std::string& address) {
     const auto colon = address.rfind(':');
     if (colon == std::string::npos) return {};
@@ -54,7 +54,7 @@ Contact AddressBook::contact(const consensus::Server& server, const std::string&
     }
     const auto host = host_of(server.address);
     if (rpc_port_ == 0 || host.empty() || host == own_host) return out;
-    // As text it goes through the one parser that says what can be dialled.
+    // The URL parser decides whether the host is valid.
     const bool bare_ipv6 = host.find(':') != std::string::npos;
     const auto url =
         http::read_url("http://" + (bare_ipv6 ? "[" + host + "]" : host) + ":" + std::to_string(rpc_port_));

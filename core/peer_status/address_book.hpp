@@ -1,5 +1,5 @@
-// Where the RPC of each member is (conductor.md 1.7.2): as `peers.rpc` lists it, else guessed from its raft
-// address and our own RPC port. Pure; owned by the core thread.
+// The RPC address of each member: its entry in `peers.rpc`, or else a guess from its Raft host and this
+// member's RPC port. Pure; core thread.
 #pragma once
 
 #include <cstdint>
@@ -19,31 +19,31 @@ namespace conductor::peer_status {
 struct Listed {
     ServerId id;
     http::Url url;
-    std::string token;                        ///< sent as bearer; empty: none. Never shown
-    std::shared_ptr<const TlsTrust> trust{};  ///< of an https url; null: asked in the clear
+    std::string token;                        ///< bearer token, if any; never logged
+    std::shared_ptr<const TlsTrust> trust{};  ///< null for plain HTTP
 };
 
-/// Another member, and how it is to be asked.
+/// Another member with its address and credentials.
 struct Contact {
     Member member;
-    http::Url url;  ///< means nothing where `member.reach` is none
+    http::Url url;  ///< unused if `member.reach` is none
     std::string token;
     std::shared_ptr<const TlsTrust> trust{};
 };
 
 class AddressBook {
 public:
-    /// `rpc_port` 0: the system chose it, so it says nothing about the others and nobody is guessed.
+    /// If `rpc_port` is 0, the system chooses the port, and no address is guessed.
     AddressBook(ServerId self, std::uint16_t rpc_port, std::vector<Listed> listed)
         : self_{std::move(self)}, rpc_port_{rpc_port}, listed_{std::move(listed)} {}
 
-    /// Everybody but ourselves, in the order of `servers`. A guess that would be our own listener, because it
-    /// has our own host, is dropped; no token goes to a guess.
+    /// All other members, in the order of `servers`. No address is guessed on this member's own host, because
+    /// it would lead back here. A guessed address gets no token.
     [[nodiscard]] std::vector<Contact> contacts(const std::vector<consensus::Server>& servers) const;
-    /// Everybody of `peers.rpc` but ourselves: whom a node can ask that knows of no group.
+    /// The other conductors in `peers.rpc`. A member without a Raft configuration can ask these.
     [[nodiscard]] std::vector<Contact> listed() const;
-    /// One server that such a node has heard of; `own_address` is its own raft address. Nothing where it can
-    /// not be asked.
+    /// The contact for one server; empty if it has no usable address. `own_address` is this member's Raft
+    /// address.
     [[nodiscard]] std::optional<Contact> guess(const consensus::Server& server,
                                                const std::string& own_address) const;
 

@@ -12,7 +12,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-// A group of a hundred with long names takes a tenth of this.
+// A hundred members with long names need a tenth of this.
 constexpr std::size_t membership_limit = std::size_t{256} << 10U;
 
 }  // namespace
@@ -36,15 +36,15 @@ MembershipAnswer read_membership(std::string_view text, const ServerId& self,
 MembershipQuery::MembershipQuery(asio::io_context& core, ServerId self, Duration limit)
     : core_{core}, self_{std::move(self)}, limit_{limit} {}
 
-void MembershipQuery::ask(std::vector<Contact> whom, Done done) {
+void MembershipQuery::ask(std::vector<Contact> contacts, Done done) {
     CONDUCTOR_CHECK(asking_ == 0);
     heard_.clear();
-    if (whom.empty()) return done({});
-    asking_ = whom.size();
+    if (contacts.empty()) return done({});
+    asking_ = contacts.size();
     done_ = std::move(done);
-    for (const auto& one : whom) heard_.push_back({one.member.id, MembershipAnswer::silent});
-    for (std::size_t place = 0; place < whom.size(); ++place)
-        tasks_.spawn(core_.get_executor(), ask_one(std::move(whom[place]), place));
+    for (const auto& one : contacts) heard_.push_back({one.member.id, MembershipAnswer::silent});
+    for (std::size_t place = 0; place < contacts.size(); ++place)
+        tasks_.spawn(core_.get_executor(), ask_one(std::move(contacts[place]), place));
 }
 
 std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> heard) const {
@@ -53,13 +53,13 @@ std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> hear
     return heard;
 }
 
-asio::awaitable<void> MembershipQuery::ask_one(Contact whom, std::size_t place) {
-    http::RpcCall call{std::move(whom.url), "conductor_clusterMembership"};
+asio::awaitable<void> MembershipQuery::ask_one(Contact contacts, std::size_t place) {
+    http::RpcCall call{std::move(contacts.url), "conductor_clusterMembership"};
     call.limit = limit_;
     call.answer_limit = membership_limit;
     call.repeat = http::Repeat::once;
-    call.trust = std::move(whom.trust);
-    if (!whom.token.empty()) call.fields.emplace_back("Authorization", "Bearer " + whom.token);
+    call.trust = std::move(contacts.trust);
+    if (!contacts.token.empty()) call.fields.emplace_back("Authorization", "Bearer " + contacts.token);
     const auto answer = co_await rpc_.call(std::move(call));
     if (answer) {
         heard_[place].membership = read_membership(*answer, self_, addresses_);

@@ -1,7 +1,6 @@
-// Asks other conductors, all at once and once, who is in their group: what a node must know that has come up
-// empty, before it gives a vote that it may have given already (raft-wire 5.4.1), or founds a group beside one
-// that is there (conductor.md P-36). Whoever does not answer in time, or knows of no group, has said nothing.
-// Core thread.
+// Asks other conductors for their cluster membership, in parallel and once. A member that starts with an empty
+// data directory needs the responses before it votes or bootstraps (docs/design/rejoin-after-disk-loss.md). A
+// timeout, or a conductor in no cluster, tells nothing about this member. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -21,35 +20,36 @@
 namespace conductor::peer_status {
 
 enum class MembershipAnswer : std::uint8_t {
-    silent,      ///< no answer that can be read
-    no_group,    ///< it is in no group itself
-    not_listed,  ///< its group knows nobody of this id, and nobody at this place
-    listed,      ///< with a vote or without: a member that lost its state may have lost its vote first
+    silent,      ///< no readable response
+    no_group,    ///< the conductor is in no cluster
+    not_listed,  ///< its cluster lists neither this id nor this address
+    listed,      ///< as voter or non-voter, since a member may have been demoted after it voted
 };
 struct PeerAnswer {
     ServerId who;
     MembershipAnswer membership{MembershipAnswer::silent};
-    std::string answer{};  ///< as it came; empty: none
+    std::string answer{};  ///< the raw result; empty if there is none
 };
 
 class MembershipQuery {
 public:
     using Done = std::function<void(const std::vector<PeerAnswer>&)>;
-    /// `limit` is each one's time to answer.
+    /// `limit` is the timeout for each conductor.
     MembershipQuery(boost::asio::io_context& core, ServerId self, Duration limit);
 
-    /// Where others may know this node from. Somebody who had another id there is this node, too: what he voted
-    /// and stored counts as long as a group lists him.
+    /// Sets this member's Raft addresses. A server with another id at one of them counts as this member,
+    /// because its votes and entries count as long as a cluster lists it.
     void introduce(std::vector<std::string> addresses) { addresses_ = std::move(addresses); }
-    /// The same answers, where introduce() came after they had been read.
+    /// Evaluates responses again that arrived before introduce().
     [[nodiscard]] std::vector<PeerAnswer> read_again(std::vector<PeerAnswer> heard) const;
-    /// One call at a time. `done` comes on core, once, unless stop() comes first; nobody to ask: from inside.
-    void ask(std::vector<Contact> whom, Done done);
-    /// Before this object goes.
+    /// One query at a time. `done` runs once on the core thread, unless stop() comes first. Without contacts it
+    /// runs before this returns.
+    void ask(std::vector<Contact> contacts, Done done);
+    /// Call it before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> ask_one(Contact whom, std::size_t place);
+    boost::asio::awaitable<void> ask_one(Contact contacts, std::size_t place);
 
     boost::asio::io_context& core_;
     ServerId self_;
@@ -63,8 +63,7 @@ private:
     TaskGroup tasks_;
 };
 
-/// What the result of `conductor_clusterMembership` says of `self`, or of whoever is at one of `addresses`.
-/// Pure.
+/// Looks for `self` or one of `addresses` in a result of `conductor_clusterMembership`. Pure.
 [[nodiscard]] MembershipAnswer read_membership(std::string_view json, const ServerId& self,
                                                const std::vector<std::string>& addresses = {});
 

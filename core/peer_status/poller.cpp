@@ -17,8 +17,8 @@ using asio::use_awaitable;
 namespace {
 
 constexpr std::int64_t method_not_found = -32601;
-// Op-conductor logs every question that it does not know; a member whose program was exchanged is recognised
-// after that many rounds at the latest, and at once where it was silent meanwhile.
+// op-conductor logs every unknown method, so it is not asked for `conductor_peerStatus` in every round. An
+// upgraded member is recognized after this many rounds, or at once if it missed a poll.
 constexpr int rounds_taken_for_go = 30;
 constexpr std::size_t answer_limit = std::size_t{64} << 10U;
 
@@ -26,7 +26,7 @@ bool does_not_know(const http::RpcFailure& failure) {
     return failure.kind == http::RpcFailure::Kind::remote && failure.code == method_not_found;
 }
 
-Tristate read_word(const std::string& json) {
+Tristate read_flag(const std::string& json) {
     if (json == "true") return Tristate::yes;
     return json == "false" ? Tristate::no : Tristate::unknown;
 }
@@ -46,17 +46,18 @@ struct Poller::PollRequest {
 struct Poller::PollResult {
     PollResult() = default;
     std::optional<Status> status;
-    std::string why;  ///< there is none
+    std::string why;  ///< the error, if there is no status
     bool is_go{false};
-    bool asked_anew{false};  ///< whether it is a Go member was found out just now
+    bool asked_anew{false};  ///< this poll tried `conductor_peerStatus`
 };
 
-Poller::Poller(asio::io_context& core, ServerId self, PollerSettings settings, Table& table, Ears ears)
+Poller::Poller(asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
+               Callbacks callbacks)
     : core_{core},
       self_{std::move(self)},
       settings_{settings},
       table_{table},
-      ears_{std::move(ears)},
+      callbacks_{std::move(callbacks)},
       timer_{core} {
     settings_.limit = std::min(settings_.limit, settings_.interval);
 }
@@ -69,20 +70,20 @@ void Poller::set_contacts(std::vector<Contact> contacts) {
         known.push_back({std::move(contact), before != nullptr ? before->go_rounds : 0});
     }
     known_ = std::move(known);
-    meet_members();
+    update_members();
     hurry_ = true;
     timer_.cancel();
     if (!std::exchange(running_, true)) tasks_.spawn(core_.get_executor(), run());
 }
 
-void Poller::meet_members() {
+void Poller::update_members() {
     std::vector<Member> members;
     members.reserve(known_.size());
     for (const auto& one : known_) members.push_back(one.contact.member);
     table_.set_members(members);
 }
 
-// The same member, asked at the same place.
+// Null unless member and address are both unchanged.
 Poller::Known* Poller::find(const Contact& contact) {
     const auto found = std::ranges::find_if(known_, [&](const Known& one) {
         return one.contact.member.id == contact.member.id && one.contact.url == contact.url &&
@@ -91,8 +92,8 @@ Poller::Known* Poller::find(const Contact& contact) {
     return found == known_.end() ? nullptr : &*found;
 }
 
-// The view of a round is told once all have answered or missed their deadline: told in between, it would show
-// answers of the round before as older than they may be.
+// A round is reported only when all members have responded or timed out. An earlier report would contain
+// outdated responses from the previous round.
 asio::awaitable<void> Poller::run() {
     while (true) {
         const auto next = now() + settings_.interval;
@@ -102,7 +103,7 @@ asio::awaitable<void> Poller::run() {
             timer_.expires_at(asio::steady_timer::time_point::max());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
         }
-        ears_.round_ended();
+        callbacks_.round_ended();
         while (!hurry_ && now() < next) {
             timer_.expires_after(next - now());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
@@ -122,34 +123,34 @@ void Poller::begin_round() {
 
 asio::awaitable<void> Poller::ask(Contact contact, bool known_as_go) {
     PollRequest asked{contact, now() + settings_.limit};
-    auto heard = co_await question(std::move(asked), known_as_go);
-    took(contact, std::move(heard));
+    auto heard = co_await poll_member(std::move(asked), known_as_go);
+    record_result(contact, std::move(heard));
     if (--asking_ == 0) timer_.cancel();
 }
 
-void Poller::took(const Contact& contact, PollResult heard) {
+void Poller::record_result(const Contact& contact, PollResult heard) {
     auto* const one = find(contact);
-    if (one == nullptr) return;  // removed, or to be asked elsewhere
+    if (one == nullptr) return;  // the member was removed, or its address has changed
     const auto& id = contact.member.id;
     if (!heard.status) {
         one->go_rounds = 0;
     } else if (heard.asked_anew && heard.is_go) {
         one->go_rounds = rounds_taken_for_go;
     }
-    // 1.7.2: the guess has led to this node itself, which says nothing about the member.
+    // The guessed address leads back to this member.
     if (heard.status && heard.status->id == self_ && contact.member.reach == Reach::guessed) return drop(id);
     const auto notes = heard.status ? table_.answered(now(), id, std::move(*heard.status))
                                     : table_.silent(now(), id, heard.why);
-    for (const auto& note : notes) ears_.noted(note);
+    for (const auto& note : notes) callbacks_.noted(note);
 }
 
 void Poller::drop(const ServerId& id) {
     for (auto& one : known_)
         if (one.contact.member.id == id) one.contact.member.reach = Reach::none;
-    meet_members();
+    update_members();
 }
 
-asio::awaitable<Poller::PollResult> Poller::question(PollRequest asked, bool known_as_go) {
+asio::awaitable<Poller::PollResult> Poller::poll_member(PollRequest asked, bool known_as_go) {
     PollResult heard;
     heard.is_go = known_as_go;
     if (!known_as_go) {
@@ -159,22 +160,22 @@ asio::awaitable<Poller::PollResult> Poller::question(PollRequest asked, bool kno
         heard.is_go = !answer && does_not_know(answer.error());
         if (!answer && !heard.is_go) heard.why = answer.error().message;
     }
-    if (heard.is_go) heard.status = co_await question_go(std::move(asked));
+    if (heard.is_go) heard.status = co_await poll_op_conductor(std::move(asked));
     co_return heard;
 }
 
-// What it refuses to say is unknown; whoever says nothing at all is no conductor.
-asio::awaitable<std::optional<Status>> Poller::question_go(PollRequest asked) {
+// A method that returns an error leaves its fact unknown. If all three do, the server is no conductor.
+asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(PollRequest asked) {
     Tristate healthy{};
     Tristate paused{};
     Tristate overridden{};
     const std::vector<std::pair<std::string, Tristate*>> questions{{"conductor_sequencerHealthy", &healthy},
                                                                    {"conductor_paused", &paused},
                                                                    {"conductor_leaderOverridden", &overridden}};
-    for (const auto& [method, membership] : questions) {
+    for (const auto& [method, flag] : questions) {
         const auto answer = co_await call(asked, method);
         if (answer)
-            *membership = read_word(*answer);
+            *flag = read_flag(*answer);
         else if (answer.error().kind != http::RpcFailure::Kind::remote)
             co_return std::nullopt;
     }

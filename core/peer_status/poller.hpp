@@ -1,9 +1,8 @@
-// Asks every other conductor of the group how it is, all of them at once, once a period (conductor.md 1.7.3),
-// and fills the table with what they say. A member of ours is asked one question; one that does not know it is
-// a Go member and is asked the three that it can answer (1.7.5). Whoever gives no answer that can be read, or
-// none in time, is silent: never healthy, never consenting.
-//
-// It waits for nobody: everything runs as coroutines on the core thread, and each member has its own deadline.
+// Polls all other conductors in parallel, once per interval, and fills the table
+// (docs/design/control-loop.md#status-of-the-other-members). A conductord is asked for `conductor_peerStatus`.
+// A member without that method is an op-conductor, and gets three calls that it knows. A late or unreadable
+// response counts as silence, never as health or consent. Runs as coroutines on the core thread, with a
+// deadline for each member.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -23,49 +22,50 @@ namespace conductor::peer_status {
 
 struct PollerSettings {
     Duration interval{std::chrono::seconds{1}};
-    /// For all questions to one member together; never longer than the interval, or one member that hangs
-    /// would make the answers of all others too old.
+    /// For all calls to one member together. It is capped at `interval`, or one hanging member would let the
+    /// responses of all others expire.
     Duration limit{std::chrono::milliseconds{300}};
 };
 
 class Poller {
 public:
-    struct Ears {
+    struct Callbacks {
         std::function<void(const Note&)> noted;
-        std::function<void()> round_ended;  ///< the table has what this round has learnt
+        std::function<void()> round_ended;  ///< the table has the results of the round
     };
-    /// `table` outlives it.
-    Poller(boost::asio::io_context& core, ServerId self, PollerSettings settings, Table& table, Ears ears);
+    /// `table` outlives this object.
+    Poller(boost::asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
+           Callbacks callbacks);
 
-    /// Whom to ask from now on; the first round begins at once. An answer from where a member was before is
+    /// Replaces the members to poll, and begins a round at once. A response from a member's former address is
     /// dropped.
     void set_contacts(std::vector<Contact> contacts);
-    /// Before this object goes.
+    /// Call it before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
     struct Known {
         Contact contact;
-        int go_rounds{0};  ///< for how many rounds it is still taken for a Go member without asking
+        int go_rounds{0};  ///< remaining rounds in which it is assumed to be an op-conductor
     };
     struct PollRequest;
     struct PollResult;
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<void> ask(Contact contact, bool known_as_go);
-    boost::asio::awaitable<PollResult> question(PollRequest asked, bool known_as_go);
-    boost::asio::awaitable<std::optional<Status>> question_go(PollRequest asked);
+    boost::asio::awaitable<PollResult> poll_member(PollRequest asked, bool known_as_go);
+    boost::asio::awaitable<std::optional<Status>> poll_op_conductor(PollRequest asked);
     boost::asio::awaitable<Result<std::string, http::RpcFailure>> call(PollRequest asked, std::string method);
     void begin_round();
-    void took(const Contact& contact, PollResult heard);
+    void record_result(const Contact& contact, PollResult heard);
     void drop(const ServerId& id);
-    void meet_members();
+    void update_members();
     [[nodiscard]] Known* find(const Contact& contact);
 
     boost::asio::io_context& core_;
     ServerId self_;
     PollerSettings settings_;
     Table& table_;
-    Ears ears_;
+    Callbacks callbacks_;
     http::Client http_;
     http::JsonRpcClient rpc_{http_};
     std::vector<Known> known_;

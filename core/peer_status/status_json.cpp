@@ -14,7 +14,7 @@ namespace {
 
 constexpr std::string_view our_protocol{"conductord"};
 constexpr std::string_view go_protocol{"op-conductor"};
-// More would overflow a duration, and means nothing.
+// A larger value makes no sense and could overflow a Duration.
 constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
 
 std::optional<std::string_view> nullable(std::string_view text) {

@@ -6,7 +6,7 @@ namespace conductor::peer_status {
 
 namespace {
 
-// 1.7.4: an answer counts for two periods, so that one lost poll changes nothing.
+// Two poll intervals, so that one lost poll changes nothing.
 constexpr int periods_an_answer_counts = 2;
 
 std::string milliseconds(Duration duration) {
@@ -89,7 +89,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
     record.asked = true;
 
     if (!status.id.empty() && status.id != id) {
-        // Whoever answers there, it is not this member: what it said before may have come from there as well.
+        // Another server responds at this address. The earlier responses may have come from it too.
         if (record.noted_id != status.id)
             notes.push_back({NoteKind::another_id, id, "answers as " + status.id.text()});
         record.noted_id = status.id;

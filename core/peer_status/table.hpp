@@ -1,7 +1,7 @@
-// What the other conductors say of themselves, and how long ago (conductor.md 1.7). The poller fills the table;
-// policy, ladder and strategies read views of it and never the network. Unknown is a value of its own: a member
-// that never answered, cannot say, or has been silent for two periods is unknown, and no reader may take that
-// for consent. Pure; owned by the core thread.
+// The last response of each other conductor, with its age
+// (docs/design/control-loop.md#status-of-the-other-members). The poller fills the table; the control loop and
+// the transfer strategies read views of it. A fact is unknown if the member has never responded, cannot report
+// it, or has been silent for two poll intervals. No reader may treat unknown as consent. Pure; core thread.
 #pragma once
 
 #include <cstdint>
@@ -19,14 +19,13 @@ namespace conductor::peer_status {
 enum class Health : std::uint8_t {
     unknown,
     healthy,
-    degraded,  ///< fit, but without its builder
-    stalled,   ///< fit, but its head ages because the chain stands still: nothing but STALE findings, heads
-               ///< equal
+    degraded,  ///< can lead, but without its builder
+    stalled,   ///< can lead; its head is old, but equals the replicated head
     unhealthy,
 };
-/// The words of `conductor_peerStatus`; empty for unknown, which is `null` there.
+/// The value in `conductor_peerStatus`; empty for unknown, which is `null` there.
 [[nodiscard]] std::string_view to_text(Health health) noexcept;
-/// unknown for any other word.
+/// Returns `unknown` for any other text.
 [[nodiscard]] Health health_of(std::string_view text) noexcept;
 
 enum class Tristate : std::uint8_t { unknown, no, yes };
@@ -36,16 +35,16 @@ enum class Tristate : std::uint8_t { unknown, no, yes };
 
 enum class Protocol : std::uint8_t { unknown, go, ours };
 
-/// A block as far as rules ask for it.
+/// Identifies a block.
 struct Head {
     BlockNumber number;
     BlockHash hash;
     friend bool operator==(const Head&, const Head&) = default;
 };
 
-/// What one poll has learnt. What the member cannot say stays unknown.
+/// The result of one poll. Facts that the member does not report stay unknown.
 struct Status {
-    ServerId id;  ///< as the member names itself; empty: its program cannot (Go)
+    ServerId id;  ///< as the member reports it; empty for an op-conductor
     Protocol protocol{Protocol::unknown};
     std::string version;
     std::optional<Duration> lease_timeout;
@@ -60,7 +59,7 @@ struct Status {
 
 /// How a member's RPC is found.
 enum class Reach : std::uint8_t {
-    none,        ///< nowhere to ask: unknown for good
+    none,        ///< it has no address, so it stays unknown
     guessed,     ///< derived from its raft address
     configured,  ///< named in `peers.rpc`
 };
@@ -76,8 +75,8 @@ struct Member {
 struct PeerEntry {
     Member member;
     bool known{false};
-    bool asked{false};            ///< one poll since our start has ended, answered or not
-    std::optional<Duration> age;  ///< since its last answer, however old
+    bool asked{false};            ///< at least one poll has ended, with or without a response
+    std::optional<Duration> age;  ///< of its last response, even an expired one
     Status status;
     std::optional<Instant> expires{};  ///< from then on `status` is too old to count
 };
@@ -86,32 +85,32 @@ struct PeerEntry {
 struct View {
     std::vector<PeerEntry> rows;
 
-    /// Whether every member that can be asked has been asked once since our start (5.5.8).
+    /// Every member with an address has been polled at least once since this process started.
     [[nodiscard]] bool first_poll_ended() const;
-    /// "The peers' RPC is known": every other voter answers (1.7.4). True where there is no other voter.
+    /// Every other voter responds. True if there is no other voter.
     [[nodiscard]] bool all_voters_known() const;
     [[nodiscard]] const PeerEntry* find(const ServerId& id) const;
     /// Makes every member unknown whose last response is too old. Call it before using a stored view.
     void expire(Instant now);
 };
 
-/// Known to be fit to lead, by health (P-47: a stalled member is). Says nothing of pause and readiness.
+/// The member reports to be healthy, degraded or stalled. Pause and readiness are not considered.
 [[nodiscard]] bool fit(const PeerEntry& row);
-/// A voter known fit and known unpaused, not known to be overridden or unready: it may be handed leadership.
-/// Go members cannot say whether they are ready.
+/// A possible target of a leadership transfer: a voter that reports to be fit and not paused, and does not
+/// report to be overridden or unready. An op-conductor cannot report readiness.
 [[nodiscard]] bool candidate(const PeerEntry& row);
-/// As candidate, and known ready: reason enough to decline leadership in its favour (raft-wire 5.10.2).
+/// A candidate that reports to be ready. A paused member may decline leadership in its favour.
 [[nodiscard]] bool eligible(const PeerEntry& row);
-/// A candidate that says it is healthy without reservation.
+/// A candidate that is neither degraded nor stalled.
 [[nodiscard]] bool healthy_candidate(const PeerEntry& row);
 
 enum class NoteKind : std::uint8_t {
     silent,         ///< warn: a voter has become unknown
     back,           ///< info: it is known again
     another_id,     ///< warn: the answer came from a server of another id; counts as unknown
-    lease_differs,  ///< warn: its lease time-out is not ours
+    lease_differs,  ///< warn: its `raft.lease-timeout` differs
 };
-/// Something an operator should read; the shell logs it.
+/// A change that the caller should log.
 struct Note {
     NoteKind kind{};
     ServerId id;
@@ -129,12 +128,12 @@ class Table {
 public:
     explicit Table(Settings settings) : settings_{std::move(settings)} {}
 
-    /// The members of the latest configuration; the own id is skipped. What is known of those who stay is kept,
-    /// unless the way to ask them has changed.
+    /// Sets the members of the latest configuration, without this member itself. A remaining member keeps its
+    /// last response unless its `reach` has changed.
     void set_members(const std::vector<Member>& members);
     [[nodiscard]] std::vector<Note> answered(Instant now, const ServerId& id, Status status);
-    /// A poll of `id` ended without an answer; `why`, where that is known, is for the note. What it said before
-    /// counts until it is two periods old.
+    /// A poll of `id` has failed, with the error `why` if that is known. The previous response counts until it
+    /// is two poll intervals old.
     [[nodiscard]] std::vector<Note> silent(Instant now, const ServerId& id, const std::string& why = {});
     [[nodiscard]] View view(Instant now) const;
 

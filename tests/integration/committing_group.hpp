@@ -1,4 +1,4 @@
-// A group that has committed blocks, and accounts for them at the end.
+// A cluster that commits blocks, and checks at the end that none was lost.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -12,7 +12,7 @@ namespace conductor::test {
 struct CommittingGroup {
     explicit CommittingGroup(SitesSetup setup) : sites{std::move(setup)} {}
 
-    /// Forms the group; `count` blocks through its first leader.
+    /// Forms the cluster and commits `count` blocks through its first leader.
     void begin(int count) {
         REQUIRE(sites.form() == "");
         leader = static_cast<std::size_t>(sites.leader());
@@ -21,7 +21,7 @@ struct CommittingGroup {
     void commit(int count) {
         for (int i = 0; i < count; ++i) REQUIRE(sites.commit(account, small_block(++number)) == "");
     }
-    /// Everything acknowledged is in each log.
+    /// Checks that every log contains all acknowledged blocks.
     void account_for_all() {
         REQUIRE(sites.all_reach(number));
         for (std::size_t i = 0; i < sites.size(); ++i) {

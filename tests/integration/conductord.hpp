@@ -1,4 +1,4 @@
-// What the integration tests of the real conductord share: where it is, and the blocks it is given.
+// The path of conductord and the test blocks, for all integration tests.
 #pragma once
 
 #include <filesystem>

@@ -1,5 +1,4 @@
-// What a group does when its leader is killed, and what a member may do that has lost its disk: three real
-// conductord beside three simnodes.
+// Failover after the leader is killed, and voting after a lost disk, with three daemons and three simnodes.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -28,7 +27,7 @@ std::string readiness(Site& site) {
     return answer ? std::to_string(answer->status) + " " + answer->body : "no answer";
 }
 
-/// Somebody other than `than` says that it leads.
+/// A member other than `than` reports that it leads.
 bool another_leads(Sites& sites, std::size_t than) {
     return eventually(time_limit, [&] {
         const auto leads = sites.leader();
@@ -36,8 +35,7 @@ bool another_leads(Sites& sites, std::size_t than) {
     });
 }
 
-/// A group whose seq-2 lacks the last blocks, which seq-1, dead now, and seq-3, dead and its disk empty now,
-/// had acknowledged.
+/// seq-1 and seq-3 acknowledge blocks that seq-2 lacks. Then both are killed, and seq-3 loses its disk.
 void lose_a_disk(Sites& sites, Account& account, std::uint64_t& number) {
     sites.introduce();
     REQUIRE(sites.form() == "");
@@ -51,8 +49,8 @@ void lose_a_disk(Sites& sites, Account& account, std::uint64_t& number) {
     std::filesystem::remove_all(sites.at(2).daemon.store());
 }
 
-/// How often within four seconds, four times the timeout of a follower, somebody led.
-int reigns_seen(Sites& sites, const std::vector<std::size_t>& who) {
+/// Counts how often a leader is seen within 4 s, which is four heartbeat timeouts.
+int leaders_seen(Sites& sites, const std::vector<std::size_t>& who) {
     int seen = 0;
     const auto until = std::chrono::steady_clock::now() + 4s;
     while (std::chrono::steady_clock::now() < until) {
@@ -65,7 +63,7 @@ int reigns_seen(Sites& sites, const std::vector<std::size_t>& who) {
 
 }  // namespace
 
-TEST_CASE("a leader that was killed is known to be gone, a frozen one is not",
+TEST_CASE("followers detect a killed leader by refused connections, but not a frozen one",
           "[integration][failover][C-91]") {
     Sites sites{three("failover-gone")};
     REQUIRE(sites.form() == "");
@@ -105,7 +103,7 @@ TEST_CASE("a leader that was killed is known to be gone, a frozen one is not",
     }
 }
 
-TEST_CASE("with raft.fast-failover off a killed leader is replaced as a silent one is",
+TEST_CASE("with raft.fast-failover off a killed leader is replaced after the usual timeout",
           "[integration][failover]") {
     Sites sites{three("failover-off")};
     for (std::size_t i = 0; i < sites.size(); ++i)
@@ -116,20 +114,19 @@ TEST_CASE("with raft.fast-failover off a killed leader is replaced as a silent o
     for (const std::size_t i : {1U, 2U}) CHECK(times_logged(sites.at(i), leader_gone) == 0);
 }
 
-TEST_CASE("a voter that lost its disk elects nobody before it has caught up",
-          "[integration][failover][S-71][P-53]") {
+TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[integration][failover][S-71]") {
     Sites sites{three("failover-wiped")};
     Account account;
     std::uint64_t number = 1'000'000;
     lose_a_disk(sites, account, number);
 
-    // The question outlives a kill: asked of nobody first.
+    // The pending membership query survives a kill. In the first run no conductor responds.
     REQUIRE(sites.start(2));
     sites.kill(2);
     REQUIRE(sites.start(1));
     REQUIRE(sites.start(2));
     CHECK(sites.at(2).daemon.process().line_with("event=vote_held", time_limit));
-    CHECK(reigns_seen(sites, {1, 2}) == 0);
+    CHECK(leaders_seen(sites, {1, 2}) == 0);
     CHECK(readiness(sites.at(2)).find("503") == 0);
     CHECK(readiness(sites.at(2)).find("vote is held") != std::string::npos);
 
@@ -139,7 +136,7 @@ TEST_CASE("a voter that lost its disk elects nobody before it has caught up",
     REQUIRE(sites.all_reach(number - 1));
     CHECK(readiness(sites.at(2)).find("200") == 0);
 
-    // Now it has a voice again: with the old leader gone the other two go on.
+    // It votes again: without the leader, the other two continue.
     const auto leads = static_cast<std::size_t>(sites.leader());
     sites.kill(leads);
     CHECK(sites.commit(account, small_block(number++)).empty());
@@ -152,7 +149,7 @@ TEST_CASE("a voter that lost its disk elects nobody before it has caught up",
     }
 }
 
-TEST_CASE("raft.join=new lets it vote, on the operator's word", "[integration][failover][S-71]") {
+TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][failover][S-71]") {
     Sites sites{three("failover-new")};
     Account account;
     std::uint64_t number = 1'000'000;
@@ -160,11 +157,11 @@ TEST_CASE("raft.join=new lets it vote, on the operator's word", "[integration][f
     sites.at(2).daemon.set("OP_CONDUCTOR_RAFT_JOIN", "new");
     REQUIRE(sites.start(1));
     REQUIRE(sites.start(2));
-    CHECK(sites.leader() == 1);  // what only the dead had is lost, and that is what the word means
+    CHECK(sites.leader() == 1);  // the operator has accepted the loss of the last blocks
 }
 
-TEST_CASE("a wiped member with the bootstrap flag returns to its group and founds none",
-          "[integration][failover][P-36]") {
+TEST_CASE("a wiped member with the bootstrap flag rejoins its cluster and creates no second one",
+          "[integration][failover]") {
     Sites sites{three("failover-bootstrap")};
     sites.introduce();
     REQUIRE(sites.form() == "");

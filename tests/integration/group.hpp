@@ -1,4 +1,4 @@
-// Three hosts, for the tests of a group.
+// Setups of three hosts for cluster tests.
 #pragma once
 
 #include "tests/integration/conductord.hpp"
@@ -10,7 +10,7 @@ namespace conductor::test {
     return {conductord_program(), conductord_program().parent_path() / "simnode", name, std::move(more)};
 }
 
-/// With a network of faults between them.
+/// The hosts communicate through a network that can inject faults.
 [[nodiscard]] inline SitesSetup networked(const std::string& name,
                                           std::map<std::string, std::string> more = {}) {
     auto setup = three(name, std::move(more));

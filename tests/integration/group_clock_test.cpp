@@ -1,4 +1,4 @@
-// Wall clocks that jump under a group of real daemons: nothing that decides who leads may ask them.
+// Jumps of the wall clock in a cluster of real daemons. Leadership must not depend on that clock.
 #include <catch2/catch.hpp>
 #include <fstream>
 
@@ -8,7 +8,7 @@ using namespace conductor;
 using namespace conductor::test;
 using namespace std::chrono_literals;
 
-TEST_CASE("wall clocks that jump by an hour or by decades cost a group neither its leader nor a block",
+TEST_CASE("a cluster keeps its leader and its blocks when wall clocks jump by an hour or by decades",
           "[group][clock]") {
     CommittingGroup group{three("group-clocks")};
     const auto error_of = [&](std::size_t which) {
@@ -38,7 +38,7 @@ TEST_CASE("wall clocks that jump by an hour or by decades cost a group neither i
     for (std::size_t i = 0; i < 3; ++i)
         CHECK(group.sites.at(i).daemon.process().line_with("event=wall_jumped", time_limit).has_value());
 
-    // One that comes up in the seventies, as a host without a battery does.
+    // One member restarts with its clock in the 1970s, like a host without a clock battery.
     const auto follower = (group.leader + 1) % 3;
     CHECK(group.sites.stop(follower) == 0);
     group.commit(3);

@@ -1,5 +1,5 @@
-// Acceptance scenarios of three hosts (conductor 12.1 to 12.3), by their numbers: membership by RPC, leadership
-// that moves, the disaster and its end.
+// Scenarios of tests/architecture/scenarios.txt with three hosts: membership changes, leadership transfers,
+// failures and disaster recovery.
 #include <catch2/catch.hpp>
 #include <set>
 
@@ -16,7 +16,7 @@ bool has(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
 }
 
-/// Three hosts that know each other; formed, and sequencing where a test asks for it.
+/// A cluster of three hosts with `peers.rpc`, optionally sequencing.
 struct Hosts {
     explicit Hosts(const std::string& name) : sites{networked(name)} { REQUIRE(sites.form() == ""); }
     void sequence() { REQUIRE(sites.sequence()); }
@@ -44,7 +44,7 @@ struct Hosts {
         if (row == std::string::npos) return false;
         return has(text.substr(row, text.find('}', row) - row), "\"suffrage\":" + std::to_string(suffrage));
     }
-    /// Whether `which` leads soon, and its node alone produces.
+    /// Waits until `which` leads and only its node sequences.
     bool takes_over(std::size_t which, std::chrono::milliseconds limit = 10s) {
         return eventually(limit,
                           [&] {
@@ -53,7 +53,7 @@ struct Hosts {
                           }) &&
                produces(which);
     }
-    /// Somebody other than `old`; -1: nobody.
+    /// Waits for a leader other than `old`; -1 after a timeout.
     int successor_of(std::size_t old, std::chrono::milliseconds limit = 20s) {
         int found = -1;
         (void)eventually(limit, [&] {
@@ -67,7 +67,7 @@ struct Hosts {
         const auto from = node(which).count("sealed");
         return eventually(time_limit, [&] { return node(which).count("sealed") >= from + more; });
     }
-    /// Whether all others soon report this of `which` (conductor_peers).
+    /// Waits until all other members report this about `which` in conductor_peers.
     bool known(std::size_t which, const std::string& member) {
         return eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3; ++i) {
@@ -95,7 +95,7 @@ struct Published {
     std::string hash;
 };
 
-/// What the nodes that run have ever published, oldest first.
+/// All blocks that the running nodes have published, oldest first.
 std::vector<Published> published(Hosts& hosts) {
     std::vector<Published> all;
     const auto field = [](const std::string& object, const std::string& name) {
@@ -115,7 +115,7 @@ std::vector<Published> published(Hosts& hosts) {
     return all;
 }
 
-/// Empty where no number was published twice; the blocks otherwise.
+/// The blocks whose number was published twice; empty if there are none.
 std::string twice(const std::vector<Published>& all) {
     std::map<std::uint64_t, std::string> seen;
     for (const auto& block : all) {
@@ -126,7 +126,7 @@ std::string twice(const std::vector<Published>& all) {
     return {};
 }
 
-/// Milliseconds of the longest time between two blocks behind the one of that number.
+/// The longest interval between two blocks after the given number, in milliseconds.
 std::uint64_t longest_pause_ms(const std::vector<Published>& all, std::uint64_t from = 1) {
     std::uint64_t longest = 0;
     for (std::size_t i = 1; i < all.size(); ++i)
@@ -134,7 +134,7 @@ std::uint64_t longest_pause_ms(const std::vector<Published>& all, std::uint64_t 
     return longest;
 }
 
-/// Two of three fall ill: the third leads after two transfers at most, and stays for this long.
+/// Two members become unhealthy. The third must lead after at most two transfers, and stay leader for `span`.
 void one_is_well(std::chrono::seconds span) {
     Hosts hosts{"scenario-one-well"};
     hosts.sequence();
@@ -162,8 +162,8 @@ void one_is_well(std::chrono::seconds span) {
 
 }  // namespace
 
-TEST_CASE("a change of the members counts only at its leader and upon the version that it names",
-          "[group][scenario][S-6][S-7][S-8][S-11][P-34]") {
+TEST_CASE("a membership change succeeds only at the leader and with the current version",
+          "[group][scenario][S-6][S-7][S-8][S-11]") {
     Hosts hosts{"scenario-members"};
     const auto leads = hosts.leader();
     const auto follows = (leads + 1) % 3;
@@ -197,7 +197,7 @@ TEST_CASE("a change of the members counts only at its leader and upon the versio
               "\"result\":null"));
     CHECK_FALSE(has(hosts.members(leads), "seq-4"));
 
-    // Of two who name the same version one is heard.
+    // Of two requests with the same version, one succeeds.
     const auto now = std::to_string(hosts.version(leads));
     const auto first = hosts.at_leader("conductor_addServerAsNonvoter", place + now + "]");
     const auto second = hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(follows) + "\"," + now + "]");
@@ -215,7 +215,7 @@ TEST_CASE("a change of the members counts only at its leader and upon the versio
     CHECK(hosts.sites.leads(leads));
 }
 
-TEST_CASE("a nonvoter never leads, whoever dies", "[group][scenario][S-6]") {
+TEST_CASE("a nonvoter never becomes leader when voters die", "[group][scenario][S-6]") {
     Hosts hosts{"scenario-nonvoter"};
     const auto leads = hosts.leader();
     const auto demoted = (leads + 1) % 3;
@@ -240,7 +240,8 @@ TEST_CASE("a nonvoter never leads, whoever dies", "[group][scenario][S-6]") {
     CHECK_FALSE(hosts.sites.leads(demoted));
 }
 
-TEST_CASE("demoted and promoted again a voter misses no block and moves no lead", "[group][scenario][S-9]") {
+TEST_CASE("a voter that is demoted and promoted misses no block and causes no election",
+          "[group][scenario][S-9]") {
     Hosts hosts{"scenario-demote"};
     hosts.sequence();
     const auto leads = hosts.leader();
@@ -258,8 +259,8 @@ TEST_CASE("demoted and promoted again a voter misses no block and moves no lead"
     CHECK(longest_pause_ms(all, from) < 1000);
 }
 
-TEST_CASE("a leader that removes itself is followed by another, stays up, and is taken in again",
-          "[group][scenario][S-10][P-15]") {
+TEST_CASE("a leader that removes itself gets a successor, keeps running, and can be added again",
+          "[group][scenario][S-10]") {
     Hosts hosts{"scenario-remove-self"};
     hosts.sequence();
     const auto old = hosts.leader();
@@ -276,13 +277,13 @@ TEST_CASE("a leader that removes itself is followed by another, stays up, and is
     CHECK(twice(published(hosts)) == "");
 }
 
-TEST_CASE("handed over by RPC, to anybody and to each in turn, sequencing goes along",
+TEST_CASE("sequencing follows leadership transfers by RPC, with and without a target",
           "[group][scenario][S-13][S-14][S-15]") {
     Hosts hosts{"scenario-transfer"};
     hosts.sequence();
     const auto first = hosts.leader();
     const auto follows = (first + 1) % 3;
-    CHECK(has(hosts.sites.call(follows, "conductor_transferLeader"), "\"result\":null"));
+    CHECK(has(hosts.sites.call(follows, "conductor_transferLeader"), "node is not the leader"));
     const auto to = [&](std::size_t which) {
         return "[\"" + hosts.id(which) + "\",\"" + hosts.address(which) + "\"]";
     };
@@ -315,7 +316,7 @@ TEST_CASE("handed over by RPC, to anybody and to each in turn, sequencing goes a
     }
     const auto all = published(hosts);
     CHECK(twice(all) == "");
-    CHECK(longest_pause_ms(all, from) < 4000);  // a slot of 2 s missed, and the block of it
+    CHECK(longest_pause_ms(all, from) < 4000);  // at most one slot of 2 s is missed
 }
 
 TEST_CASE("when the leader's node dies another host sequences, and no number is published twice",
@@ -359,8 +360,9 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
     CHECK(twice(published(hosts)) == "");
 }
 
-TEST_CASE("when only the leader's conductor dies its node publishes nothing more, and is stopped by its return",
-          "[group][scenario][S-17][S-19]") {
+TEST_CASE(
+    "when only the leader's conductor dies its node publishes nothing, and the restarted conductor stops it",
+    "[group][scenario][S-17][S-19]") {
     Hosts hosts{"scenario-conductor-dies"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -382,7 +384,7 @@ TEST_CASE("when only the leader's conductor dies its node publishes nothing more
     CHECK(longest_pause_ms(all) < 6000);
 }
 
-TEST_CASE("without both standbys the leader stops publishing, and nobody's hand is needed when they are back",
+TEST_CASE("without both standbys the leader stops publishing, and continues by itself when they return",
           "[group][scenario][S-20]") {
     Hosts hosts{"scenario-standbys-die"};
     hosts.sequence();
@@ -408,7 +410,8 @@ TEST_CASE("without both standbys the leader stops publishing, and nobody's hand 
     CHECK(twice(published(hosts)) == "");
 }
 
-TEST_CASE("a leader whose standbys are both ill goes on, and tries no hand-over", "[group][scenario][S-21]") {
+TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries no transfer",
+          "[group][scenario][S-21]") {
     Hosts hosts{"scenario-standbys-ill"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -423,12 +426,12 @@ TEST_CASE("a leader whose standbys are both ill goes on, and tries no hand-over"
     CHECK_FALSE(has(hosts.sites.at(leads).daemon.process().output(), "transferring leadership"));
 }
 
-TEST_CASE("of three of which two are ill the third leads after two transfers at most, and stays",
-          "[group][scenario][S-22][P-9]") {
+TEST_CASE("the only healthy member leads after at most two transfers, and stays leader",
+          "[group][scenario][S-22]") {
     one_is_well(8s);
 }
 
-TEST_CASE("and stays for five minutes", "[.][slow][group][scenario][S-22][P-9]") {
+TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][group][scenario][S-22]") {
     one_is_well(300s);
 }
 
@@ -487,15 +490,15 @@ TEST_CASE("a follower is replaced with no change of leader and never fewer than 
     CHECK(has(hosts.at_leader("conductor_removeServer", "[\"" + hosts.id(old) + "\",0]"), "\"result\":null"));
     hosts.sites.kill(old);
     commit(5);
-    hosts.sites.kill(3 - leads - old);  // now the newcomer is half of the two that are left
+    hosts.sites.kill(3 - leads - old);  // the quorum now needs the new member
     commit(5);
     CHECK(hosts.sites.leads(leads));
     CHECK(fresh.stop() == 0);
     CHECK(compare_log(fresh.store(), account) == "");
 }
 
-TEST_CASE("after a run under override the group goes on from that chain, without a disk wiped",
-          "[group][scenario][S-32][S-65][P-50]") {
+TEST_CASE("after an override the cluster continues on the overridden node's chain without wiping a disk",
+          "[group][scenario][S-32][S-65]") {
     Hosts hosts{"scenario-disaster"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());

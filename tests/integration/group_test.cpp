@@ -1,4 +1,5 @@
-// Three real conductord as an operator forms them: bootstrap, two voters added by RPC, a leader that dies.
+// Three daemons, set up as an operator does it: bootstrap, two voters added by RPC, then failures of the
+// leader.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <set>
@@ -11,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Hashes of the blocks that this node sealed and that became its head, so that they were acknowledged.
+/// Hashes of the blocks that this node sealed and made its head. All of them were acknowledged.
 std::set<std::string> produced_by(const SimnodeProcess& node) {
     const std::string key{"\"hash\":\""};
     std::set<std::string> hashes;
@@ -29,7 +30,7 @@ std::set<std::string> blocks_in(const std::filesystem::path& store) {
     return hashes;
 }
 
-/// What `site` knows of another one; empty: it is not in its table.
+/// The entry of another member in conductor_peers of `site`; empty if there is none.
 std::string row_of(Sites& sites, std::size_t site, std::size_t other) {
     const auto table = sites.call(site, "conductor_peers");
     const auto begin = table.find("{\"id\":\"" + sites.at(other).id + '"');
@@ -37,7 +38,7 @@ std::string row_of(Sites& sites, std::size_t site, std::size_t other) {
     return table.substr(begin, table.find("\"guessed\"", begin) - begin);
 }
 
-/// Whether everybody else soon says this of `other`.
+/// Waits until all other members report this about `other`.
 bool all_know(Sites& sites, std::size_t other, const std::string& member) {
     return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < sites.size(); ++i)
@@ -48,7 +49,7 @@ bool all_know(Sites& sites, std::size_t other, const std::string& member) {
 
 }  // namespace
 
-TEST_CASE("a group of three loses nothing that was acknowledged when its leader is killed",
+TEST_CASE("a cluster of three loses no acknowledged block when its leader is killed",
           "[integration][group][S-3]") {
     Sites sites{three("conductord-group")};
     REQUIRE(sites.form().empty());
@@ -77,7 +78,7 @@ TEST_CASE("a group of three loses nothing that was acknowledged when its leader 
     for (const auto* series : {"failover_duration_seconds_count 1\n", "raft_last_contact_seconds{peer=\"seq-",
                                "raft_peer_next_index{peer=\"seq-"}) {
         INFO(series);
-        CHECK(eventually(time_limit, [&] {  // levels are renewed once a second
+        CHECK(eventually(time_limit, [&] {  // gauges are updated once a second
             const auto figures = sites.metrics(static_cast<std::size_t>(successor));
             return figures.find("\nop_conductor_" + std::string{series}) != std::string::npos;
         }));
@@ -93,11 +94,11 @@ TEST_CASE("a group of three loses nothing that was acknowledged when its leader 
     }
 }
 
-TEST_CASE("sequencing goes on elsewhere when leader and node are killed, on top of every committed block",
+TEST_CASE("when leader and node are killed, another member sequences on top of every committed block",
           "[integration][group][S-17]") {
     Sites sites{three("conductord-failover")};
     REQUIRE(sites.form().empty());
-    // The first block of a network is an operator's to start.
+    // The operator starts the first block of a network by hand.
     auto& first = sites.at(0).node;
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
     REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
@@ -111,7 +112,7 @@ TEST_CASE("sequencing goes on elsewhere when leader and node are killed, on top 
     const auto leads = sites.leader();
     REQUIRE(leads >= 0);
     auto& next = sites.at(static_cast<std::size_t>(leads)).node;
-    // Not told by the head: the conductor may still feed it a block of the dead one's.
+    // A moving head would prove nothing: the conductor may still post a block of the old leader.
     REQUIRE(eventually(time_limit, [&] { return next.flag("active") && produced_by(next).size() >= 20; }));
     const auto after = produced_by(next);
 
@@ -128,8 +129,8 @@ TEST_CASE("sequencing goes on elsewhere when leader and node are killed, on top 
     CHECK(std::ranges::includes(blocks_in(sites.at(static_cast<std::size_t>(leads)).daemon.store()), after));
 }
 
-TEST_CASE("members know how the others are, and a leader whose node falls ill hands over to a healthy one",
-          "[integration][group][1.7]") {
+TEST_CASE("members know each other's status, and an unhealthy leader transfers leadership to a healthy member",
+          "[integration][group]") {
     Sites sites{three("conductord-peers")};
     sites.introduce();
     REQUIRE(sites.form().empty());
@@ -174,7 +175,7 @@ TEST_CASE("members know how the others are, and a leader whose node falls ill ha
     for (const auto i : {successor, other}) CHECK(sites.at(i).daemon.stop() == 0);
 }
 
-TEST_CASE("leadership goes to the healthy follower, never to the sick one", "[integration][group][P-9]") {
+TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one", "[integration][group]") {
     Sites sites{three("conductord-successor")};
     sites.introduce();
     REQUIRE(sites.form().empty());
@@ -184,7 +185,7 @@ TEST_CASE("leadership goes to the healthy follower, never to the sick one", "[in
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
     REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 5; }));
 
-    // Each of the followers is the sick one once: consensus alone would choose wrongly once.
+    // Each follower is unhealthy once, so Raft's own choice would be wrong once.
     for (const std::size_t shift : {1U, 2U}) {
         const auto leads = static_cast<std::size_t>(sites.leader());
         const auto sick = (leads + shift) % 3;
@@ -225,7 +226,7 @@ TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][grou
     CHECK(rpc_call(*first.client(), "conductor_clusterMembership").find("seq-2") == std::string::npos);
 }
 
-TEST_CASE("a raft port in use, and an advertised name that does not resolve, are refused in Go's words",
+TEST_CASE("a Raft port in use and an unresolvable advertised name fail with op-conductor's errors",
           "[integration][group]") {
     const TempDir work{"conductord-raft-port"};
     ConductorDaemon first{{conductord_program(), work.path(), "seq-1", {}, {}}};
@@ -251,7 +252,7 @@ TEST_CASE("a raft port in use, and an advertised name that does not resolve, are
     CHECK(everywhere.find("local bind address is not advertisable") != std::string::npos);
 }
 
-TEST_CASE("the advertised name is what the configuration holds", "[integration][group][P-18]") {
+TEST_CASE("the Raft configuration contains the advertised name", "[integration][group]") {
     const TempDir work{"conductord-advertised"};
     ConductorDaemon daemon{
         {conductord_program(),

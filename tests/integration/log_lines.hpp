@@ -1,5 +1,4 @@
-// Lines of a program's log as what they say, whatever their format: for tests that compare what two programs
-// say.
+// Parses log lines of any format, for tests that compare the logs of two programs.
 #pragma once
 
 #include <optional>
@@ -13,12 +12,11 @@ namespace conductor::test {
 struct LogLine {
     std::string level;
     std::string message;
-    std::vector<std::pair<std::string, std::string>>
-        fields;  ///< in order; texts unescaped, the rest as it stands
+    std::vector<std::pair<std::string, std::string>> fields;  ///< in order; strings are unescaped
     [[nodiscard]] std::optional<std::string> field(std::string_view key) const;
 };
 
-/// A line of `json`, `jsonms`, `logfmt` or `text` without colour; nothing where it is none of ours.
+/// Parses `json`, `jsonms`, `logfmt` or `text` without colour. Empty if the text is no log line.
 [[nodiscard]] std::optional<LogLine> log_line(std::string_view line);
 [[nodiscard]] std::vector<LogLine> log_lines(std::string_view text);
 

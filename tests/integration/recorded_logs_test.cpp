@@ -1,5 +1,5 @@
-// What op-conductors wrote while they were led through a story, and what a real daemon writes in the same one,
-// in each format: every recorded line must be there, at its level, with its keys and their values.
+// Compares recorded logs of op-conductor with the daemon's log for the same steps, in each format. Every
+// recorded line must appear with its level, keys and values.
 
 #include <catch2/catch.hpp>
 #include <set>
@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Values that no two runs share.
+/// Keys whose values differ between runs.
 const std::set<std::string> own_values{"addr", "conn",        "consensus",  "duration",     "endpoint",
                                        "hash", "latestHead",  "listenAddr", "node",         "number",
                                        "port", "remote_addr", "reqid",      "response_len", "version"};
@@ -22,10 +22,11 @@ const std::set<std::string> own_values{"addr", "conn",        "consensus",  "dur
 std::string plain_value(const std::string& key, const std::string& value) {
     if (own_values.contains(key)) return "#";
     if (value.starts_with("seq-")) return "seq-#";
-    return value.substr(0, value.find('\n'));  // behind that Base's fork prints a Go stack
+    return value.substr(0, value.find('\n'));  // Base's fork appends a Go stack trace
 }
 
-/// How the nearest of our lines differs from a recorded one, as the page of differences writes it.
+/// The difference between a recorded line and the most similar one of the daemon, as docs/divergence.md lists
+/// it.
 std::string nearest(const LogLine& recorded, const std::vector<LogLine>& ours) {
     std::string best{"absent"};
     for (const auto& line : ours) {
@@ -70,7 +71,7 @@ Variables spoken(const std::string& format, const std::string& level, const std:
             {"OP_CONDUCTOR_METRICS_PORT", "0"}};
 }
 
-/// Bootstrapped, elected, resumed, paused, asked for nonsense, ended.
+/// Bootstrap, election, resume, pause, an invalid request, shutdown.
 std::string bootstrap_story(const std::string& format, const std::string& compat) {
     SequencingHost host{"bootstrap-" + format + "-" + compat, spoken(format, "debug", compat)};
     REQUIRE(host.start_daemon());
@@ -86,7 +87,7 @@ std::string bootstrap_story(const std::string& format, const std::string& compat
     return host.daemon().process().output();
 }
 
-/// Started again over a chain: leads, sequences, is paused and resumed, ended.
+/// Restart with an existing chain, election, sequencing, pause, resume, shutdown.
 std::string member_story(const std::string& format, const std::string& level, const std::string& compat) {
     SequencingHost host{"member-" + format + "-" + compat, spoken(format, level, compat)};
     REQUIRE(host.sequence_by_hand() == "");
@@ -106,7 +107,7 @@ std::string member_story(const std::string& format, const std::string& level, co
 
 }  // namespace
 
-TEST_CASE("a real daemon says what op-conductor said in the same story, but for the admitted differences",
+TEST_CASE("the daemon logs the recorded lines of op-conductor, except for the documented differences",
           "[corpus][logs][S-57]") {
     AdmittedTable admitted{"daemon: recorded lines that it says differently"};
     const std::vector<std::string> modes{"none", "go"};

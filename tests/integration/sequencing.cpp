@@ -29,7 +29,7 @@ SimnodeProcess serving(SimnodeSetup setup) {
 }
 
 DaemonSetup daemon_setup(const std::filesystem::path& work, const SimnodeProcess& node, Variables variables) {
-    variables.emplace("OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "250ms");  // what a test waits for most
+    variables.emplace("OP_CONDUCTOR_HEALTHCHECK_INTERVAL", "250ms");  // most waits of a test depend on it
     variables.emplace("OP_CONDUCTOR_NODE_RPC", node.cl_url());
     variables.emplace("OP_CONDUCTOR_EXECUTION_RPC", node.el_url());
     return {conductord_program(), work, "seq-1", std::move(variables), {}};
@@ -83,7 +83,7 @@ std::string SequencingHost::sequence_by_hand() {
 
 SequencingHost::Sibling SequencingHost::sibling_of_head() {
     (void)node_.sim("sim_stall", "[true]");
-    std::this_thread::sleep_for(500ms);  // what was under way is committed by then
+    std::this_thread::sleep_for(500ms);  // lets a pending commit finish
     const auto number = std::to_string(node_.head_number());
     Sibling sibling{node_.head_hash(), {}};
     (void)node_.sim("sim_fork", "[1,1]");

@@ -1,5 +1,5 @@
-// One conductord beside one simnode, as on a sequencer's host: what the scenarios of one node share. Every wait
-// is bounded; what did not come in time is a failed check of the caller. Blocking; one thread.
+// One conductord with one simnode, as on a sequencer's host. Every wait has a time limit, after which the
+// function returns a failure. Blocking; one thread.
 #pragma once
 
 #include <chrono>
@@ -27,7 +27,7 @@ public:
     explicit SequencingHost(const std::string& name, Variables variables = {},
                             std::vector<std::string> node_arguments = {});
 
-    /// What the daemon said is kept in the directory that CONDUCTOR_TEST_LOGS names, where it names one.
+    /// Copies the daemon's log to the directory in CONDUCTOR_TEST_LOGS, if that is set.
     ~SequencingHost();
     SequencingHost(const SequencingHost&) = delete;
     SequencingHost& operator=(const SequencingHost&) = delete;
@@ -36,20 +36,20 @@ public:
     ConductorDaemon& daemon() { return daemon_; }
     [[nodiscard]] const std::filesystem::path& work() const { return work_.path(); }
 
-    /// Starts the daemon (again) and tells the node where it is. Whether it serves.
+    /// Starts or restarts the daemon and gives its address to the node. False if its RPC does not open.
     [[nodiscard]] bool start_daemon();
-    /// start_daemon(), leads, resumed, and the node has `blocks` blocks of its own.
+    /// Starts the daemon, resumes it as leader, and waits until the node has sealed `blocks` blocks.
     [[nodiscard]] bool sequence(std::uint64_t blocks = 2);
-    /// As the runbook has it: the node started by hand under a paused leader, which is resumed then. Works with
-    /// compat=go too, where an empty store starts nothing. Empty, or what went wrong.
+    /// Follows op-conductor's runbook: starts the node by hand under a paused leader, then resumes. This also
+    /// works with compat=go, which never starts on an empty log. Returns the error, if any.
     [[nodiscard]] std::string sequence_by_hand();
     struct Sibling {
         std::string head;     ///< hash of the block that was the node's head
         std::string payload;  ///< another one of its height, as JSON
     };
-    /// The node makes no block from now on (sim_stall), and stands on its head's parent.
+    /// Stalls the node (sim_stall) and moves it back to the parent of its head.
     [[nodiscard]] Sibling sibling_of_head();
-    /// Paused, the node stopped, and the replicated head is the node's; the daemon still runs.
+    /// Pauses the daemon and stops the sequencer, so that the node's head is the replicated head.
     [[nodiscard]] bool rest();
 
     /// The `result` of a call on the daemon, or its whole answer where it has none.
@@ -61,10 +61,9 @@ public:
     [[nodiscard]] bool logs(const std::string& text, std::chrono::milliseconds limit = time_limit);
     [[nodiscard]] std::uint64_t logged(const std::string& text);
 
-    /// How often the node was asked so. Starts and stops include those that it refused.
+    /// The number of calls of `method` at the node, including refused ones.
     [[nodiscard]] std::uint64_t calls(const std::string& method);
-    /// A series by its name without `op_conductor_`, with its labels, of a daemon that serves metrics; nothing
-    /// where it is not served.
+    /// The value of a series, named with its labels and without `op_conductor_`. Empty if it is not served.
     [[nodiscard]] std::optional<double> figure(const std::string& series);
     [[nodiscard]] bool produces(std::uint64_t more = 1, std::chrono::milliseconds limit = time_limit);
     void fault(const std::string& surface, const std::string& spec) {
@@ -72,7 +71,7 @@ public:
     }
     /// Ends every fault of the node.
     void heal();
-    /// Makes the unsafe head look older than any interval, or no longer.
+    /// Makes the unsafe head look too old, or undoes that.
     void sicken(bool sick) { (void)node_.sim("sim_skew", sick ? "[100000,0]" : "[0,0]"); }
 
 private:

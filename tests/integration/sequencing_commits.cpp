@@ -1,4 +1,4 @@
-// Blocks whose commit goes another way than the node meant it: late, beside the head, or too large to post.
+// Unusual commits: a late one, a conflicting one, and a block that is too large to post.
 
 #include <catch2/catch.hpp>
 #include <fstream>
@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A host whose daemon's disk can be made to hang, and is given time for it, or to fail.
+/// A host whose disk can be made to hang or fail, with timeouts long enough for a hang.
 struct OnSlowDisk {
     explicit OnSlowDisk(const std::string& name)
         : host{name, measured({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
@@ -34,9 +34,8 @@ struct OnSlowDisk {
 
 }  // namespace
 
-TEST_CASE(
-    "a block that the disk held up is started on, and what the node sealed in its place is never published",
-    "[sequencing][S-67][P-51]") {
+TEST_CASE("the sequencer restarts on a block whose commit was late, and its replacement is never published",
+          "[sequencing][S-67]") {
     const bool in_flight = GENERATE(true, false);
     CAPTURE(in_flight);
     OnSlowDisk slow{in_flight ? "late-in-flight" : "late-applied"};
@@ -63,7 +62,7 @@ TEST_CASE(
     CHECK(slow.host.ask("conductor_leader") == "true");
 }
 
-TEST_CASE("a leader whose disk fails stops its node before it ends", "[sequencing][P-52]") {
+TEST_CASE("a leader whose disk fails stops its node before it ends", "[sequencing]") {
     const OnSlowDisk bad{"disk-fails"};
     REQUIRE(bad.host.sequence());
     bad.fail();
@@ -73,7 +72,7 @@ TEST_CASE("a leader whose disk fails stops its node before it ends", "[sequencin
 
 TEST_CASE(
     "under commit.on-sibling=go a second block of one height is acknowledged, and the first stays the head",
-    "[sequencing][S-67][P-51]") {
+    "[sequencing][S-67]") {
     SequencingHost host{"sibling-go", {{"OP_CONDUCTOR_COMMIT_ON_SIBLING", "go"}}};
     REQUIRE(host.sequence());
     const auto [head, sibling] = host.sibling_of_head();
@@ -82,7 +81,7 @@ TEST_CASE(
     CHECK(host.ask("conductor_commitUnsafePayload", "[" + sibling + "]") == "null");
     CHECK(host.calls("admin_stopSequencer") == 0);
 
-    // What the group holds is what a new start posts and stands on.
+    // The next start posts the replicated block and builds on it.
     REQUIRE(host.rest());
     REQUIRE(host.daemon().stop() == 0);
     host.heal();
@@ -105,12 +104,12 @@ TEST_CASE("a block that is too large to post is posted once, and started on as s
     const auto starts = host.calls("admin_startSequencer");
     REQUIRE(host.start_daemon());
 
-    const std::string complaint{"failed to post unsafe head payload envelope to op-node"};
-    REQUIRE(host.logs(complaint));
+    const std::string entry_error{"failed to post unsafe head payload envelope to op-node"};
+    REQUIRE(host.logs(entry_error));
     CHECK(host.logs("413"));
     CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 1.0; }));
     std::this_thread::sleep_for(1s);  // several retries of the start
-    CHECK(host.logged(complaint) == 1);
+    CHECK(host.logged(entry_error) == 1);
     CHECK(host.calls("admin_startSequencer") == starts);
     CHECK(host.says("conductor_leader", "true"));
 
@@ -125,8 +124,7 @@ TEST_CASE("a block that is too large to post is posted once, and started on as s
     CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 0.0; }));
 }
 
-TEST_CASE("a block of ten mebibytes is committed either way within the default limits",
-          "[sequencing][S-51][P-22]") {
+TEST_CASE("a block of 10 MiB is committed as JSON and as SSZ within the default limits", "[sequencing][S-51]") {
     const std::string binary = GENERATE("false", "true");
     SequencingHost host{"ten-mebibytes-" + binary,
                         {},

@@ -1,5 +1,5 @@
-// What the daemon does about a node that is absent, refuses, hangs or talks nonsense, and about a signal at any
-// moment of its start.
+// A node that is absent, returns errors, hangs or responds with garbage, and SIGTERM in each phase of the
+// start.
 
 #include <catch2/catch.hpp>
 #include <thread>
@@ -38,7 +38,7 @@ void stop_one_behind(SequencingHost& host) {
     (void)host.node().sim("sim_fork", "[1,0]");
 }
 
-/// A stop that the node spoils is tried until it is obeyed.
+/// A failed stop is retried until it succeeds.
 void stops_in_the_end(SequencingHost& host, const std::string& how) {
     spoil(host, {"cl", "admin_stopSequencer"}, how);
     host.sicken(true);
@@ -49,7 +49,7 @@ void stops_in_the_end(SequencingHost& host, const std::string& how) {
     CHECK(host.daemon().stop() == 0);
 }
 
-/// How long the daemon takes for one call, and what it answers.
+/// The duration and the response of one call to the daemon.
 struct Timed {
     Timed(HttpClient& client, std::string_view method) {
         const auto since = std::chrono::steady_clock::now();
@@ -60,7 +60,7 @@ struct Timed {
     std::chrono::nanoseconds took{0};
 };
 
-/// The node spoils every call once, so that a start fails on each of them in turn.
+/// Every call to the node fails once, so that the start fails at each of its steps.
 void survives_all_calls(SequencingHost& host, const std::string& how) {
     REQUIRE(host.sequence());
     std::map<std::string, std::uint64_t> before;
@@ -79,8 +79,8 @@ void survives_all_calls(SequencingHost& host, const std::string& how) {
 
 }  // namespace
 
-TEST_CASE("a daemon whose node is not there yet waits, alive and not ready, and leads once it has come",
-          "[sequencing][2.2.5][S-49]") {
+TEST_CASE("a daemon without its node is alive but not ready, and sequences once the node is up",
+          "[sequencing][S-49]") {
     SequencingHost host{"absent"};
     host.node().kill();
     host.daemon().start();
@@ -98,8 +98,7 @@ TEST_CASE("a daemon whose node is not there yet waits, alive and not ready, and 
     CHECK(host.produces(1));
 }
 
-TEST_CASE("the daemon serves RPC and waits while op-node has no conductor enabled",
-          "[sequencing][2.2.4][S-49]") {
+TEST_CASE("the daemon serves RPC and waits while op-node has no conductor enabled", "[sequencing][S-49]") {
     SequencingHost host{"disabled"};
     (void)host.node().sim("sim_conductorEnabled", "[false]");
     host.daemon().start();
@@ -110,7 +109,7 @@ TEST_CASE("the daemon serves RPC and waits while op-node has no conductor enable
     CHECK(eventually(time_limit, [&] { return host.status("/readyz") == 200; }));
 }
 
-TEST_CASE("a node too old to know conductors is taken as it is, with a warning", "[sequencing][2.2.2][S-49]") {
+TEST_CASE("a node without admin_conductorEnabled is accepted with a warning", "[sequencing][S-49]") {
     SequencingHost host{"too-old"};
     host.fault("cl",
                R"({"method":"admin_conductorEnabled","kind":"error","code":-32601,"text":"no such method"})");
@@ -128,7 +127,7 @@ TEST_CASE("a node that answers nonsense to each call once is started in the end"
     survives_all_calls(host, R"("kind":"nonsense","status":200,"text":"<html>Bad Gateway</html>")");
 }
 
-TEST_CASE("a node that hangs in any call keeps the daemon from nothing else", "[sequencing][faults]") {
+TEST_CASE("the daemon keeps working while any call to the node hangs", "[sequencing][faults]") {
     SequencingHost host{"hangs", impatient};
     const std::string how{R"("kind":"hang","ms":2000)"};
     REQUIRE(host.sequence());
@@ -146,9 +145,9 @@ TEST_CASE("a node that hangs in any call keeps the daemon from nothing else", "[
     stops_in_the_end(host, how);
 }
 
-TEST_CASE("whatever call of the node hangs, a pause is acknowledged within 50 ms",
-          "[sequencing][faults][S-42][P-30]") {
-    // Patient enough that the call is still in flight when the pause comes, however late this test looks.
+TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs",
+          "[sequencing][faults][S-42]") {
+    // The timeout is long, so that the call is still in flight when the pause arrives.
     SequencingHost host{"pause-in-flight",
                         {{"OP_CONDUCTOR_NODE_RPC_TIMEOUT", "2s"},
                          {"OP_CONDUCTOR_EXECUTION_RPC_TIMEOUT", "2s"},
@@ -158,8 +157,8 @@ TEST_CASE("whatever call of the node hangs, a pause is acknowledged within 50 ms
     calls.push_back({"cl", "admin_stopSequencer"});
     for (const auto& asked : calls) {
         INFO(asked.method);
-        // The promise is the daemon's. What a call that waits for nothing takes before and after is the
-        // machine's, and one good time of five is proof on a machine that does much else too.
+        // The time of a trivial call before and after is subtracted as the machine's overhead. The best of five
+        // attempts counts, because the machine may be busy.
         std::chrono::nanoseconds best = 1h;
         for (int round = 0; round < 5 && best > 50ms; ++round) {
             const auto before = host.calls(asked.method);
@@ -186,8 +185,7 @@ TEST_CASE("whatever call of the node hangs, a pause is acknowledged within 50 ms
     }
 }
 
-TEST_CASE("a resume while the node cannot say whether it produces is refused with the reason",
-          "[sequencing][faults][3.4]") {
+TEST_CASE("a resume fails with the reason while admin_sequencerActive fails", "[sequencing][faults]") {
     SequencingHost host{"mute", impatient};
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_paused", "true"));
@@ -197,7 +195,7 @@ TEST_CASE("a resume while the node cannot say whether it produces is refused wit
     CHECK(host.calls("admin_startSequencer") == 0);
 }
 
-TEST_CASE("a start that was obeyed and answered with an error is not made twice", "[sequencing][faults]") {
+TEST_CASE("a start that takes effect but returns an error is not repeated", "[sequencing][faults]") {
     SequencingHost host{"obeyed"};
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_paused", "true"));
@@ -209,14 +207,14 @@ TEST_CASE("a start that was obeyed and answered with an error is not made twice"
     CHECK(host.daemon().process().running());
 }
 
-TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[sequencing][2.4]") {
+TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[sequencing]") {
     SequencingHost host{"sigterm"};
     SECTION("while its node is absent") {
         host.node().kill();
         host.daemon().start();
         REQUIRE(host.daemon().serves(time_limit));
     }
-    SECTION("while its node hangs in the first question") {
+    SECTION("while its node hangs in the first call") {
         host.fault("cl", R"({"method":"admin_conductorEnabled","kind":"hang","ms":20000})");
         host.daemon().start();
         REQUIRE(eventually(time_limit, [&] { return host.calls("admin_conductorEnabled") > 0; }));
@@ -233,7 +231,7 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
         CHECK(host.daemon().stop(time_limit) == 0);
         return;
     }
-    SECTION("while it asks silent members whether there is a group already") {
+    SECTION("while it asks silent members for their membership") {
         SilentPort silent;
         SequencingHost asking{"sigterm-asks",
                               {{"OP_CONDUCTOR_PEERS_RPC", "seq-2=http://" + silent.address()},

@@ -1,4 +1,4 @@
-// What dashboards read: every figure that one node can feed is fed, by a real daemon beside a real node.
+// The metrics of one daemon with one simnode.
 
 #include <catch2/catch.hpp>
 
@@ -16,7 +16,7 @@ bool above_zero(SequencingHost& host, const std::string& series) {
 
 }  // namespace
 
-TEST_CASE("every figure that one node can feed is fed", "[sequencing][metrics][7.2][7.3]") {
+TEST_CASE("every metric that applies to a single member has a value", "[sequencing][metrics]") {
     SequencingHost host{"metrics", measured()};
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_paused", "true"));
@@ -54,8 +54,8 @@ TEST_CASE("every figure that one node can feed is fed", "[sequencing][metrics][7
     CHECK(host.figure("unsafe_head_age_seconds").has_value());
 }
 
-TEST_CASE("a check that finds the sequencer unhealthy is shown so, and a node that is not asked has no level",
-          "[sequencing][metrics][7.3]") {
+TEST_CASE("metrics show a failing check, and omit values that no check reads from the node",
+          "[sequencing][metrics]") {
     SequencingHost host{"metrics-sick", measured()};
     REQUIRE(host.sequence());
     host.sicken(true);

@@ -1,4 +1,4 @@
-// What an operator, a page in a browser and a client with a big body ask of a daemon that sequences.
+// Requests to a sequencing daemon from an operator, from a web page and from a client with a large body.
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -39,7 +39,7 @@ std::string with_header(SequencingHost& host, const std::string& line, const std
     return answer ? answer->body : std::string{};
 }
 
-/// Whether who connects and says nothing is shown the door within `limit`.
+/// True if the server closes a silent connection within `limit`.
 bool closed_unread(const std::string& address, std::chrono::milliseconds limit) {
     const auto port = static_cast<std::uint16_t>(std::stoul(address.substr(address.rfind(':') + 1)));
     const int socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -58,7 +58,7 @@ bool closed_unread(const std::string& address, std::chrono::milliseconds limit) 
 
 }  // namespace
 
-TEST_CASE("a stop is answered at once, and the process ends with code 0", "[sequencing][S-12][P-33]") {
+TEST_CASE("a stop is answered at once, and the process ends with code 0", "[sequencing][S-12]") {
     SequencingHost host{"stop"};
     REQUIRE(host.sequence(1));
     CHECK(host.ask("conductor_stop") == "null");
@@ -66,7 +66,7 @@ TEST_CASE("a stop is answered at once, and the process ends with code 0", "[sequ
     CHECK_FALSE(host.daemon().client()->get("/healthz").has_value());
 }
 
-TEST_CASE("an override changes answers and proxies of a node that does not lead, and its end takes them back",
+TEST_CASE("an override changes the responses and the proxy of a non-leader until it is cleared",
           "[sequencing][S-30][S-31]") {
     SequencingHost host{"override", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     REQUIRE(host.start_daemon());
@@ -88,14 +88,14 @@ TEST_CASE("an override changes answers and proxies of a node that does not lead,
 }
 
 TEST_CASE("an override with a time to live ends by itself, whether the daemon is up then or not",
-          "[sequencing][P-43][S-65]") {
+          "[sequencing][S-65]") {
     SequencingHost host{"override-lasts", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     REQUIRE(host.start_daemon());
     CHECK(host.ask("conductor_overrideLeader", "[true,1]") == "null");
     CHECK(host.ask("conductor_leaderOverridden") == "true");
     CHECK(host.says("conductor_leaderOverridden", "false"));
     CHECK(host.ask("conductor_leader") == "false");
-    CHECK(host.logged("override of leadership has run out") == 1);
+    CHECK(host.logged("leadership override has expired") == 1);
 
     const auto mark = host.daemon().store() / "override";
     CHECK(host.ask("conductor_overrideLeader", "[true,3600]") == "null");
@@ -114,8 +114,8 @@ TEST_CASE("an override with a time to live ends by itself, whether the daemon is
     CHECK(eventually(time_limit, [&] { return !std::filesystem::exists(mark); }));
 }
 
-TEST_CASE("a page may read, changes nothing unless its origin is listed, and a big body is asked for",
-          "[sequencing][S-69][P-55]") {
+TEST_CASE("a web page may read, may write only from a listed origin, and a large body gets 100 Continue",
+          "[sequencing][S-69]") {
     SequencingHost host{"origin", {{"OP_CONDUCTOR_RPC_CORS_ORIGINS", "https://ours.example"}}};
     REQUIRE(host.sequence(1));
     const std::string page{"Origin: https://else.example"};
@@ -126,7 +126,7 @@ TEST_CASE("a page may read, changes nothing unless its origin is listed, and a b
     CHECK(has(with_header(host, "Origin: https://ours.example", "conductor_pause"), "\"result\":null"));
     CHECK(host.ask("conductor_paused") == "true");
 
-    // Of a batch each call is judged alone; the binary way is no way round.
+    // Each call of a batch is checked separately. The binary endpoint is checked too.
     const std::string batch{R"([{"jsonrpc":"2.0","id":1,"method":"conductor_overrideLeader","params":[true]},)"
                             R"({"jsonrpc":"2.0","id":2,"method":"conductor_leader"},)"
                             R"({"jsonrpc":"2.0","id":3,"method":"conductor_resume"}])"};
@@ -161,7 +161,7 @@ TEST_CASE("a page may read, changes nothing unless its origin is listed, and a b
     }
 }
 
-TEST_CASE("a stranger's raft connection is closed before a word is read, and the group's work goes on",
+TEST_CASE("a Raft connection from a forbidden address is closed unread, and the cluster keeps working",
           "[sequencing][S-69]") {
     SequencingHost host{"strangers", {{"OP_CONDUCTOR_RAFT_ALLOW_CIDR", "10.0.0.0/8"}}};
     REQUIRE(host.sequence(1));
@@ -174,7 +174,7 @@ TEST_CASE("a stranger's raft connection is closed before a word is read, and the
     CHECK_FALSE(closed_unread(open.daemon().raft_address(time_limit), 300ms));
 }
 
-TEST_CASE("a voter that answers no raft is not taken in, and costs a sole voter no block",
+TEST_CASE("a server that does not speak Raft is not added as voter, and the sole voter misses no block",
           "[sequencing][S-73]") {
     SequencingHost host{"silent-voter"};
     REQUIRE(host.sequence());

@@ -1,5 +1,4 @@
-// The scenarios of one node (conductor.md 12.4, 12.6): the real daemon steers a simulated node. What needs
-// other voters is not here.
+// Scenarios of tests/architecture/scenarios.txt that need only one daemon and its simnode.
 
 #include <catch2/catch.hpp>
 #include <thread>
@@ -19,11 +18,10 @@ constexpr const char* start_call = "admin_startSequencer";
 constexpr const char* stop_call = "admin_stopSequencer";
 constexpr const char* post_call = "admin_postUnsafePayload";
 
-/// Longer than some health rounds and several retries: something forbidden would have happened.
+/// Covers several health rounds and retries, so a forbidden call would have happened.
 constexpr auto some_rounds = 800ms;
 
-/// The daemon runs, and finds itself unhealthy while another holds its log: so it is F-F-F when it gains
-/// leadership.
+/// The daemon becomes unhealthy while another process holds its directory, so it is F-F-F when it is elected.
 void start_sick(SequencingHost& host) {
     storage::PosixFiles files;
     storage::StoreOptions options;
@@ -36,7 +34,7 @@ void start_sick(SequencingHost& host) {
     CHECK(host.says("conductor_leader", "false"));
 }
 
-/// A leader whose node rests at the replicated head, and whose daemon has ended.
+/// Produces blocks, then stops sequencer and daemon. The node stays at the replicated head.
 void leave_chain(SequencingHost& host, std::uint64_t blocks = 2) {
     REQUIRE(host.sequence(blocks));
     REQUIRE(host.rest());
@@ -60,8 +58,9 @@ TEST_CASE("a sole voter that is resumed before the first commit starts from its 
     CHECK(host.status("/readyz") == 200);
 }
 
-TEST_CASE("a leader two blocks behind without repair starts nothing, and stalled it asks for another leader",
-          "[sequencing][S-35]") {
+TEST_CASE(
+    "a leader two blocks behind without repair does not start, and tries a transfer once the chain stalls",
+    "[sequencing][S-35]") {
     SequencingHost host{"behind-2", {{"OP_CONDUCTOR_UNSAFE_REPAIR_DEPTH", "1"}}};
     leave_chain(host, 3);
     (void)host.node().sim("sim_fork", "[2,0]");
@@ -128,7 +127,7 @@ TEST_CASE("a restarted daemon that regains leadership leaves its producing node 
     CHECK(host.calls(start_call) == starts);
 }
 
-TEST_CASE("an unhealthy sole voter stops, finds nobody, and produces again once it is healthy",
+TEST_CASE("an unhealthy sole voter stops, finds no successor, and sequences again once it is healthy",
           "[sequencing][S-24][S-39]") {
     SequencingHost host{"unhealthy"};
     REQUIRE(host.sequence());
@@ -144,7 +143,7 @@ TEST_CASE("an unhealthy sole voter stops, finds nobody, and produces again once 
     CHECK(host.says("conductor_sequencerHealthy", "true"));
 }
 
-TEST_CASE("a stop that fails is tried until the node obeys", "[sequencing][S-39]") {
+TEST_CASE("a failed stop is retried until it succeeds", "[sequencing][S-39]") {
     SequencingHost host{"stop-fails"};
     REQUIRE(host.sequence());
     host.fault("cl", R"({"method":"admin_stopSequencer","kind":"error","text":"not now","times":2})");
@@ -196,7 +195,7 @@ TEST_CASE("a pause during a start that hangs is acknowledged at once, and nothin
     REQUIRE(eventually(time_limit, [&] { return host.calls(start_call) == starts + 1; }));
     const auto asked = Clock::now();
     CHECK(host.ask("conductor_pause") == "null");
-    CHECK(Clock::now() - asked < 1s);  // the promise is 50 ms; of a busy machine no test may ask that
+    CHECK(Clock::now() - asked < 1s);  // the target is 50 ms, but the machine may be busy
     const auto stops = host.calls(stop_call);
     std::this_thread::sleep_for(some_rounds);
     CHECK(host.calls(start_call) == starts + 1);
@@ -208,7 +207,7 @@ TEST_CASE("a pause during a start that hangs is acknowledged at once, and nothin
     CHECK(host.produces(1));
 }
 
-TEST_CASE("a paused leader calls nothing while its health comes and goes, and pauses twice as well as once",
+TEST_CASE("a paused leader makes no call when its health changes, and a second pause succeeds",
           "[sequencing][S-43]") {
     SequencingHost host{"paused"};
     REQUIRE(host.sequence());
@@ -235,7 +234,7 @@ TEST_CASE("a paused leader calls nothing while its health comes and goes, and pa
 }
 
 TEST_CASE("a node that is restarted under a leader produces again without a change of leadership",
-          "[sequencing][S-44][P-4]") {
+          "[sequencing][S-44]") {
     SequencingHost host{"restarted"};
     REQUIRE(host.sequence());
     const auto terms = host.logged("Leadership status changed");
@@ -245,7 +244,7 @@ TEST_CASE("a node that is restarted under a leader produces again without a chan
     CHECK(host.logs("sequencer active status updated"));
 }
 
-TEST_CASE("a node that somebody stopped by hand is started again by the leader", "[sequencing][P-4]") {
+TEST_CASE("the leader restarts a sequencer that was stopped by hand", "[sequencing]") {
     SequencingHost host{"by-hand"};
     REQUIRE(host.sequence());
     (void)host.node().sim("sim_stopSequencing");
@@ -253,7 +252,7 @@ TEST_CASE("a node that somebody stopped by hand is started again by the leader",
     CHECK(host.says("conductor_active", "true"));
 }
 
-TEST_CASE("a leader whose node is blocks behind posts each in order and starts", "[sequencing][S-46][P-1]") {
+TEST_CASE("a leader whose node is blocks behind posts each in order and starts", "[sequencing][S-46]") {
     const auto gap = GENERATE(1U, 5U, 32U);
     SequencingHost host{"gap-" + std::to_string(gap), {}, {"--block-time-ms=20"}};
     leave_chain(host, gap + 1);
@@ -265,7 +264,7 @@ TEST_CASE("a leader whose node is blocks behind posts each in order and starts",
     CHECK(host.calls(start_call) == starts + 1);
 }
 
-TEST_CASE("a leader posts more than the repair depth where no other voter has it", "[sequencing][P-1]") {
+TEST_CASE("a leader posts more than the repair depth where no other voter has it", "[sequencing]") {
     SequencingHost host{"gap-alone", {{"OP_CONDUCTOR_UNSAFE_REPAIR_DEPTH", "4"}}, {"--block-time-ms=20"}};
     leave_chain(host, 71);
     (void)host.node().sim("sim_fork", "[70,0]");
@@ -283,7 +282,7 @@ TEST_CASE("a leader whose node is ahead commits the node's head before it starts
     leave_chain(host);
     (void)host.node().sim("sim_fork", "[0,3]");
     const auto head = host.node().head_hash();
-    // An engine that answers no batch: it refuses the first request as one.
+    // An engine without batches rejects the first request as a whole.
     if (!batches)
         host.fault("el", R"({"method":")" + raw_transaction + R"(","kind":"error","text":"no","times":1})");
     REQUIRE(host.start_daemon());
@@ -293,7 +292,7 @@ TEST_CASE("a leader whose node is ahead commits the node's head before it starts
     CHECK(host.calls(raw_transaction) == (batches ? 5 : 10));
 }
 
-TEST_CASE("a node ahead whose block does not hash to what it claims is neither committed nor started",
+TEST_CASE("a node that is ahead with a wrong block hash is neither committed nor started",
           "[sequencing][S-65]") {
     SequencingHost host{"false-blocks", measured()};
     leave_chain(host);
@@ -311,7 +310,7 @@ TEST_CASE("a node ahead whose block does not hash to what it claims is neither c
     CHECK(host.figure("commit_total{result=\"success\"}").value_or(0) == 0.0);
 }
 
-TEST_CASE("a node on a fork at the replicated height is not started", "[sequencing][P-1]") {
+TEST_CASE("a node on a fork at the replicated height is not started", "[sequencing]") {
     SequencingHost host{"fork"};
     leave_chain(host);
     (void)host.node().sim("sim_fork", "[1,1]");
@@ -323,8 +322,8 @@ TEST_CASE("a node on a fork at the replicated height is not started", "[sequenci
     CHECK(host.calls(post_call) == 0);
 }
 
-TEST_CASE("an operator lets the group follow its node to another branch, and only to that node's newest block",
-          "[sequencing][P-10][5.10.5]") {
+TEST_CASE("an operator can reset the head to another branch, but only to the node's newest block",
+          "[sequencing]") {
     SequencingHost host{"reset", {{"OP_CONDUCTOR_RPC_ENABLE_ADMIN", "true"}}};
     leave_chain(host, 4);
     (void)host.node().sim("sim_fork", "[3,1]");  // two numbers below the replicated head
@@ -347,7 +346,7 @@ TEST_CASE("an operator lets the group follow its node to another branch, and onl
     CHECK(host.produces(1));
 }
 
-TEST_CASE("a sibling of the replicated head is refused, and the node is set on the head again",
+TEST_CASE("a sibling of the replicated head is refused, and the node is restarted on the head",
           "[sequencing][S-67]") {
     SequencingHost host{"sibling"};
     REQUIRE(host.sequence());
@@ -363,7 +362,7 @@ TEST_CASE("a sibling of the replicated head is refused, and the node is set on t
 }
 
 TEST_CASE("under compat=go a leader that is resumed before the first commit has no unsafe head",
-          "[sequencing][S-74][P-5]") {
+          "[sequencing][S-74]") {
     SequencingHost host{"go-empty", {{"OP_CONDUCTOR_COMPAT", "go"}}};
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_leader", "true"));
@@ -374,7 +373,7 @@ TEST_CASE("under compat=go a leader that is resumed before the first commit has 
 }
 
 TEST_CASE("under compat=go a gap of one block is posted, and a gap of two is left to gossip",
-          "[sequencing][S-74][P-1]") {
+          "[sequencing][S-74]") {
     const auto gap = GENERATE(1U, 2U);
     SequencingHost host{"go-gap-" + std::to_string(gap)};
     leave_chain(host, 3);

@@ -1,4 +1,4 @@
-// With what the daemon starts and with what it does not: variables, flags, and plugins good and bad.
+// Starts that succeed and starts that are refused: variables, flags and plugins.
 
 #include <catch2/catch.hpp>
 #include <csignal>
@@ -18,7 +18,7 @@ fs::path fixture(const std::string& name) {
     return fs::path{CONDUCTOR_TEST_PLUGINS} / (name + ".so");
 }
 
-/// What the runbook of op-conductor sets, on ports of the system's choice.
+/// The variables of op-conductor's runbook, with ports that the system chooses.
 Variables runbook(const fs::path& work, const SimnodeProcess& node) {
     return {{"RAFT_SERVER_ID_PREFIX", "sequencer-0"},
             {"OP_CONDUCTOR_CONSENSUS_PORT", "0"},
@@ -109,13 +109,13 @@ TEST_CASE("an unknown flag, a bad value and a missing variable are refused by na
 }
 
 TEST_CASE("op-conductor's flags for execution layer and rollup-boost bring their checks, in Go's order",
-          "[sequencing][plugins][4.2]") {
+          "[sequencing][plugins]") {
     SequencingHost host{"go-checks",
                         {{"OP_CONDUCTOR_HEALTHCHECK_EXECUTION_P2P_ENABLED", "true"},
                          {"OP_CONDUCTOR_HEALTHCHECK_EXECUTION_P2P_MIN_PEER_COUNT", "1"},
                          {"OP_CONDUCTOR_ROLLUP_BOOST_ENABLED", "true"}}};
     REQUIRE(host.start_daemon());
-    // A simnode's engine is no rollup-boost: it has no such page.
+    // simnode is no rollup-boost and has no health endpoint.
     CHECK(host.logs("health monitor failed to get rollup-boost status"));
     CHECK(host.logs("cannot connect to rollup boost rpc endpoints"));
     const auto report = host.ask("conductor_healthReport");
@@ -131,7 +131,7 @@ TEST_CASE("op-conductor's flags for execution layer and rollup-boost bring their
     CHECK(report.find("el.peers.few") == std::string::npos);
 }
 
-TEST_CASE("a node of another network than the configured one is warned about, and conducted all the same",
+TEST_CASE("a node of another network causes a warning and is still controlled",
           "[sequencing][start][profile]") {
     SequencingHost host{"other-network", {{"OP_CONDUCTOR_NETWORK", "base-mainnet"}}};
     REQUIRE(host.start_daemon());
@@ -143,7 +143,7 @@ TEST_CASE("a node of another network than the configured one is warned about, an
     CHECK(host.daemon().stop() == 0);
 }
 
-TEST_CASE("limits as large as Go's flags take them are taken", "[sequencing][start][1.2]") {
+TEST_CASE("the largest limits that op-conductor accepts are accepted", "[sequencing][start]") {
     const std::string most{"18446744073709551615"};
     SequencingHost host{"largest-limits",
                         {{"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", most},
@@ -157,7 +157,7 @@ TEST_CASE("limits as large as Go's flags take them are taken", "[sequencing][sta
     CHECK(host.logged("unsafe head is falling behind") == 0);
 }
 
-TEST_CASE("a check of the file stands beside those of the flags", "[sequencing][plugins][S-47]") {
+TEST_CASE("a check from the configuration file is added to those from flags", "[sequencing][plugins][S-47]") {
     PluginHost host{"beside", "org.example.sample", "mode = \"healthy\""};
     REQUIRE(host->sequence(1));
     REQUIRE(host->logs("sequencer is healthy"));
@@ -166,15 +166,15 @@ TEST_CASE("a check of the file stands beside those of the flags", "[sequencing][
     CHECK(host->logs("unsafe head is falling behind the unsafe interval"));
 }
 
-TEST_CASE("a check of the file decides as those of the flags do", "[sequencing][plugins]") {
+TEST_CASE("a check from the configuration file affects health like those from flags", "[sequencing][plugins]") {
     PluginHost host{"decides", "org.example.sample", "mode = \"unhealthy\""};
     REQUIRE(host->start_daemon());
     CHECK(host->says("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("err=\"sequencer is not healthy\""));
-    CHECK(host->logs("msg=\"health check holds something against the sequencer\" check=extra reason="));
+    CHECK(host->logs("msg=\"health check reports an unhealthy sequencer\" check=extra reason="));
 }
 
-TEST_CASE("a plugin that is not installed is named with where it was looked for", "[sequencing][plugins]") {
+TEST_CASE("the error for a missing plugin names the directories that were searched", "[sequencing][plugins]") {
     PluginHost host{"missing", "org.example.smaple"};
     const auto said = host.refusal(1);
     CHECK(said.find("plugin \\\"org.example.smaple\\\" is not installed") != std::string::npos);
@@ -182,7 +182,7 @@ TEST_CASE("a plugin that is not installed is named with where it was looked for"
     CHECK(said.find(".toml:6:10") != std::string::npos);
 }
 
-TEST_CASE("every wrong option of a plugin is named, with its place and what was meant",
+TEST_CASE("every wrong option of a plugin is reported with its line and a suggestion",
           "[sequencing][plugins]") {
     PluginHost host{"bad-options", "org.example.sample",
                     "mod = \"healthy\", min = 2000, time_limit = \"soon\""};
@@ -194,7 +194,7 @@ TEST_CASE("every wrong option of a plugin is named, with its place and what was 
     CHECK(said.find("Application failed") != std::string::npos);
 }
 
-TEST_CASE("what can be no option at all is refused with its place", "[sequencing][plugins]") {
+TEST_CASE("a value that is invalid for any option is refused with its line", "[sequencing][plugins]") {
     PluginHost host{"no-option", "org.example.sample", "mode = 2026-01-01, paths = [[1]]"};
     const auto said = host.refusal(1);
     INFO(said);
@@ -212,8 +212,7 @@ TEST_CASE("a file that is no library is no plugin", "[sequencing][plugins]") {
           std::string::npos);
 }
 
-TEST_CASE("a library that everybody may write is refused with the command that mends it",
-          "[sequencing][plugins]") {
+TEST_CASE("a world-writable library is refused with the command that fixes it", "[sequencing][plugins]") {
     const TempDir plugins{"sequencing-writable"};
     const bool linked = GENERATE(false, true);
     CAPTURE(linked);
@@ -225,9 +224,8 @@ TEST_CASE("a library that everybody may write is refused with the command that m
     CHECK(host.refusal(1).find("chmod go-w '" + (plugins.path() / "sample.so").string()) != std::string::npos);
 }
 
-TEST_CASE(
-    "a library of another ABI, one that is not what it says, and one that cannot be linked are refused by id",
-    "[sequencing][plugins]") {
+TEST_CASE("a library with another ABI, a false description or a link error is refused by id",
+          "[sequencing][plugins]") {
     struct Wrong {
         const char* variant;
         const char* words;
@@ -255,8 +253,7 @@ TEST_CASE("a plugin that hangs in its creation ends the daemon in bounded time",
     CHECK(host.refusal(1).find("plugin \\\"extra\\\" (org.example.sample)") != std::string::npos);
 }
 
-TEST_CASE("a plugin that hangs in its judgement stops neither the node nor the daemon's end",
-          "[sequencing][plugins]") {
+TEST_CASE("a hanging health check neither stops the node nor blocks the shutdown", "[sequencing][plugins]") {
     PluginHost host{"hang-in-judge", "org.example.sample", "mode = \"hang\", release = \"/nowhere\""};
     REQUIRE(host->sequence(1));
     CHECK(host->logged("stopping sequencer") == 0);
@@ -265,31 +262,31 @@ TEST_CASE("a plugin that hangs in its judgement stops neither the node nor the d
     CHECK(host->daemon().stop(time_limit) == 0);
 }
 
-TEST_CASE("the last line of a daemon that a plugin's constructor brought down names the library",
+TEST_CASE("after a crash in a plugin's constructor the last log line names the library",
           "[sequencing][plugins]") {
     PluginHost host{"falls", "org.example.unborn"};
     const auto said = host.refusal(128 + SIGABRT);
     CHECK(last_line(said).find(fixture("crash-in-constructor").string()) != std::string::npos);
-    CHECK(said.find("the driver is mapped\n") != std::string::npos);  // what is ours comes first
-    // The third start maps it no more.
+    CHECK(said.find("the driver is mapped\n") != std::string::npos);  // bundled plugins are loaded first
+    // The third start no longer loads it.
     (void)host.refusal(128 + SIGABRT);
     REQUIRE(host->start_daemon());
     CHECK(host->logs("brought the daemon down twice within ten minutes and is left out"));
 }
 
-TEST_CASE("a plugin that brought the daemon down twice is left out the third time, which begins paused",
+TEST_CASE("a plugin that crashed the daemon twice is left out at the third start, which is paused",
           "[sequencing][plugins]") {
     PluginHost host{"aborts", "org.example.sample", "mode = \"abort\""};
     for (int i = 0; i < 2; ++i)
         CHECK(last_line(host.refusal(128 + SIGABRT)).find("(org.example.sample, ") != std::string::npos);
     REQUIRE(host->start_daemon());
     CHECK(host->logs("brought the daemon down twice within ten minutes and is left out"));
-    CHECK(host->logs("starting paused: a health check that decides is left out"));
+    CHECK(host->logs("starting paused: a gate health check is disabled"));
     CHECK(host->says("conductor_paused", "true"));
     CHECK(host->ask("conductor_plugins").find("org.example.sample") == std::string::npos);
 }
 
-TEST_CASE("the plugins at work are listed with their state", "[sequencing][plugins][3.4.9]") {
+TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]") {
     PluginHost host{"listed", "org.example.sample", "mode = \"degraded\""};
     REQUIRE(host->start_daemon());
     REQUIRE(host->logs("sequencer is healthy"));

@@ -1,5 +1,5 @@
-// Exhausts policy, rows, ladder and hand-over over the world of control_world.hpp: every order of answers,
-// losses, deadlines and whims of the environment up to a budget of whims. Prints the way to a broken promise.
+// Model checker for the policy in the world of control_world.hpp. It explores every order of responses, lost
+// responses and deadlines, with a budget of external events. It prints the path to a violated invariant.
 #include <catch2/catch.hpp>
 #include <chrono>
 #include <cstdlib>
@@ -20,7 +20,7 @@ struct Step {
     Turn turn;
 };
 
-/// Breadth first, so that the first way found to a broken promise is a shortest one.
+/// Breadth first, so that the path to a violation is a shortest one.
 class Search {
 public:
     explicit Search(int budget) : budget_{budget} {}
@@ -66,7 +66,7 @@ private:
         else if (!world.broken().empty())
             broken = world.broken() + way_to(step);
         else if (world.turns().empty())
-            return;  // it has left
+            return;  // the process has exited
         else if (const auto as_leader = world.unsettled(true); !as_leader.empty())
             broken = "well again and leader, it does not come to sequence\n  " + as_leader + way_to(step);
         else if (const auto as_follower = world.unsettled(false); !as_follower.empty())
@@ -101,30 +101,30 @@ void exhaust(const Origin& origin, int budget) {
 
 }  // namespace
 
-TEST_CASE("no order of events breaks a promise of the control loop", "[model][control][s5.12]") {
+TEST_CASE("no order of events violates an invariant of the control loop", "[model][control]") {
     exhaust({}, 3);
 }
-TEST_CASE("… nor in compat=go", "[model][control]") {
+TEST_CASE("the invariants hold with compat=go", "[model][control]") {
     exhaust({.go = true}, 2);
 }
-TEST_CASE("… nor beside a sequencer that already produces", "[model][control]") {
+TEST_CASE("the invariants hold if the sequencer is active at the start", "[model][control]") {
     exhaust({.producing = true}, 2);
 }
-TEST_CASE("… nor when started paused", "[model][control]") {
+TEST_CASE("the invariants hold after a paused start", "[model][control]") {
     exhaust({.paused = true}, 2);
 }
-TEST_CASE("… nor with a node that is behind, ahead or on another branch", "[model][control]") {
+TEST_CASE("the invariants hold with a node that is behind, ahead or on another branch", "[model][control]") {
     const auto stand = GENERATE(Stand::one_behind, Stand::two_behind, Stand::ahead, Stand::forked);
     exhaust({.stand = stand}, 2);
 }
-TEST_CASE("… nor behind without a ring", "[model][control]") {
+TEST_CASE("the invariants hold with a node whose missing payloads are not in the log", "[model][control]") {
     exhaust({.stand = Stand::two_behind, .ring = false}, 2);
 }
-TEST_CASE("… nor in a group that never committed anything", "[model][control]") {
+TEST_CASE("the invariants hold with an empty log", "[model][control]") {
     exhaust({.empty = true, .peers = Peers::unasked}, 2);
 }
 
-TEST_CASE("the search finds what was put in on purpose", "[model][control][planted]") {
+TEST_CASE("the search finds the planted faults", "[model][control][planted]") {
     const auto found = [](const Origin& origin) {
         Search search{2};
         search.run(origin);

@@ -27,7 +27,7 @@ PolicySettings settings(const Origin& origin) {
     made.start.poll_period = 1s;
     made.start.target_memory = 4s;
     made.backoff = {.min = least_wait, .max = 2s, .tolerable_min = 1s, .tolerable_max = 2s, .jitter = false};
-    made.transfer_rate = {.first = 1s, .most = 2s, .spell = 4s};
+    made.transfer_rate = {.first = 1s, .most = 2s, .reset_after = 4s};
     made.stop_soft_timeout = 1s;
     made.node_limit = 2s;
     made.refresh_limit = 1s;
@@ -151,7 +151,7 @@ std::vector<Turn> World::turns() const {
         const auto* action = flight(lane);
         if (!action) continue;
         turns.push_back({Kind::answer, lane});
-        // The environment has as many whims as its budget; a fault of a call is one of them.
+        // A fault of a call is an external event and uses up budget.
         if (budget <= 0) continue;
         turns.push_back({Kind::refuse, lane});
         const auto& task = action->task;
@@ -197,7 +197,7 @@ void World::take(const Turn& turn) {
             return give(Tick{});
         }
         case Kind::cycle:
-            return give(Judged{verdict_of(fitness_)});
+            return give(HealthReported{verdict_of(fitness_)});
         case Kind::answer:
             return carry_out(turn.lane, true, true);
         case Kind::refuse:
@@ -230,7 +230,7 @@ void World::take(const Turn& turn) {
         case Kind::health:
             fitness_ = static_cast<Fitness>(turn.argument);
             forget_failures();
-            return give(Judged{verdict_of(fitness_)});
+            return give(HealthReported{verdict_of(fitness_)});
         case Kind::peers:
             return see_peers(static_cast<Peers>(turn.argument));
         case Kind::crash:
@@ -264,7 +264,7 @@ void World::take(const Turn& turn) {
     }
 }
 
-// What the node or the group does when it does what it is asked.
+// The effect and the result of a successful call.
 Answer World::perform(const Task& task) {
     if (target_of(task) == CallTarget::node && !up_) return Failed{FailureKind::unreachable, "down"};
     if (std::holds_alternative<AskActive>(task)) return ActiveIs{producing_};
@@ -302,7 +302,7 @@ Answer World::perform(const Task& task) {
         return Done{};
     }
     if (std::holds_alternative<RankTargets>(task)) return peers_ == Peers::fine ? Ranked{{other}} : Ranked{};
-    // A transfer that works deposes us before it is answered.
+    // A successful transfer ends leadership before its response arrives.
     leads_ = false;
     waived_ = false;
     term_ = term_.next();
@@ -359,7 +359,7 @@ void World::give(const Event& event) {
     look_at(policy_.step(now_, event));
 }
 
-void World::break_promise(const std::string& what) {
+void World::violate(const std::string& what) {
     if (broken_.empty()) broken_ = what;
 }
 
@@ -378,23 +378,23 @@ void World::look_at(const Decision& decision) {
             asked_to_resume_ = false;
             if (reply.error.empty()) paused_ = false;
         }
-    if (policy_.situation().paused != paused_) break_promise("the conductor is paused against its orders");
+    if (policy_.situation().paused != paused_) violate("the conductor is paused against its orders");
     for (const auto& action : decision.actions) {
         look_at(action);
         in_flight_.push_back(action);
     }
     finished_ = finished_ || decision.finished;
-    if (finished_ && !decision.actions.empty()) break_promise("an action after the end");
+    if (finished_ && !decision.actions.empty()) violate("an action after the end");
     if (policy_.situation().leads != leads_ && !decision.actions.empty() && leads_)
-        break_promise("leadership is believed otherwise than consensus says");
+        violate("leadership is believed otherwise than consensus says");
     const auto lanes = std::count_if(in_flight_.begin(), in_flight_.end(), [](const Action& action) {
         return target_of(action.task) == CallTarget::node;
     });
-    if (lanes > 1 || std::ssize(in_flight_) - lanes > 1) break_promise("two calls in one lane");
+    if (lanes > 1 || std::ssize(in_flight_) - lanes > 1) violate("two calls in one lane");
     const auto due = policy_.next_deadline();
-    if (!in_flight_.empty() && !due) break_promise("a call without a bound");
+    if (!in_flight_.empty() && !due) violate("a call without a bound");
     at_this_instant_ += static_cast<int>(decision.actions.size());
-    if (at_this_instant_ > 60) break_promise("work without end in one instant");
+    if (at_this_instant_ > 60) violate("work without end in one instant");
 }
 
 void World::look_at(const Action& action) {
@@ -403,32 +403,32 @@ void World::look_at(const Action& action) {
     const bool stops = std::holds_alternative<StopSequencer>(task);
     const bool transfers = std::holds_alternative<TransferLead>(task);
 
-    if (action.limit > 2s) break_promise("a call without a bound");
-    if (paused_ && (starts || stops)) break_promise("quiet pause: start or stop while paused");
+    if (action.limit > 2s) violate("a call without a bound");
+    if (paused_ && (starts || stops)) violate("quiet pause: start or stop while paused");
     if (paused_ && transfers) {
-        if (++yields_ > 1) break_promise("quiet pause: a second yield in one reign");
+        if (++yields_ > 1) violate("quiet pause: a second yield in one term");
         if (peers_ != Peers::fine && peers_ != Peers::stalled)
-            break_promise("silence is not consent: yield to a member that is not known to be fit");
+            violate("silence is not consent: yield to a member that is not known to be fit");
     }
     if (starts) {
         const auto head = std::get<StartSequencer>(task).head;
-        if (confirmed_term_ != term_ || !leads_) break_promise("fresh start: not confirmed in this term");
-        if (confirmed_head_ && head != confirmed_head_->hash) break_promise("fresh start: another head");
-        if (confirmed_head_ && *confirmed_head_ != fsm()) break_promise("fresh start: the head has moved");
-        if (!confirmed_head_ && !empty_) break_promise("fresh start: a payload was committed meanwhile");
-        if (!go_ && peers_ == Peers::overridden) break_promise("a start beside an overridden conductor");
-        if (!go_ && peers_ == Peers::unasked) break_promise("a start before the peers were asked");
+        if (confirmed_term_ != term_ || !leads_) violate("fresh start: not confirmed in this term");
+        if (confirmed_head_ && head != confirmed_head_->hash) violate("fresh start: another head");
+        if (confirmed_head_ && *confirmed_head_ != fsm()) violate("fresh start: the head has moved");
+        if (!confirmed_head_ && !empty_) violate("fresh start: a payload was committed meanwhile");
+        if (!go_ && peers_ == Peers::overridden) violate("a start beside an overridden conductor");
+        if (!go_ && peers_ == Peers::unasked) violate("a start before the peers were asked");
         if (empty_ && (go_ || (peers_ == Peers::silent && !waived_)))
-            break_promise("silence is not consent: an empty group was started without its voters' word");
-        if (fitness_ == Fitness::node_down) break_promise("a start although the node is known to be down");
+            violate("silence is not consent: an empty group was started without its voters' word");
+        if (fitness_ == Fitness::node_down) violate("a start although the node is known to be down");
     }
     if (stops && leads_ && fitness_ == Fitness::well && !stopping_ && !policy_.situation().sibling)
-        break_promise("a healthy leader was stopped");
+        violate("a healthy leader was stopped");
     // No failing action is repeated before its back-off has passed.
     if (std::holds_alternative<ConfirmLead>(task) && failed_confirm_ && now_ - *failed_confirm_ < least_wait)
-        break_promise("back-off: leadership is confirmed again at once");
+        violate("back-off: leadership is confirmed again at once");
     if (stops && failed_stop_ && now_ - *failed_stop_ < least_wait)
-        break_promise("back-off: the sequencer is stopped again at once");
+        violate("back-off: the sequencer is stopped again at once");
 }
 
 bool World::settled(bool as_leader) const {
@@ -468,7 +468,7 @@ std::string World::unsettled(bool as_leader) const {
             cycle_at += 1s;
             calm.take({Turn::Kind::cycle});
         }
-        // A transfer that was under way may still carry leadership off once; the group gives it back.
+        // A pending transfer may still succeed once. The cluster then elects this member again.
         if (as_leader && !calm.leads_ && !calm.stopping_) calm.take({Turn::Kind::elect});
         if (!calm.broken_.empty()) return calm.broken_;
     }

@@ -1,7 +1,7 @@
-// A small world around one Policy for exhaustive search: a node that may crash, hang, be behind, ahead or on
-// another branch, a group that elects and deposes us, health that flips, peers that speak or do not, operators.
-// Every timer is a whole number of seconds, so that the number of states is finite. A value: the search copies
-// it and lets each copy take another turn.
+// The environment of one Policy, for exhaustive search. The node may crash, hang, be behind, ahead or on
+// another branch. Leadership and health change, other members respond or are silent, and operators make
+// requests. Every timer is a whole number of seconds, so the number of states is finite. The search copies a
+// World for each possible turn.
 #pragma once
 
 #include <optional>
@@ -16,10 +16,10 @@ enum class Fitness : std::uint8_t { well, stale, hard, node_down };
 enum class Peers : std::uint8_t { unasked, silent, fine, stalled, overridden };
 enum class Stand : std::uint8_t { level, one_behind, two_behind, ahead, forked };
 
-/// A fault put in on purpose: a search that does not find it proves nothing.
+/// A deliberate fault, which shows that the search can find violations.
 enum class Planted : std::uint8_t { none, no_backoff, no_bound, deaf_to_override, deaf_to_silence, no_repair };
 
-/// What the search begins with.
+/// The initial state.
 struct Origin {
     Stand stand{Stand::level};
     bool producing{false};
@@ -35,12 +35,12 @@ struct Origin {
 struct Turn {
     enum class Kind : std::uint8_t {
         time,         ///< the next deadline comes
-        cycle,        ///< a health cycle ends as before
-        answer,       ///< the call in that lane is carried out and answered
-        refuse,       ///< it is not carried out, and that is said
-        lose_answer,  ///< it is carried out, and nobody learns of it
-        hollow,       ///< a transfer is said to be done, and we still lead
-        late_effect,  ///< a call that was given up has its effect after all
+        cycle,        ///< a round of health checks ends with an unchanged status
+        answer,       ///< the call succeeds
+        refuse,       ///< the call fails without effect
+        lose_answer,  ///< the call takes effect, but its response is lost
+        hollow,       ///< a transfer reports success, but this member still leads
+        late_effect,  ///< an abandoned call takes effect
         elect,
         depose,
         health,   ///< becomes `argument`
@@ -64,14 +64,14 @@ class World {
 public:
     explicit World(const Origin& origin);
 
-    /// Everything that may happen now; what the environment does of itself costs budget.
+    /// All possible next turns. External events use up budget.
     [[nodiscard]] std::vector<Turn> turns() const;
     void take(const Turn& turn);
-    /// The first promise that was broken on the way here; empty: none.
+    /// The first violated invariant on the path to this state; empty if there is none.
     [[nodiscard]] const std::string& broken() const { return broken_; }
     [[nodiscard]] std::string fingerprint() const;
-    /// Lets the world be well, with this node as leader or with another, and everything answered. Empty if the
-    /// node then produces, or stands still, as it should, within a bounded time; otherwise what went wrong.
+    /// Checks liveness: ends all faults, makes this or another member leader, and answers every call. Returns
+    /// an error unless the sequencer reaches the right state within a time limit.
     [[nodiscard]] std::string unsettled(bool as_leader) const;
 
     int budget{0};
@@ -83,7 +83,7 @@ private:
     void carry_out(CallTarget lane, bool effect, bool tell);
     [[nodiscard]] Answer perform(const Task& task);
     void see_peers(Peers peers);
-    void break_promise(const std::string& what);
+    void violate(const std::string& what);
     void forget_failures();
     [[nodiscard]] const Action* flight(CallTarget lane) const;
     [[nodiscard]] Head fsm() const;
@@ -93,7 +93,7 @@ private:
     Instant now_{Duration{std::chrono::hours{1}}};
     Policy policy_;
     std::vector<Action> in_flight_;
-    std::optional<Task> ghost_;  ///< given up, but perhaps still on its way to the node
+    std::optional<Task> ghost_;  ///< an abandoned call that may still reach the node
 
     Term term_{1};
     bool leads_{false};
@@ -115,7 +115,7 @@ private:
 
     std::optional<Term> confirmed_term_;
     std::optional<Head> confirmed_head_;
-    int yields_{0};  ///< in this reign
+    int yields_{0};  ///< in this term
     std::optional<Instant> failed_confirm_;
     std::optional<Instant> failed_stop_;
     int at_this_instant_{0};

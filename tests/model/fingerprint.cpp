@@ -52,7 +52,7 @@ std::string Policy::fingerprint(Instant now) const {
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
     put(backoff_.tries());
-    if (!s_.leader_known) since(s_.born, rows.startup_grace_span);
+    if (!s_.leader_known) since(s_.grace_from, rows.startup_grace_span);
     since(s_.waiting_since, rows.recovery_grace);
     if (s_.waiting_since) since(s_.progress_at, rows.progress_span);
     since(s_.fault_transfer_at, s_.verdict.fault_cooldown.value_or(rows.fault_cooldown_span));
@@ -63,12 +63,12 @@ std::string Policy::fingerprint(Instant now) const {
     }
     until(start_wait_);
     until(retry_at_);
-    until(look_again_);
+    until(recheck_at_);
     until(settle_until_);
     until(shutdown_deadline_);
     if (const auto times = transfer_rate_.times(now); times != 0) {
         put(times);
-        since(transfer_rate_.last(), settings_.transfer_rate.spell);
+        since(transfer_rate_.last(), settings_.transfer_rate.reset_after);
     }
     if (newest_) put(newest_->number.value());
     for (const auto& [id, when] : failed_targets_)

@@ -1,5 +1,5 @@
-// For how long nobody led, and for how long nobody produced (conductor.md 7.3, failover_duration_seconds and
-// time_without_active_sequencer_seconds_total). Pure: told what happens, with the time at which it did.
+// Measures how long the cluster had no leader and no active sequencer, for `failover_duration_seconds` and
+// `time_without_active_sequencer_seconds_total`. Pure: every event comes with its time.
 #pragma once
 
 #include <optional>
@@ -12,21 +12,21 @@ namespace conductor::daemon {
 
 class OutageWatch {
 public:
-    /// Whether another member is known to lead. Our own end as leader counts as nobody.
+    /// Reports whether another member is known to lead. Pass false when this member steps down.
     void leader_known(Instant now, bool known);
     /// This node leads, with a log that ends at `last`.
     void elected(LogIndex last);
-    /// A payload has become head by the entry `index`. What came before us is no sign that the chain goes on:
-    /// the first of our own ends a failover, of this length.
+    /// Entry `index` has moved the head. Returns the duration of the failover if this is the first payload of
+    /// this leader. Entries of earlier leaders do not show that the chain continues.
     [[nodiscard]] std::optional<Duration> head_moved(Instant now, LogIndex index);
 
-    /// Looked at every second or so: the time since the last look, if nobody produced then and now. A member
-    /// that nobody can ask may produce.
+    /// Call it about once a second. Returns the time since the last call if no sequencer was active at both
+    /// calls. A member that does not respond counts as active.
     [[nodiscard]] Duration looked(Instant now, bool own_stopped, const peer_status::View& others);
 
 private:
     std::optional<Instant> lost_at_;
-    std::optional<LogIndex> reign_from_;
+    std::optional<LogIndex> elected_at_index_;
     std::optional<Instant> idle_since_;
 };
 

@@ -19,7 +19,7 @@ peer_status::Settings table_settings(const config::Settings& settings) {
     return {ServerId{settings.raft.server_id}, settings.peers.poll_interval, settings.raft.lease_timeout};
 }
 
-ErrorText complaint(const config::PeerRpc& entry, const std::string& what) {
+ErrorText entry_error(const config::PeerRpc& entry, const std::string& what) {
     return ErrorText{"invalid peers rpc: " + go_quote(entry.id) + ": " + what};
 }
 
@@ -36,15 +36,16 @@ std::string first_line(const std::string& file) {
 Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings& settings) {
     std::vector<peer_status::Listed> listed;
     for (const auto& entry : settings.peers.rpc) {
-        if (entry.id == settings.raft.server_id) continue;  // one list may serve every member
+        if (entry.id == settings.raft.server_id) continue;  // all members may share one list
         const auto there = http::read_endpoint(entry.url, entry.ca);
-        if (!there) return complaint(entry, there.error().text);
-        if (!there->trust && !entry.ca.empty()) return complaint(entry, "ca is for https, and its url is http");
+        if (!there) return entry_error(entry, there.error().text);
+        if (!there->trust && !entry.ca.empty())
+            return entry_error(entry, "ca is for https, and its url is http");
         std::string token;
         if (!entry.token_file.empty()) {
             token = first_line(entry.token_file);
             if (token.empty())
-                return complaint(entry, "token_file " + entry.token_file + " cannot be read or is empty");
+                return entry_error(entry, "token_file " + entry.token_file + " cannot be read or is empty");
         }
         listed.push_back({ServerId{entry.id}, there->url, std::move(token), there->trust});
     }
@@ -103,14 +104,14 @@ void PeerWatch::log(const peer_status::Note& note) const {
     switch (note.kind) {
         case NoteKind::silent:
             return logging::warn(
-                "another conductor does not answer, nothing is presumed of it",
+                "another conductor does not answer, its state is unknown",
                 {{"peer", note.id}, {"rpc", rpc}, {"why", note.detail}, {"event", "peer_unknown"}});
         case NoteKind::back:
             return logging::info("another conductor answers again",
                                  {{"peer", note.id}, {"rpc", rpc}, {"event", "peer_known"}});
         case NoteKind::another_id:
             return logging::warn(
-                "the RPC of another conductor is answered by somebody else",
+                "a server with another id responds at a member's RPC address",
                 {{"peer", note.id}, {"rpc", rpc}, {"why", note.detail}, {"event", "peer_other_id"}});
         case NoteKind::lease_differs:
             return logging::warn("another conductor has a different raft.lease-timeout",

@@ -1,5 +1,4 @@
-// The other conductors as this daemon sees them: the table of what they say, the poller that fills it, and what
-// an operator reads of it in the log. Composition only; core thread.
+// Polls the other conductors, keeps their responses in a table, and logs changes. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -16,14 +15,13 @@
 
 namespace conductor::daemon {
 
-/// `peers.rpc` as it can be dialled; reads the files of its tokens.
-///   errors  a sentence that names the entry: what cannot be dialled or read is refused at start, because a
-///           member that is never asked looks like one that is silent
+/// Parses `peers.rpc` and reads its token files. The error names the entry. A bad entry fails the start,
+/// because a member that is never polled would look like a dead one.
 [[nodiscard]] Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings& settings);
 
 class PeerWatch {
 public:
-    /// `seen` gets what is known after each round, and at once when the members have changed.
+    /// `seen` receives the table after each round, and at once after a change of membership.
     PeerWatch(boost::asio::io_context& core, const config::Settings& settings, peer_status::AddressBook book,
               std::function<void(peer_status::View)> seen);
 
@@ -33,7 +31,7 @@ public:
     [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }
     /// The URL at which member `id` is polled, without credentials and query; empty if there is none.
     [[nodiscard]] std::string rpc_url(const ServerId& id) const;
-    /// Before this object goes.
+    /// Call it before destruction.
     boost::asio::awaitable<void> stop();
 
 private:

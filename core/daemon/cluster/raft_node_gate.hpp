@@ -1,5 +1,5 @@
-// Stands for the replica while the store is still being opened, so that RPC answers from the first moment:
-// until it opens, this node follows nobody and refuses commits as any follower does. Any thread.
+// Stands in for the Raft node until the store is open, so that RPC can respond meanwhile. Until then this
+// member knows no leader and refuses commits like a follower. Any thread.
 #pragma once
 
 #include <atomic>
@@ -13,7 +13,7 @@ class RaftNodeGate final : public control::Committer, public control::GroupView 
 public:
     /// `raft_node` outlives every later call.
     void open(raft_node::RaftNode& raft_node) { raft_node_.store(&raft_node); }
-    /// Until then this node is starting, whatever the replica says (conductor.md 2.2.6).
+    /// The probe of op-node has succeeded. Until then not_ready() returns `starting`.
     void node_answered() { node_answered_.store(true); }
 
     void commit(payload::Envelope envelope, control::CommitDone done) override;

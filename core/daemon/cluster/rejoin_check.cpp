@@ -15,15 +15,15 @@ using peer_status::MembershipAnswer;
 namespace {
 
 std::string names_of(const std::vector<peer_status::PeerAnswer>& heard,
-                     const std::vector<MembershipAnswer>& words) {
+                     const std::vector<MembershipAnswer>& kinds) {
     std::string out;
     for (const auto& one : heard)
-        if (std::ranges::find(words, one.membership) != words.end())
+        if (std::ranges::find(kinds, one.membership) != kinds.end())
             out += (out.empty() ? "" : " ") + one.who.text();
     return out;
 }
 
-bool all_say(const std::vector<peer_status::PeerAnswer>& heard, MembershipAnswer membership) {
+bool all_report(const std::vector<peer_status::PeerAnswer>& heard, MembershipAnswer membership) {
     return std::ranges::all_of(
         heard, [&](const peer_status::PeerAnswer& one) { return one.membership == membership; });
 }
@@ -41,7 +41,7 @@ RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& setting
                        std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1})},
       timer_{core} {}
 
-// From inside a step of the replica: what follows comes after it.
+// Handlers that call Raft are posted, because events arrive from inside a Raft step.
 void RejoinCheck::listen_to(raft_node::Events& events) {
     events.vote_waits = [this](const consensus::Sender& candidate) {
         asio::post(core_, [this, candidate] { candidate_came(candidate); });
@@ -51,11 +51,12 @@ void RejoinCheck::listen_to(raft_node::Events& events) {
         asio::post(core_, [this] { members_changed(); });
     };
     events.vote_hold_changed = [this](VoteHold hold) {
-        // A new member is fed before anybody has answered as often as not; a person need not look at that.
+        // A new member often receives entries before any conductor has responded. That needs no warning.
         if (hold == VoteHold::held)
-            logging::log(fed_ ? logging::Level::info : logging::Level::warn,
-                         "this node may have forgotten its vote, it gives none before a leader has fed it",
-                         {{"why", why_held_}, {"event", "vote_held"}});
+            logging::log(
+                entries_received_ ? logging::Level::info : logging::Level::warn,
+                "started without data but may be a member, not voting until the leader's log is stored",
+                {{"why", why_held_}, {"event", "vote_held"}});
         if (hold == VoteHold::none && held_) logging::info("this node votes again", {{"event", "vote_free"}});
         held_ = hold == VoteHold::held;
     };
@@ -82,7 +83,7 @@ void RejoinCheck::begin(raft_node::RaftNode& raft_node, RaftAddress own, std::fu
     call_.introduce({own_.configured, own_.header});
     if (!raft_.bootstrap) found = [] {};
     if (raft_.join == config::Join::fresh && *known != VoteHold::none) {
-        logging::warn("raft.join is new: the vote that was held is free", {{"event", "vote_lifted"}});
+        logging::warn("raft.join is new, releasing the held vote", {{"event", "vote_lifted"}});
         raft_node.set_vote_hold({VoteHold::none});
         return found();
     }
@@ -92,8 +93,9 @@ void RejoinCheck::begin(raft_node::RaftNode& raft_node, RaftAddress own, std::fu
     if (*known == VoteHold::none && (!blank || alone)) return found();
 
     if (raft_.bootstrap) found_ = std::move(found);
-    // Where somebody can be asked, leaders wait for the answer too: it takes a fraction of a second. Otherwise
-    // this is a new member as often as not, whose leader needs its answers from the first moment on.
+    // If conductors can be asked, this member does not respond to leaders either until the query has ended,
+    // which takes less than a second. Otherwise it may well be a new member, whose leader needs responses at
+    // once.
     const bool first = raft_.bootstrap || !book_.listed().empty();
     raft_node.set_vote_hold({VoteHold::asking, first});
     members_changed();
@@ -144,16 +146,16 @@ void RejoinCheck::heard_listed(const PeerAnswer& heard) {
     if (!asking()) return;
     const auto groups = names_of(heard, {MembershipAnswer::listed, MembershipAnswer::not_listed});
     if (found && !groups.empty())
-        logging::warn("another conductor is in a group already, this node does not found one",
+        logging::warn("another conductor is in a cluster already, not bootstrapping",
                       {{"peers", groups}, {"event", "not_bootstrapping"}});
     if (const auto who = names_of(heard, {MembershipAnswer::listed}); !who.empty())
         return hold("listed by " + who);
-    if (found && groups.empty()) {  // P-36: silence does not hold a bootstrap back
-        release("no conductor reports a group, this node founds one", heard);
+    if (found && groups.empty()) {  // a silent conductor does not prevent `raft.bootstrap`
+        release("no conductor reports a cluster, bootstrapping", heard);
         return found();
     }
-    // In a group that is being formed some are in none yet; they have answered, and the one that is in it
-    // knows.
+    // While a cluster is being formed, some conductors are not in it yet. It is enough that all have responded
+    // and one knows the membership.
     const bool all_answered = names_of(heard, {MembershipAnswer::silent}).empty();
     if (all_answered && !groups.empty())
         return release("no conductor lists this node, its vote is free", heard);
@@ -167,10 +169,10 @@ void RejoinCheck::heard_listed(const PeerAnswer& heard) {
     });
 }
 
-// Without a list there is only the host of whoever asks for the vote. Where nobody can be asked at all it votes
-// as Go does, for it may be one of the first members of a new group.
+// Without `peers.rpc` only the candidate's host can be asked. If that fails too, this member votes as
+// op-conductor does, because it may be one of the first members of a new cluster.
 void RejoinCheck::candidate_came(const consensus::Sender& candidate) {
-    if (!asking() || calling_) return;  // what is being asked settles this vote too
+    if (!asking() || calling_) return;  // the running query decides this vote too
     if (!book_.listed().empty()) return refuse_for_now();
     const auto contact =
         book_.guess({candidate.id, candidate.address, consensus::Suffrage::voter}, own_.configured);
@@ -186,12 +188,12 @@ void RejoinCheck::heard_candidate(const PeerAnswer& heard) {
     if (!asking()) return;
     if (const auto who = names_of(heard, {MembershipAnswer::listed}); !who.empty())
         return hold("listed by " + who);
-    if (!heard.empty() && all_say(heard, MembershipAnswer::not_listed))
+    if (!heard.empty() && all_report(heard, MembershipAnswer::not_listed))
         return release("no conductor lists this node, its vote is free", heard);
-    release("no conductor can be asked whether this node has forgotten a vote, it votes", heard);
+    release("cannot ask any conductor whether this node was a member, voting anyway", heard);
 }
 
-// Whoever feeds this node lists it.
+// A configuration that arrives from a leader and lists this member answers the question too.
 void RejoinCheck::members_changed() {
     if (!asking()) return;
     const auto& servers = raft_node_->raft().latest_configuration().servers;
@@ -200,21 +202,22 @@ void RejoinCheck::members_changed() {
                server.address == own_.header;
     };
     if (std::ranges::none_of(servers, is_here)) return;
-    fed_ = true;
-    hold("a leader feeds it");
+    entries_received_ = true;
+    hold("a leader sends it entries");
 }
 
-// Nobody has said yet that this node is a member, and somebody has said nothing.
+// Refuses votes while no conductor lists this member and the responses are still incomplete.
 void RejoinCheck::refuse_for_now() {
     raft_node_->set_vote_hold({VoteHold::asking, false});
 }
 
-// Who was unknown when it began is being added now, and its leader needs its answers.
+// A member that was not listed at its start is being added now. It keeps responding, because its leader needs
+// that.
 void RejoinCheck::hold(std::string why) {
     found_ = {};
     timer_.cancel();
     why_held_ = std::move(why);
-    raft_node_->set_vote_hold({VoteHold::held, !fed_ && !unknown_});
+    raft_node_->set_vote_hold({VoteHold::held, !entries_received_ && !unknown_});
 }
 
 void RejoinCheck::release(const char* message, const PeerAnswer& unheard) {

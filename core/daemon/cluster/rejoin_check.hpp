@@ -1,8 +1,8 @@
-// Whether this node may have forgotten a vote, or a block that it acknowledged: one that comes up empty asks
-// the other conductors whether they know it as a member (raft-wire 5.4.1, P-53). While it asks it gives no
-// vote; who lists it, or feeds it, has settled the matter, and the vote is held until a leader's log is stored.
-// The same answers keep it from founding a group beside one that is there (P-36). Silence of a listed conductor
-// is no answer, however long it lasts. Core thread.
+// A member that starts with an empty data directory may have lost a vote or an acknowledged block
+// (docs/design/rejoin-after-disk-loss.md). It asks the other conductors for their membership and does not vote
+// meanwhile. If one lists it, or a leader sends it entries, it does not vote until it has stored a leader's
+// log. The same responses prevent the bootstrap of a second cluster. Silence of a conductor in `peers.rpc`
+// never counts as "not listed". Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -24,19 +24,19 @@ class RejoinCheck {
 public:
     RejoinCheck(boost::asio::io_context& core, const config::Settings& settings, peer_status::AddressBook book);
 
-    /// Before the replica is made.
+    /// Call it before the Raft node is created.
     void listen_to(raft_node::Events& events);
-    /// Before the raft port opens, and a leader can add this node: whoever lists it by then has known it
-    /// before. `ready` is called once the others have answered, or have had their time; from inside where none
-    /// is asked, which is what false says.
+    /// Call it before the Raft port opens. No leader can have added this member yet, so a conductor that lists
+    /// it has known it before. `ready` is called when all have responded or timed out. Returns false, and calls
+    /// `ready` at once, if no query is needed.
     bool ask_first(const consensus::StoredState& stored, std::function<void()> ready);
-    /// The log is read; `raft_node` outlives stop(). `found` is called, perhaps from inside, where
-    /// `raft.bootstrap` is set and no conductor has said that there is a group.
+    /// Call it when the log has been read; `raft_node` outlives stop(). `found` is called, possibly before this
+    /// returns, if `raft.bootstrap` is set and no conductor reports a cluster.
     void begin(raft_node::RaftNode& raft_node, RaftAddress own, std::function<void()> found);
     /// Decides whether `conductor_bootstrap` may create a cluster, and if so releases the vote. This member
     /// must have no Raft state, and every conductor in `peers.rpc` must report that it is in no cluster.
     void allow_bootstrap(const control::OperatorDone& done);
-    /// Before this object goes.
+    /// Call it before destruction.
     boost::asio::awaitable<void> stop();
 
 private:
@@ -62,12 +62,12 @@ private:
     boost::asio::steady_timer timer_;
     raft_node::RaftNode* raft_node_{nullptr};
     RaftAddress own_;
-    std::function<void()> found_;      ///< waits for the answers
-    std::optional<PeerAnswer> first_;  ///< what was answered before the port opened
-    std::string why_held_{"it was held when this node was last at work"};
+    std::function<void()> found_;      ///< the bootstrap that waits for the responses
+    std::optional<PeerAnswer> first_;  ///< the responses to ask_first()
+    std::string why_held_{"the vote was held before the restart"};
     bool held_{false};
-    bool fed_{false};      ///< before anybody has answered
-    bool unknown_{false};  ///< nobody who was asked first lists this node
+    bool entries_received_{false};  ///< entries arrived before a conductor listed this member
+    bool unknown_{false};           ///< conductors have responded without listing this member
     bool calling_{false};
     bool stopped_{false};
 };

@@ -50,7 +50,7 @@ void NodeProbe::answered(const control::Answer& answer) {
         return done_({false, "failed to connect to sequencer: operation failed permanently after " +
                                  std::to_string(max_attempts) + " attempts: " + failed->text});
     if (attempts_ % tries_a_minute == 1)
-        logging::warn("waiting for the node to say whether a conductor starts it",
+        logging::warn("waiting for the node to respond to admin_conductorEnabled",
                       {{"attempt", attempts_},
                        {"attempts", max_attempts},
                        {"err", failed->text},

@@ -1,6 +1,6 @@
-// The question that comes before everything a conductor does to its node: does the node let a conductor decide
-// (conductor.md 2.2)? Asked until it is answered, one try every five seconds and sixty at most, while RPC,
-// metrics and raft are up already. Core thread.
+// Asks op-node whether it uses a conductor; the control loop starts and stops nothing before that. The probe
+// repeats every 5 s while RPC, metrics and Raft already run. It gives up after 60 failed calls in a row, but
+// waits without limit while the node responds "no". Core thread.
 #pragma once
 
 #include <functional>
@@ -13,14 +13,15 @@ namespace conductor::daemon {
 
 class NodeProbe {
 public:
-    /// One try: ActiveIs, or Failed, of the kind `unsupported` where the node cannot tell.
+    /// One attempt. The result is ActiveIs or Failed; `unsupported` means that the node lacks the method.
     using Ask = std::function<void(Duration limit, std::function<void(control::Answer)>)>;
     struct Outcome {
-        bool cannot_tell{false};  ///< taken for yes, as in Go
-        std::string error;        ///< empty: the node is ready; otherwise the process has to end with it
+        bool cannot_tell{false};  ///< counts as "yes", as in op-conductor
+        std::string error;        ///< fatal for the process; empty if the node is ready
     };
 
-    /// The alarm of `loop` is its own. Begins at once; `done` comes once, unless this object goes first.
+    /// Begins at once and takes over the alarm of `loop`. `done` is called once, unless this object is
+    /// destroyed first.
     NodeProbe(control::CoreLoop& loop, Duration limit, Ask ask, std::function<void(Outcome)> done);
     ~NodeProbe() { loop_.cancel_alarm(); }
     NodeProbe(const NodeProbe&) = delete;

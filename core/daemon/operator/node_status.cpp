@@ -15,7 +15,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-/// `healthy, 3 ms`: what counts, and how long the last look took.
+/// `healthy, 3 ms`: the effective status and the duration of the last run.
 std::string state_of(const control::CheckReport& report) {
     std::string out{control::to_text(report.status)};
     if (report.took)
@@ -31,7 +31,7 @@ NodeStatus::NodeStatus(asio::io_context& core, const config::Settings& settings,
       sources_{std::move(sources)},
       self_{settings.raft.server_id},
       lease_timeout_{settings.raft.lease_timeout},
-      // Half of what a peer waits for us; the answer must travel, too.
+      // Half of the time that a polling member waits, which leaves the other half for the network.
       head_{core, execution_node(settings), settings.peers.poll_timeout / 2} {}
 
 void NodeStatus::own_status(std::function<void(peer_status::Status)> done) {
@@ -54,7 +54,7 @@ void NodeStatus::plugins(std::function<void(std::vector<control::PluginRow>)> do
     asio::post(core_, [this, done = std::move(done)] { done(plugin_rows()); });
 }
 
-// A check that answers is known by its verdict; one that cannot any more, by the reason.
+// A working check shows its health status. A check that is out of service shows the reason.
 std::vector<control::PluginRow> NodeStatus::plugin_rows() const {
     auto rows = sources_.plugin_rows();
     const auto reports = sources_.conductor.health_report();
@@ -81,7 +81,7 @@ peer_status::Status NodeStatus::status(const std::optional<peer_status::Head>& e
     out.protocol = peer_status::Protocol::ours;
     out.version = sources_.version;
     out.lease_timeout = lease_timeout_;
-    // Before the first verdict nobody has looked; the loop's presumption is for itself alone.
+    // The loop assumes health until the first check has ended. Other members must see "unknown" instead.
     if (sources_.conductor.verdict_since())
         out.health = control::own_health(situation.verdict, el_head, stored_head());
     out.paused = peer_status::tristate(situation.paused);

@@ -1,5 +1,5 @@
-// Says how this node is, what it knows of its peers, and what its checks have found, out of what the control
-// loop holds at that moment. Asked from any thread; works on core.
+// Answers the RPC methods about this member's state, the other members, health checks and plugins, from the
+// current state of the control loop. Called on any thread; runs on the core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -22,18 +22,17 @@ public:
         const control::ControlLoop& conductor;
         const control::GroupView& group;
         std::function<peer_status::View()> peers;
-        std::vector<std::string> plugins;  ///< of the checks, in their order
+        std::vector<std::string> plugins;  ///< ids of the health checks' plugins, in configured order
         std::function<std::vector<control::PluginRow>()> plugin_rows;
         std::string version;
     };
-    /// What it is given outlives it.
+    /// All references in `sources` outlive this object.
     NodeStatus(boost::asio::io_context& core, const config::Settings& settings, Sources sources);
 
-    /// From now on there is a replica; it outlives stop(). On core.
-    /// The newest block of the own execution layer; nothing where it does not say in time.
+    /// Asks the execution client for its newest block. The result is empty after a timeout. Core thread.
     void ask_head(ExecutionHead::Done done) { head_.ask(std::move(done)); }
     void open(const raft_node::RaftNode& raft_node) { raft_node_ = &raft_node; }
-    /// Before this object goes; nobody who waits is answered any more. On core.
+    /// Call it on the core thread before destruction. Pending requests get no response.
     boost::asio::awaitable<void> stop() { return head_.stop(); }
 
     /// The replicated head, as far as this member has applied the log. Core thread.

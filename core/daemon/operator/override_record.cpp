@@ -26,29 +26,29 @@ std::optional<OverrideRecord::Wall> wall_of(std::string_view digits) {
 
 }  // namespace
 
-std::string to_text(const OverrideRecord& mark) {
+std::string to_text(const OverrideRecord& record) {
     std::string out;
-    if (mark.since) out += line(since_key, *mark.since);
-    if (mark.until) out += line(until_key, *mark.until);
-    if (!mark.by.empty()) out.append(by_key).append(mark.by).append("\n");
+    if (record.since) out += line(since_key, *record.since);
+    if (record.until) out += line(until_key, *record.until);
+    if (!record.by.empty()) out.append(by_key).append(record.by).append("\n");
     return out;
 }
 
-OverrideRecord read_mark(std::string_view text) {
-    OverrideRecord mark;
+OverrideRecord parse_record(std::string_view text) {
+    OverrideRecord record;
     for (const auto one : text::split(text, '\n')) {
-        if (one.starts_with(since_key)) mark.since = wall_of(one.substr(since_key.size()));
-        if (one.starts_with(until_key)) mark.until = wall_of(one.substr(until_key.size()));
-        if (one.starts_with(by_key)) mark.by = one.substr(by_key.size());
+        if (one.starts_with(since_key)) record.since = wall_of(one.substr(since_key.size()));
+        if (one.starts_with(until_key)) record.until = wall_of(one.substr(until_key.size()));
+        if (one.starts_with(by_key)) record.by = one.substr(by_key.size());
     }
-    return mark;
+    return record;
 }
 
-storage::FileResult<void> write_mark(storage::FileSystem& files, const std::string& directory,
-                                     const std::string& name, const OverrideRecord& mark) {
+storage::FileResult<void> write_record(storage::FileSystem& files, const std::string& directory,
+                                       const std::string& name, const OverrideRecord& record) {
     const auto path = directory + "/" + name;
     const auto draft = path + ".new";
-    const auto text = to_text(mark);
+    const auto text = to_text(record);
     if (auto made = files.make_directory(directory); !made) return made;
     auto file = files.open(draft, storage::OpenMode::create_new);
     if (!file) return file.error();
@@ -58,17 +58,17 @@ storage::FileResult<void> write_mark(storage::FileSystem& files, const std::stri
     return files.sync_directory(directory);
 }
 
-std::optional<OverrideRecord> find_mark(storage::FileSystem& files, const std::string& directory,
-                                        const std::string& name) {
+std::optional<OverrideRecord> find_record(storage::FileSystem& files, const std::string& directory,
+                                          const std::string& name) {
     std::array<std::uint8_t, 512> bytes{};
     const auto file = files.open(directory + "/" + name, storage::OpenMode::read);
-    // Nor can a mark be where no directory can be: a wrong `raft.storage.dir` is no operator's order.
+    // A wrong `raft.storage.dir` must not count as an override.
     const auto why = file ? 0 : file.error().code;
     if (why == ENOENT || why == ENOTDIR || why == ENAMETOOLONG) return std::nullopt;
-    if (!file) return OverrideRecord{};  // who cannot look does not forget
+    if (!file) return OverrideRecord{};  // the file may exist, so the setting stays in force
     const auto size = storage::read_all(**file, 0, bytes);
     if (!size) return OverrideRecord{};
-    return read_mark(as_text({bytes.data(), *size}));
+    return parse_record(as_text({bytes.data(), *size}));
 }
 
 void OverrideWriter::store(const std::string& name, std::optional<OverrideRecord> record) {
@@ -96,7 +96,7 @@ void OverrideWriter::write_pending() {
 
 void OverrideWriter::write(const std::string& name, const std::optional<OverrideRecord>& record) {
     auto result =
-        record ? write_mark(files_, directory_, name, *record) : files_.unlink(directory_ + "/" + name);
+        record ? write_record(files_, directory_, name, *record) : files_.unlink(directory_ + "/" + name);
     if (!record && !result && result.error().code == ENOENT) return;
     if (!record && result) result = files_.sync_directory(directory_);
     if (result) return;

@@ -19,21 +19,21 @@ namespace conductor::daemon {
 struct OverrideRecord {
     using Wall = std::chrono::sys_time<std::chrono::milliseconds>;
 
-    std::optional<Wall> since;  ///< empty: cannot be read
-    std::optional<Wall> until;  ///< empty: until it is taken back
-    std::string by;             ///< who gave it, `host:port`; empty: not known
+    std::optional<Wall> since;  ///< empty if it is unreadable
+    std::optional<Wall> until;  ///< empty if it does not expire
+    std::string by;             ///< the caller as `host:port`; empty if unknown
     friend bool operator==(const OverrideRecord&, const OverrideRecord&) = default;
 };
 
-[[nodiscard]] std::string to_text(const OverrideRecord& mark);
-[[nodiscard]] OverrideRecord read_mark(std::string_view text);
+[[nodiscard]] std::string to_text(const OverrideRecord& record);
+[[nodiscard]] OverrideRecord parse_record(std::string_view text);
 
-/// Durable once this returns, with its whole content; or not there at all.
-[[nodiscard]] storage::FileResult<void> write_mark(storage::FileSystem& files, const std::string& directory,
-                                                   const std::string& name, const OverrideRecord& mark);
-/// Empty: no such order stands, or there is no such directory.
-[[nodiscard]] std::optional<OverrideRecord> find_mark(storage::FileSystem& files, const std::string& directory,
-                                                      const std::string& name);
+/// Writes atomically. The file is durable when this returns success.
+[[nodiscard]] storage::FileResult<void> write_record(storage::FileSystem& files, const std::string& directory,
+                                                     const std::string& name, const OverrideRecord& record);
+/// Empty if the file or the directory does not exist.
+[[nodiscard]] std::optional<OverrideRecord> find_record(storage::FileSystem& files,
+                                                        const std::string& directory, const std::string& name);
 
 /// Writes and removes these files in the background, and logs failures. For each file only the newest content
 /// waits for the disk. The thread shares ownership, so the process can exit while a write hangs. Any thread.

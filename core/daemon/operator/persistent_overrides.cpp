@@ -18,25 +18,25 @@ constexpr const char* override_name{"override"};
 constexpr const char* pause_name{"paused"};
 constexpr const char* by_hand_name{"started-by-hand"};
 constexpr std::chrono::milliseconds writer_poll{1};
-/// A mark may say anything; a timer must not overflow.
+/// The file may contain any time, and the timer must not overflow.
 constexpr std::chrono::hours longest_wait{24 * 366};
 
 OverrideRecord::Wall wall_now() {
     return std::chrono::floor<std::chrono::milliseconds>(wall_clock());
 }
 
-/// Since when, in whole seconds; nothing where the mark does not say, or the clock has been set back.
-std::chrono::seconds age_of(const OverrideRecord& mark) {
-    if (!mark.since) return {};
-    return std::max(std::chrono::floor<std::chrono::seconds>(wall_now() - *mark.since),
+/// Zero if the record has no start time or the clock has been set back.
+std::chrono::seconds age_of(const OverrideRecord& record) {
+    if (!record.since) return {};
+    return std::max(std::chrono::floor<std::chrono::seconds>(wall_now() - *record.since),
                     std::chrono::seconds{0});
 }
 
-/// What is left of its time. A clock that was set back does not prolong it beyond what was asked for.
-std::chrono::milliseconds left_of(const OverrideRecord& mark) {
-    if (!mark.until) return std::chrono::milliseconds::max();
-    const auto left = *mark.until - wall_now();
-    return mark.since ? std::min(left, *mark.until - *mark.since) : left;
+/// The remaining time. It never exceeds the requested duration, even if the clock has been set back.
+std::chrono::milliseconds left_of(const OverrideRecord& record) {
+    if (!record.until) return std::chrono::milliseconds::max();
+    const auto left = *record.until - wall_now();
+    return record.since ? std::min(left, *record.until - *record.since) : left;
 }
 
 void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<OverrideWriter>& writer,
@@ -56,8 +56,8 @@ void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<Overri
 }  // namespace
 
 SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory) {
-    return {find_mark(files, directory, override_name), find_mark(files, directory, pause_name),
-            find_mark(files, directory, by_hand_name).has_value()};
+    return {find_record(files, directory, override_name), find_record(files, directory, pause_name),
+            find_record(files, directory, by_hand_name).has_value()};
 }
 
 PersistentOverrides::PersistentOverrides(boost::asio::io_context& core, control::ControlOperator& next,
@@ -112,99 +112,101 @@ void PersistentOverrides::save_started_by_hand(bool started) {
 
 void PersistentOverrides::override_leader(control::LeaderOverride order, control::OperatorDone done) {
     const std::lock_guard lock{mutex_};
-    OverrideRecord mark{wall_now(), std::nullopt, order.by};
-    if (order.lasts) mark.until = *mark.since + *order.lasts;
-    give(std::move(order), std::move(mark), std::move(done));
+    OverrideRecord record{wall_now(), std::nullopt, order.by};
+    if (order.lasts) record.until = *record.since + *order.lasts;
+    set_override(std::move(order), std::move(record), std::move(done));
 }
 
-void PersistentOverrides::give(control::LeaderOverride order, OverrideRecord mark, control::OperatorDone done) {
-    ordered_here_ = true;
-    writer_->store(override_name, order.on ? std::optional{mark} : std::nullopt);
-    stand(order.on ? std::optional{std::move(mark)} : std::nullopt);
+void PersistentOverrides::set_override(control::LeaderOverride order, OverrideRecord record,
+                                       control::OperatorDone done) {
+    changed_here_ = true;
+    writer_->store(override_name, order.on ? std::optional{record} : std::nullopt);
+    activate(order.on ? std::optional{std::move(record)} : std::nullopt);
     next_.override_leader(std::move(order), after_write(std::move(done), override_name, override_time_limit));
 }
 
-// ---- an override that stands: it is called to mind, and may run out (P-43) ---------------------------------
+// ---- reminder and expiry of an override ---------------------------------------------------------------------
 
-void PersistentOverrides::stand(std::optional<OverrideRecord> mark) {
+void PersistentOverrides::activate(std::optional<OverrideRecord> record) {
     ++changes_;
     active_.reset();
-    if (mark) {
-        const auto left = left_of(*mark);
+    if (record) {
+        const auto left = left_of(*record);
         const auto began = now();
-        active_ = ActiveOverride{std::move(*mark), {}, began + reminder_};
-        if (active_->mark.until)
+        active_ = ActiveOverride{std::move(*record), {}, began + reminder_};
+        if (active_->record.until)
             active_->ends = began + std::min<std::chrono::milliseconds>(left, longest_wait);
     }
     boost::asio::post(core_, [this, alive = std::weak_ptr{timer_}] {
-        if (alive.lock()) look();
+        if (alive.lock()) check_timer();
     });
 }
 
-void PersistentOverrides::look() {
+void PersistentOverrides::check_timer() {
     const std::lock_guard lock{mutex_};
     timer_->cancel();
     if (!active_) return;
     const auto at = now();
-    if (active_->ends && *active_->ends <= at) return run_out();
+    if (active_->ends && *active_->ends <= at) return expire();
     if (active_->remind <= at) {
-        call_to_mind(at);
+        log_reminder(at);
         active_->remind = at + reminder_;
     }
     const auto next = active_->ends ? std::min(*active_->ends, active_->remind) : active_->remind;
     timer_->expires_after(next - at);
     timer_->async_wait([this, alive = std::weak_ptr{timer_}](const auto& error) {
-        if (!error && alive.lock()) look();
+        if (!error && alive.lock()) check_timer();
     });
 }
 
-void PersistentOverrides::call_to_mind(Instant at) const {
+void PersistentOverrides::log_reminder(Instant at) const {
     constexpr const char* message{"leadership is still overridden by an operator"};
-    const auto& mark = active_->mark;
-    const logging::Field age{"for", age_of(mark)};
+    const auto& record = active_->record;
+    const logging::Field age{"for", age_of(record)};
     if (active_->ends) {
         const auto left = std::chrono::ceil<std::chrono::seconds>(*active_->ends - at);
-        logging::warn(message, {age, {"by", mark.by}, {"ends_in", left}, {"event", "override_stands"}});
+        logging::warn(message, {age, {"by", record.by}, {"ends_in", left}, {"event", "override_stands"}});
     } else {
-        logging::warn(message, {age, {"by", mark.by}, {"event", "override_stands"}});
+        logging::warn(message, {age, {"by", record.by}, {"event", "override_stands"}});
     }
 }
 
-void PersistentOverrides::run_out() {
-    logging::warn("override of leadership has run out",
-                  {{"for", age_of(active_->mark)}, {"by", active_->mark.by}, {"event", "override_ran_out"}});
-    if (!before_expiry_) return give({}, {}, [](const std::string&) {});
+void PersistentOverrides::expire() {
+    logging::warn(
+        "leadership override has expired",
+        {{"for", age_of(active_->record)}, {"by", active_->record.by}, {"event", "override_ran_out"}});
+    if (!before_expiry_) return set_override({}, {}, [](const std::string&) {});
     active_.reset();
     const auto clear = [this, expired = changes_] {
         const std::lock_guard lock{mutex_};
-        if (changes_ == expired) give({}, {}, [](const std::string&) {});
+        if (changes_ == expired) set_override({}, {}, [](const std::string&) {});
     };
     boost::asio::post(core_, [this, clear, alive = std::weak_ptr{timer_}] {
         if (alive.lock()) before_expiry_(clear);
     });
 }
 
-void PersistentOverrides::take_up(const SavedOverrides& before) {
+void PersistentOverrides::restore(const SavedOverrides& before) {
     const std::lock_guard lock{mutex_};
     if (before.paused && keep_pause_ == KeepPause::yes) {
         logging::warn("still paused by an operator, from before the restart",
                       {{"for", age_of(*before.paused)}, {"by", before.paused->by}, {"event", "pause_stands"}});
         next_.pause(before.paused->by, [](const std::string&) {});
     }
-    if (ordered_here_ || taken_up_ == before.overridden) return;
-    taken_up_ = before.overridden;
+    if (changed_here_ || restored_ == before.overridden) return;
+    restored_ = before.overridden;
     if (!before.overridden) {
-        stand(std::nullopt);
+        activate(std::nullopt);
         return next_.override_leader({}, [](const std::string&) {});
     }
-    // Run out while nobody was here: the mark goes, and nobody is told of an override that he never saw.
+    // An override that expired while the process was down is removed without taking effect.
     const auto left = left_of(*before.overridden);
     if (left <= std::chrono::milliseconds{0}) {
         active_ = ActiveOverride{*before.overridden, {}, {}};
-        return run_out();
+        return expire();
     }
-    stand(before.overridden);
-    call_to_mind(now());
+    activate(before.overridden);
+    log_reminder(now());
     control::LeaderOverride order{true, std::nullopt, before.overridden->by};
     if (before.overridden->until) order.lasts = std::chrono::ceil<std::chrono::seconds>(left);
     next_.override_leader(std::move(order), [](const std::string&) {});

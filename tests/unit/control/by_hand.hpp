@@ -1,5 +1,5 @@
-// A conductor with a machine around it that a test turns by hand: its thread is a queue, its clock moves when
-// told to, its lanes remember what was asked and answer when the test says so.
+// Test doubles for the environment of a ControlLoop. The thread is a queue, time is virtual, and the ports
+// record calls until the test answers them.
 #pragma once
 
 #include <algorithm>
@@ -23,7 +23,7 @@ public:
     void wake_at(Instant when, std::function<void()> work) override { alarm_ = {when, std::move(work)}; }
     void cancel_alarm() override { alarm_.reset(); }
 
-    /// Runs what is posted, until nothing is.
+    /// Runs posted work until the queue is empty.
     void run() {
         for (int guard = 0; !queue_.empty(); ++guard) {
             REQUIRE(guard < 10000);
@@ -122,7 +122,7 @@ public:
     std::vector<HealthStatus> rounds;
 };
 
-/// One operator's question.
+/// The result of one operator request.
 struct Asked {
     OperatorDone done() {
         return [this](std::string text) {
@@ -134,7 +134,7 @@ struct Asked {
     std::string error;
 };
 
-/// A conductor whose only check hangs unless told otherwise.
+/// A control loop with one health check, which hangs by default.
 class Bench {
 public:
     explicit Bench(PolicySettings policy = settings(), std::size_t check_count = 1) : checks(check_count) {

@@ -1,4 +1,4 @@
-// The shell around the control loop: that it performs what is decided, once, in order, and waits for nobody.
+// ControlLoop carries out each decision once and in order, and never blocks.
 #include "core/control/control_loop.hpp"
 
 #include "tests/unit/control/by_hand.hpp"
@@ -23,7 +23,7 @@ TEST_CASE("each action that is decided is performed once, with its limit", "[con
     CHECK(std::ranges::count(bench.observer.counts, Counter::starts, &Count::counter) == 1);
 }
 
-TEST_CASE("calls go to the lane of their kind", "[control][conductor]") {
+TEST_CASE("each call goes to its port", "[control][conductor]") {
     Bench bench;
     bench.sequence();
     for (const auto& made : bench.node.made) CHECK(target_of(made.action.task) == CallTarget::node);
@@ -31,8 +31,7 @@ TEST_CASE("calls go to the lane of their kind", "[control][conductor]") {
     CHECK_FALSE(bench.group.made.empty());
 }
 
-TEST_CASE("an event told from inside a call is not obeyed before that call has returned",
-          "[control][conductor]") {
+TEST_CASE("an event reported during a call is processed after that call has returned", "[control][conductor]") {
     Bench bench;
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.conductor->elected(Term{2});
@@ -41,7 +40,7 @@ TEST_CASE("an event told from inside a call is not obeyed before that call has r
     CHECK(bench.group.count("confirm") == 1);
 }
 
-TEST_CASE("an answer that comes from inside the call is taken up like any other", "[control][conductor]") {
+TEST_CASE("an immediate response is processed like a later one", "[control][conductor]") {
     Bench bench;
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.group.at_once = Confirmed{Term{2}, block(10), BlockNumber{1}};
@@ -50,7 +49,7 @@ TEST_CASE("an answer that comes from inside the call is taken up like any other"
     CHECK(bench.node.count("head") == 1);
 }
 
-TEST_CASE("what is given up is abandoned before the next call of that lane is made", "[control][conductor]") {
+TEST_CASE("a call is abandoned before the next call to the same port", "[control][conductor]") {
     Bench bench;
     bench.attempt();
     bench.conductor->stepped_down(Term{3});
@@ -58,7 +57,7 @@ TEST_CASE("what is given up is abandoned before the next call of that lane is ma
     const auto& log = bench.node.log;
     const auto given_up = std::ranges::find(log, "abandon start");
     REQUIRE(given_up != log.end());
-    CHECK(given_up + 1 != log.end());  // whether it produces must be asked, or a stop follows
+    CHECK(given_up + 1 != log.end());  // a query or a stop must follow
     CHECK(std::count(log.begin(), given_up, "make stop") == 0);
 }
 
@@ -76,7 +75,7 @@ TEST_CASE("a call that hangs is abandoned at its limit, and tried again", "[cont
     CHECK(bench.group.count("confirm") == 2);
 }
 
-TEST_CASE("what an abandoned call says later changes nothing", "[control][conductor]") {
+TEST_CASE("a late response to an abandoned call is ignored", "[control][conductor]") {
     Bench bench;
     bench.attempt();
     Asked pause;
@@ -110,24 +109,23 @@ TEST_CASE("a call that is answered and given up in the same turn is abandoned wi
 }
 
 TEST_CASE("a pause is acknowledged at once while a start hangs, and nothing is called after it",
-          "[control][conductor][S-42][I-4]") {
+          "[control][conductor][S-42]") {
     Bench bench;
     bench.attempt();
     Asked pause;
     bench.conductor->pause({}, pause.done());
-    CHECK(pause.answers == 0);  // never from inside the question
+    CHECK(pause.answers == 0);  // never before pause() has returned
     bench.core.run();           // no time has passed
     CHECK(pause.answers == 1);
     CHECK(pause.error.empty());
     CHECK(bench.conductor->paused());
-    CHECK(bench.node.log.back() == "make active");  // a question, no deed
+    CHECK(bench.node.log.back() == "make active");  // only a query
     bench.core.pass(60s);
     CHECK(bench.node.count("start") == 1);
     CHECK(bench.node.count("stop") == 0);
 }
 
-TEST_CASE("who asks whether it is paused hears the truth before the pause is acknowledged",
-          "[control][conductor]") {
+TEST_CASE("paused() is true before the pause is acknowledged", "[control][conductor]") {
     Bench bench;
     bool seen = false;
     bench.conductor->pause({}, [&](const std::string&) { seen = bench.conductor->paused(); });
@@ -155,7 +153,7 @@ TEST_CASE("pause, pause, resume, resume all succeed", "[control][conductor][S-43
     CHECK_FALSE(bench.conductor->paused());
 }
 
-TEST_CASE("a stop while a start hangs gives the start up and comes to an end", "[control][conductor][5.4.4]") {
+TEST_CASE("a shutdown abandons a hanging start and completes", "[control][conductor]") {
     Bench bench;
     bench.attempt();
     int finished = 0;
@@ -171,8 +169,8 @@ TEST_CASE("a stop while a start hangs gives the start up and comes to an end", "
     CHECK(finished == 2);
 }
 
-TEST_CASE("a leader that leaves hands over first, and is gone within the limit though nobody answers",
-          "[control][conductor][2.4.4]") {
+TEST_CASE("a leader's shutdown tries a transfer and completes in time although no call is answered",
+          "[control][conductor]") {
     Bench bench;
     bench.conductor->peers_seen({{peer(peer_b), peer(peer_c)}});
     bench.sequence();
@@ -188,7 +186,7 @@ TEST_CASE("a leader that leaves hands over first, and is gone within the limit t
     CHECK(bench.core.idle());
 }
 
-TEST_CASE("an operator who asks after the end is still answered", "[control][conductor]") {
+TEST_CASE("an operator's request after the shutdown is still answered", "[control][conductor]") {
     Bench bench;
     bench.conductor->shut_down([] {});
     bench.core.run();
@@ -201,8 +199,7 @@ TEST_CASE("an operator who asks after the end is still answered", "[control][con
     CHECK(resume.error == "cannot resume because the conductor is stopping");
 }
 
-TEST_CASE("the end of a reign is known before the answer to the transfer that ended it",
-          "[control][conductor][P-7]") {
+TEST_CASE("the loss of leadership is processed before the response to its transfer", "[control][conductor]") {
     Bench bench;
     bench.conductor->peers_seen({{peer(peer_b)}});
     bench.sequence();
@@ -212,7 +209,7 @@ TEST_CASE("the end of a reign is known before the answer to the transfer that en
     bench.answer(bench.node, "stop", Done{});
     bench.answer(bench.group, "rank", Ranked{});
     REQUIRE(bench.group.count("transfer") == 1);
-    // As the replica tells it, within one step.
+    // In the order in which Raft reports them within one step.
     bench.conductor->stepped_down(Term{2});
     bench.group.last("transfer").done(Done{});
     bench.core.run();
@@ -223,8 +220,8 @@ TEST_CASE("the end of a reign is known before the answer to the transfer that en
     CHECK(transfers == 1);
 }
 
-TEST_CASE("a verdict is taken over after each round, and the node is asked whether it produces",
-          "[control][conductor][P-4]") {
+TEST_CASE("each round updates the health status and asks the node whether it sequences",
+          "[control][conductor]") {
     Bench bench;
     bench.answer(bench.node, "active", ActiveIs{false});
     for (int round = 1; round <= 3; ++round) {
@@ -239,7 +236,7 @@ TEST_CASE("a verdict is taken over after each round, and the node is asked wheth
     CHECK(bench.conductor->sequencer_healthy());
 }
 
-TEST_CASE("checks go on while paused, and their verdict is shown", "[control][conductor][4.1.4]") {
+TEST_CASE("health checks continue and are reported while paused", "[control][conductor]") {
     auto paused = settings();
     paused.paused = true;
     Bench bench{paused};
@@ -251,11 +248,11 @@ TEST_CASE("checks go on while paused, and their verdict is shown", "[control][co
     CHECK(bench.observer.rounds.back().text == "cannot connect to sequencer rpc endpoints");
 }
 
-TEST_CASE("a check that hangs holds the last verdict, then makes it unhealthy", "[control][conductor][S-48]") {
+TEST_CASE("a hanging check keeps its last result, and then counts as unhealthy", "[control][conductor][S-48]") {
     Bench bench;
     bench.core.pass(1s);
     bench.checks[0].answer(CheckStatus::healthy);
-    bench.core.pass(1s);  // this look hangs: given up after 5 s, held for 3 s more
+    bench.core.pass(1s);  // this run hangs: timeout after 5 s, result kept for 3 s more
     bench.core.pass(7900ms);
     CHECK(bench.conductor->sequencer_healthy());
     bench.core.pass(200ms);
@@ -263,8 +260,8 @@ TEST_CASE("a check that hangs holds the last verdict, then makes it unhealthy", 
     CHECK(bench.conductor->policy().situation().verdict.only_faults);
 }
 
-TEST_CASE("a verdict that turns in the course of a round is said once in that round, and once in the next",
-          "[control][conductor][5.1.5]") {
+TEST_CASE("a status that changes during a round is logged once in that round and once in the next",
+          "[control][conductor]") {
     Bench bench{settings(), 2};
     const auto said = [&](const std::string& message) {
         return std::ranges::count_if(bench.observer.lines,
@@ -283,7 +280,7 @@ TEST_CASE("a verdict that turns in the course of a round is said once in that ro
     CHECK(bench.conductor->policy().situation().verdict.text == "sequencer is not healthy");
 }
 
-TEST_CASE("a check that hangs does not delay what another one finds", "[control][conductor][4.7.1]") {
+TEST_CASE("a hanging check does not delay the result of another", "[control][conductor]") {
     Bench bench{settings(), 2};
     bench.core.pass(1s);
     bench.checks[1].answer(CheckStatus::unhealthy, FaultClass::stale);
@@ -292,7 +289,7 @@ TEST_CASE("a check that hangs does not delay what another one finds", "[control]
 }
 
 TEST_CASE("a payload refused beside the head makes the leader stop and start again on the head",
-          "[control][conductor][P-51]") {
+          "[control][conductor]") {
     Bench bench;
     bench.sequence();
     bench.conductor->sibling_refused();
@@ -302,7 +299,7 @@ TEST_CASE("a payload refused beside the head makes the leader stop and start aga
     CHECK(bench.group.count("confirm") == 2);
 }
 
-TEST_CASE("an override changes answers and starts nothing", "[control][conductor][I-6]") {
+TEST_CASE("an override changes answers and starts nothing", "[control][conductor]") {
     Bench bench;
     Asked asked;
     bench.conductor->override_leader({true, 90s, "10.0.0.9:4711"}, asked.done());
@@ -321,7 +318,7 @@ TEST_CASE("an override changes answers and starts nothing", "[control][conductor
     CHECK_FALSE(bench.conductor->leader_overridden());
 }
 
-TEST_CASE("only a leader may waive the word of its peers", "[control][conductor][5.5.7]") {
+TEST_CASE("only a leader accepts conductor_waivePeerCheck", "[control][conductor]") {
     Bench bench;
     Asked follower;
     bench.conductor->waive_peer_check(follower.done());
@@ -335,8 +332,7 @@ TEST_CASE("only a leader may waive the word of its peers", "[control][conductor]
     CHECK(leader.error.empty());
 }
 
-TEST_CASE("an operator's stop is answered before the process is asked to leave",
-          "[control][conductor][2.4.5]") {
+TEST_CASE("an operator's stop is answered before the process is asked to leave", "[control][conductor]") {
     Bench bench;
     int left_when_answered = -1;
     bench.conductor->stop([&](const std::string&) { left_when_answered = bench.asked_to_leave; });
@@ -345,20 +341,20 @@ TEST_CASE("an operator's stop is answered before the process is asked to leave",
     CHECK(bench.asked_to_leave == 1);
 }
 
-TEST_CASE("of many heads told at once only the newest is taken up", "[control][conductor]") {
+TEST_CASE("of several queued heads only the newest is processed", "[control][conductor]") {
     Bench bench;
     for (std::uint64_t number = 1; number <= 5; ++number) bench.conductor->head_moved(block(number));
     bench.core.run();
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.lead();
-    // The confirmed head is older than what was applied here: it is confirmed again before any start.
+    // The confirmed head is older than the applied one, so it is confirmed again before the start.
     bench.answer(bench.group, "confirm", Confirmed{Term{2}, block(4), BlockNumber{1}});
     bench.answer(bench.node, "head", HeadIs{block(4)});
     CHECK(bench.node.count("start") == 0);
     CHECK(bench.group.count("confirm") == 2);
 }
 
-TEST_CASE("before the node is ready no deed is done, whoever leads", "[control][conductor][P-32]") {
+TEST_CASE("nothing is started or stopped before the node is ready", "[control][conductor]") {
     auto starting = settings();
     starting.ready = false;
     Bench bench{starting};
@@ -372,9 +368,9 @@ TEST_CASE("before the node is ready no deed is done, whoever leads", "[control][
     CHECK(bench.group.count("confirm") == 1);
 }
 
-TEST_CASE("whether this node should lead is told when it changes, with a reason", "[control][conductor][P-2]") {
+TEST_CASE("a change of eligibility is reported with its reason", "[control][conductor]") {
     Bench bench;
-    CHECK(bench.eligible.empty());  // as consensus takes it from the start
+    CHECK(bench.eligible.empty());  // Raft assumes eligibility at first
     Asked pause;
     bench.conductor->pause({}, pause.done());
     bench.core.run();
@@ -389,7 +385,7 @@ TEST_CASE("whether this node should lead is told when it changes, with a reason"
     CHECK(bench.eligible.size() == 2);
 }
 
-TEST_CASE("a node that is not ready should not lead, but for Go it may", "[control][conductor][P-2]") {
+TEST_CASE("a member that is not ready is ineligible, except with compat=go", "[control][conductor]") {
     auto starting = settings();
     starting.ready = false;
     starting.yield_when_idle = GENERATE(true, false);
@@ -400,7 +396,7 @@ TEST_CASE("a node that is not ready should not lead, but for Go it may", "[contr
     if (starting.yield_when_idle) CHECK(bench.eligible.back().eligible);
 }
 
-TEST_CASE("nothing that comes after its end reaches a conductor that is gone", "[control][conductor]") {
+TEST_CASE("callbacks do not reach a destroyed control loop", "[control][conductor]") {
     Bench bench;
     bench.attempt();
     const auto late = bench.node.last("start").done;

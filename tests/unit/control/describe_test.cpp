@@ -1,15 +1,15 @@
-// Texts, repeat counters, back-off, invitations: the small parts.
+// Small parts of the control loop: texts, the filter for repeated errors, backoff.
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;
 using namespace conductor::control;
 using namespace conductor::control::test;
 
-TEST_CASE("the triple reads as in op-conductor", "[control][describe][s7.5]") {
+TEST_CASE("the state is formatted as in op-conductor", "[control][describe]") {
     CHECK(to_text(LoopState{true, false, true}) == "leader: true, healthy: false, active: true");
 }
 
-TEST_CASE("the same error is logged once, then every 30 s with how often it came", "[control][s5.11.4]") {
+TEST_CASE("a repeated error is logged once, then every 30 s with its count", "[control]") {
     RepeatFilter filter;
     CHECK(filter.pass(start_of_time, "a") == 0);
     for (int i = 1; i <= 5; ++i) CHECK(filter.pass(start_of_time + i * 1s, "a") == std::nullopt);
@@ -19,7 +19,7 @@ TEST_CASE("the same error is logged once, then every 30 s with how often it came
     CHECK(filter.pass(start_of_time + 32s, "b") == 0);
 }
 
-TEST_CASE("back-off doubles from 50 ms to 2 s while the chain is halted", "[control][s5.11.2]") {
+TEST_CASE("back-off doubles from 50 ms to 2 s while the chain is halted", "[control]") {
     Backoff backoff{{.jitter = false}};
     std::vector<Duration> waits;
     for (int i = 0; i < 8; ++i) waits.push_back(backoff.next(Urgency::halted));
@@ -28,7 +28,7 @@ TEST_CASE("back-off doubles from 50 ms to 2 s while the chain is halted", "[cont
     CHECK(backoff.next(Urgency::halted) == 50ms);
 }
 
-TEST_CASE("back-off runs from 2 s to 10 s while somebody else sequences", "[control][s5.11.2]") {
+TEST_CASE("back-off runs from 2 s to 10 s while another member sequences", "[control]") {
     Backoff backoff{{.jitter = false}};
     std::vector<Duration> waits;
     for (int i = 0; i < 5; ++i) waits.push_back(backoff.next(Urgency::tolerable));
@@ -36,7 +36,7 @@ TEST_CASE("back-off runs from 2 s to 10 s while somebody else sequences", "[cont
 }
 
 TEST_CASE("jitter only ever adds, by less than a quarter, and the same seed gives the same waits",
-          "[control][s5.11.2]") {
+          "[control]") {
     Backoff one{{.seed = 7}};
     Backoff same{{.seed = 7}};
     Backoff other{{.seed = 8}};
@@ -51,7 +51,7 @@ TEST_CASE("jitter only ever adds, by less than a quarter, and the same seed give
     CHECK(differs);
 }
 
-TEST_CASE("every task has its lane and a name", "[control][action]") {
+TEST_CASE("every task has a target and a name", "[control][action]") {
     CHECK(target_of(Task{AskActive{}}) == CallTarget::node);
     CHECK(target_of(Task{StopSequencer{}}) == CallTarget::node);
     CHECK(target_of(Task{ConfirmLead{}}) == CallTarget::group);

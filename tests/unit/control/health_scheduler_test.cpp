@@ -1,4 +1,4 @@
-// When checks look, when a round ends, and what becomes of those that hang.
+// The schedule of health checks: intervals, rounds and timeouts.
 #include "core/control/health_scheduler.hpp"
 
 #include <catch2/catch.hpp>
@@ -23,7 +23,8 @@ class Clockwork {
 public:
     explicit Clockwork(std::vector<CheckPlan> checks) : scheduler{made(std::move(checks)), start_of_time} {}
 
-    /// Wakes it whenever it asks for it, up to `until` after the start; the steps that said something.
+    /// Wakes the scheduler at each deadline up to `until` after the start. Returns the outputs that are not
+    /// empty.
     std::vector<SchedulerOutput> run_to(Duration until) {
         std::vector<SchedulerOutput> steps;
         const auto end = start_of_time + until;
@@ -57,7 +58,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("the first look comes after one whole interval", "[control][rounds][4.1.1]") {
+TEST_CASE("the first run begins after one interval", "[control][rounds]") {
     Clockwork clockwork{{plan("a")}};
     CHECK(clockwork.run_to(999ms).empty());
     const auto steps = clockwork.run_to(1s);
@@ -77,7 +78,7 @@ TEST_CASE("a round ends with the last of its checks, changed or not", "[control]
     CHECK(last.verdict->healthy);
 }
 
-TEST_CASE("a verdict that changes is given before its round ends", "[control][rounds]") {
+TEST_CASE("a changed status is reported before its round ends", "[control][rounds]") {
     Clockwork clockwork{{plan("a"), plan("b")}};
     const auto begun = clockwork.run_to(1s)[0].begin;
     const auto first = clockwork.find(begun[1].run_id, CheckStatus::unhealthy);
@@ -86,7 +87,7 @@ TEST_CASE("a verdict that changes is given before its round ends", "[control][ro
     CHECK_FALSE(first.verdict->healthy);
 }
 
-TEST_CASE("a round that ends as it has turned in its course says so", "[control][rounds][5.1.5]") {
+TEST_CASE("the end of a round marks a status that it has already reported", "[control][rounds]") {
     Clockwork clockwork{{plan("a"), plan("b")}};
     auto begun = clockwork.run_to(1s).front().begin;
     CHECK_FALSE(clockwork.find(begun[0].run_id, CheckStatus::unhealthy).again);
@@ -94,7 +95,7 @@ TEST_CASE("a round that ends as it has turned in its course says so", "[control]
     CHECK(end.ended);
     CHECK(end.again);
 
-    // The next round gives it once, when it ends; and one that turns twice gives both.
+    // The next round reports it once, at its end. A round with two changes reports both.
     begun = clockwork.run_to(2s).front().begin;
     CHECK_FALSE(clockwork.find(begun[0].run_id, CheckStatus::unhealthy).verdict.has_value());
     CHECK_FALSE(clockwork.find(begun[1].run_id, CheckStatus::healthy).again);
@@ -106,8 +107,8 @@ TEST_CASE("a round that ends as it has turned in its course says so", "[control]
     CHECK_FALSE(turned.again);
 }
 
-TEST_CASE("a round with a check that hangs ends at the next beat, which that check misses",
-          "[control][rounds][4.1.1]") {
+TEST_CASE("a round with a hanging check ends when the next begins, which skips that check",
+          "[control][rounds]") {
     Clockwork clockwork{{plan("a"), plan("hangs")}};
     const auto begun = clockwork.run_to(1s)[0].begin;
     CHECK_FALSE(clockwork.find(begun[0].run_id, CheckStatus::healthy).ended);
@@ -118,7 +119,7 @@ TEST_CASE("a round with a check that hangs ends at the next beat, which that che
     CHECK(next[0].begin[0].check == 0);
 }
 
-TEST_CASE("a look that was given up is not heard any more", "[control][rounds]") {
+TEST_CASE("the result of a run that has timed out is ignored", "[control][rounds]") {
     Clockwork clockwork{{plan("a", 1s, 500ms)}};
     const auto run_id = clockwork.run_to(1s)[0].begin[0].run_id;
     (void)clockwork.run_to(1600ms);
@@ -127,7 +128,7 @@ TEST_CASE("a look that was given up is not heard any more", "[control][rounds]")
     CHECK(clockwork.scheduler.report(clockwork.now)[0].status == CheckStatus::unknown);
 }
 
-TEST_CASE("a check that was busy has found nothing", "[control][rounds]") {
+TEST_CASE("a busy check gives no result", "[control][rounds]") {
     Clockwork clockwork{{plan("a")}};
     const auto run_id = clockwork.run_to(1s)[0].begin[0].run_id;
     const auto step = clockwork.scheduler.found(clockwork.now, run_id, std::nullopt);
@@ -135,7 +136,7 @@ TEST_CASE("a check that was busy has found nothing", "[control][rounds]") {
     CHECK(clockwork.scheduler.report(clockwork.now)[0].status == CheckStatus::unknown);
 }
 
-TEST_CASE("a check with a longer interval looks less often and changes no round", "[control][rounds]") {
+TEST_CASE("a check with a longer interval runs less often and does not affect rounds", "[control][rounds]") {
     Clockwork clockwork{{plan("a"), plan("slow", 3s)}};
     int looks[2] = {0, 0};
     int ended = 0;
@@ -150,14 +151,14 @@ TEST_CASE("a check with a longer interval looks less often and changes no round"
     CHECK(ended == 6);
 }
 
-TEST_CASE("without a check each beat is a round", "[control][rounds]") {
+TEST_CASE("without checks a round ends at every interval", "[control][rounds]") {
     Clockwork clockwork{{}};
     const auto steps = clockwork.run_to(3s);
     REQUIRE(steps.size() == 3);
     for (const auto& step : steps) CHECK(step.ended);
 }
 
-TEST_CASE("turns that were missed are dropped, not made up for", "[control][rounds][4.1.1]") {
+TEST_CASE("missed runs are skipped", "[control][rounds]") {
     Clockwork clockwork{{plan("a")}};
     clockwork.now += 10500ms;
     const auto step = clockwork.scheduler.wake(clockwork.now, clockwork.wall());
@@ -165,7 +166,7 @@ TEST_CASE("turns that were missed are dropped, not made up for", "[control][roun
     CHECK(clockwork.scheduler.next_deadline(clockwork.now) == start_of_time + 11s);
 }
 
-TEST_CASE("after a jump of the wall clock one finding of each check is dropped", "[control][rounds][4.7.4]") {
+TEST_CASE("after a jump of the wall clock one finding of each check is dropped", "[control][rounds]") {
     Clockwork clockwork{{plan("a")}};
     (void)clockwork.find(clockwork.run_to(1s)[0].begin[0].run_id, CheckStatus::healthy);
     clockwork.wall_offset += 1h;
@@ -179,7 +180,7 @@ TEST_CASE("after a jump of the wall clock one finding of each check is dropped",
     CHECK_FALSE(counted.verdict->healthy);
 }
 
-TEST_CASE("a verdict that was only held changes by time alone", "[control][rounds]") {
+TEST_CASE("a held status expires without a new result", "[control][rounds]") {
     Clockwork clockwork{{plan("a", 10s, 1s)}};
     const auto run_id = clockwork.run_to(10s).back().begin[0].run_id;
     (void)clockwork.find(run_id, CheckStatus::unknown);
@@ -190,7 +191,7 @@ TEST_CASE("a verdict that was only held changes by time alone", "[control][round
     CHECK(unhealthy);
 }
 
-TEST_CASE("a report says how long each check's last look took", "[control][rounds][3.4.9]") {
+TEST_CASE("the report has the duration of each check's last run", "[control][rounds]") {
     Clockwork clockwork{{plan("quick"), plan("hangs", 1s, 2s), plan("late", 10s)}};
     const auto steps = clockwork.run_to(1s);
     REQUIRE(steps.size() == 1);

@@ -22,12 +22,12 @@ const Instant t0 = start_of_time;
 
 }  // namespace
 
-TEST_CASE("before any check has answered the sequencer counts as healthy", "[control][verdict][s2.1]") {
+TEST_CASE("before any check has answered the sequencer counts as healthy", "[control][verdict]") {
     CHECK(HealthAggregator{{gate("a"), gate("b")}}.verdict(t0).healthy);
     CHECK(HealthAggregator{{}}.verdict(t0).healthy);
 }
 
-TEST_CASE("each fault class has the identity of op-conductor", "[control][verdict][s4.3]") {
+TEST_CASE("each fault class has op-conductor's error text", "[control][verdict]") {
     CHECK(identity(FaultClass::stale, "x") == "sequencer is not healthy");
     CHECK(identity(FaultClass::hard, "") == "sequencer is not healthy");
     CHECK(identity(FaultClass::hard, "disk") == "sequencer is not healthy: disk");
@@ -41,7 +41,7 @@ TEST_CASE("each fault class has the identity of op-conductor", "[control][verdic
 }
 
 TEST_CASE("the first failing gate in configured order gives the text, whichever answered first",
-          "[control][verdict][s4.2]") {
+          "[control][verdict]") {
     HealthAggregator fold{{gate("node"), gate("builder")}};
     CHECK(fold.record(t0, 1, bad(FaultClass::builder_down)).text == "rollup boost is not healthy");
     const auto both = fold.record(t0, 0, bad(FaultClass::node_down));
@@ -51,7 +51,7 @@ TEST_CASE("the first failing gate in configured order gives the text, whichever 
     CHECK(fold.record(t0, 1, good).healthy);
 }
 
-TEST_CASE("advice only shows", "[control][verdict]") {
+TEST_CASE("an advice check does not affect the status", "[control][verdict]") {
     auto advice = gate("hint");
     advice.role = CheckRole::advice;
     HealthAggregator fold{{advice}};
@@ -60,22 +60,21 @@ TEST_CASE("advice only shows", "[control][verdict]") {
     CHECK(fold.report(t0)[0].reason == "x");
 }
 
-TEST_CASE("a gate at less than its best is healthy and degraded", "[control][verdict]") {
+TEST_CASE("a degraded gate makes the status healthy and degraded", "[control][verdict]") {
     HealthAggregator fold{{gate("a")}};
     const auto verdict = fold.record(t0, 0, {.status = CheckStatus::degraded, .reason = {}, .detail = {}});
     CHECK(verdict.healthy);
     CHECK(verdict.degraded);
 }
 
-TEST_CASE("it takes as many failures, and as many successes, in a row as configured",
-          "[control][verdict][s4.7.2][P-12]") {
+TEST_CASE("the status changes only after the configured number of equal results", "[control][verdict]") {
     auto check = gate("a");
     check.failures_to_unhealthy = 3;
     check.successes_to_healthy = 2;
     HealthAggregator fold{{check}};
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
-    CHECK(fold.record(t0, 0, good).healthy);  // the row is broken
+    CHECK(fold.record(t0, 0, good).healthy);  // ends the streak
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK_FALSE(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
@@ -85,7 +84,7 @@ TEST_CASE("it takes as many failures, and as many successes, in a row as configu
     CHECK(fold.record(t0, 0, good).healthy);
 }
 
-TEST_CASE("by default one sample decides, as in Go", "[control][verdict][s4.7.2]") {
+TEST_CASE("by default one sample decides, as in Go", "[control][verdict]") {
     HealthAggregator fold{{gate("a")}};
     CHECK_FALSE(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, good).healthy);
@@ -99,8 +98,7 @@ TEST_CASE("a failing gate that changes its reason changes the text at once", "[c
     CHECK(fold.record(t0, 0, bad(FaultClass::node_down)).fault == FaultClass::node_down);
 }
 
-TEST_CASE("the longest cool-down of the gates that fail is the verdict's",
-          "[control][verdict][plugin-abi-7.4]") {
+TEST_CASE("the status has the longest cooldown of the failing gates", "[control][verdict][plugin-abi-7.4]") {
     auto quick = gate("quick");
     quick.fault_cooldown = 10s;
     auto slow = gate("slow");
@@ -112,7 +110,7 @@ TEST_CASE("the longest cool-down of the gates that fail is the verdict's",
     CHECK(fold.record(t0, 1, bad(FaultClass::hard)).fault_cooldown == 90s);
 }
 
-TEST_CASE("a check that cannot look holds its last verdict for a while, then fails",
+TEST_CASE("a check without a result keeps its last one for hold_for, then fails",
           "[control][verdict][plugin-abi-7.4]") {
     const bool was_good = GENERATE(true, false);
     HealthAggregator fold{{gate("disk")}};
@@ -130,7 +128,7 @@ TEST_CASE("a check that cannot look holds its last verdict for a while, then fai
     CHECK_FALSE(fold.next_deadline(t0 + 5s).has_value());
 }
 
-TEST_CASE("not looking may be configured to count at once, or never", "[control][verdict][plugin-abi-7.4]") {
+TEST_CASE("a missing result can be configured to fail at once or never", "[control][verdict][plugin-abi-7.4]") {
     auto check = gate("a");
     check.on_unknown = OnUnknown::unhealthy;
     CHECK_FALSE(HealthAggregator{{check}}.record(t0, 0, cannot_look).healthy);
@@ -140,15 +138,15 @@ TEST_CASE("not looking may be configured to count at once, or never", "[control]
     CHECK(fold.verdict(t0 + 1h).healthy);
 }
 
-TEST_CASE("a check of Go's own set names no reason", "[control][verdict][S-47]") {
+TEST_CASE("op-conductor's checks add no reason to the error text", "[control][verdict][S-47]") {
     auto check = gate("op-node");
     check.names_reason = false;
     HealthAggregator fold{{check}};
     CHECK(fold.record(t0, 0, bad(FaultClass::hard, "peers")).text == "sequencer is not healthy");
 }
 
-TEST_CASE("a verdict tells staleness, builder and faults alone from anything worse",
-          "[control][verdict][P-47]") {
+TEST_CASE("the status tells whether staleness, the builder or missing results are the only cause",
+          "[control][verdict]") {
     HealthAggregator fold{{gate("a"), gate("b")}};
     auto verdict = fold.record(t0, 0, bad(FaultClass::stale));
     CHECK(verdict.only_stale);
@@ -160,7 +158,7 @@ TEST_CASE("a verdict tells staleness, builder and faults alone from anything wor
     CHECK(fold.record(t0, 0, good).only_partial);
 }
 
-TEST_CASE("a node describes itself to its peers", "[control][verdict][s1.7.3][P-47]") {
+TEST_CASE("the health reported to other members follows from status and heads", "[control][verdict]") {
     HealthStatus verdict;
     CHECK(own_health(verdict, block(7), block(7)) == peer_status::Health::healthy);
     verdict.degraded = true;
@@ -172,7 +170,7 @@ TEST_CASE("a node describes itself to its peers", "[control][verdict][s1.7.3][P-
     CHECK(own_health(sick(FaultClass::hard), block(7), block(7)) == peer_status::Health::unhealthy);
 }
 
-TEST_CASE("a jump of the wall clock costs one verdict per check", "[control][verdict][s4.7.4][P-46]") {
+TEST_CASE("a jump of the wall clock drops one result per check", "[control][verdict]") {
     WallWatch watch{3s};
     CHECK_FALSE(watch.jumped(t0, 1000s));
     CHECK_FALSE(watch.jumped(t0 + 10s, 1010s));
@@ -188,8 +186,8 @@ TEST_CASE("a jump of the wall clock costs one verdict per check", "[control][ver
     CHECK_FALSE(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
 }
 
-TEST_CASE("the report shows every check in configured order with when it last turned",
-          "[control][verdict][s4.7.5]") {
+TEST_CASE("the report lists every check in configured order with the time of its last change",
+          "[control][verdict]") {
     HealthAggregator fold{{gate("a"), gate("b")}};
     (void)fold.record(t0, 0, good);
     (void)fold.record(t0 + 1s, 0, bad(FaultClass::stale, "age"));

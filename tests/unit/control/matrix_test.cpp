@@ -1,5 +1,4 @@
-// The control loop unit matrix of conductor.md 12.4, scenario by scenario, and S-24, S-27, S-32 as far as one
-// node shows them.
+// The scenarios of tests/architecture/scenarios.txt, as far as they concern the control loop of one member.
 #include "tests/unit/control/support.hpp"
 
 using namespace conductor;
@@ -35,7 +34,8 @@ void transfer_works(Loop& loop) {
 
 }  // namespace
 
-TEST_CASE("a sick follower that is elected and cannot start tries once, then transfers", "[control][S-35]") {
+TEST_CASE("an unhealthy follower that is elected and cannot start tries once, then transfers",
+          "[control][S-35]") {
     Loop loop{ladder_off()};
     promote_sick(loop);
     const bool fsm_readable = GENERATE(true, false);
@@ -56,7 +56,7 @@ TEST_CASE("a sick follower that is elected and cannot start tries once, then tra
     CHECK(loop.count_of("confirm") == 1);
 }
 
-TEST_CASE("a follower stays a follower whatever its health does", "[control][S-36]") {
+TEST_CASE("a follower makes no call when its health changes", "[control][S-36]") {
     Loop loop;
     loop.follow();
     loop.judge(sick());
@@ -74,7 +74,7 @@ TEST_CASE("an elected follower with equal heads starts exactly once, on that hea
     Loop loop;
     loop.follow();
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     CHECK(std::get<StartSequencer>(loop.flying("start").task).head == block(10).hash);
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
@@ -88,7 +88,7 @@ TEST_CASE("an elected follower with equal heads starts exactly once, on that hea
 
 TEST_CASE(
     "an elected follower one block behind posts, retries a failed post, and starts on the replicated head",
-    "[control][S-37][P-1]") {
+    "[control][S-37]") {
     const bool go = GENERATE(false, true);
     Loop loop{go ? go_settings() : settings()};
     loop.follow();
@@ -105,7 +105,7 @@ TEST_CASE(
     loop.answer("post", Done{});
     if (!go) {
         loop.answer("head", HeadIs{block(10)});
-        loop.climb_to_start();
+        loop.answer_until_start();
     }
     CHECK(std::get<StartSequencer>(loop.flying("start").task).head == block(10).hash);
     loop.answer("start", Done{});
@@ -128,7 +128,7 @@ TEST_CASE("a leader that loses leadership stops exactly once", "[control][S-38]"
 }
 
 TEST_CASE("a conductor restarted beside an active sequencer stops it once, after the grace",
-          "[control][S-38][s2.5.2]") {
+          "[control][S-38]") {
     auto with = settings();
     with.active = Active::yes;
     Loop loop{with};
@@ -158,9 +158,9 @@ TEST_CASE("a conductor that regains leadership after its restart never stops its
 }
 
 TEST_CASE(
-    "a conductor restarted beside an active sequencer that leads in bad health stops and transfers, and "
-    "starts nothing when nobody takes over",
-    "[control][S-39][s2.1]") {
+    "a conductor that restarts beside an active sequencer and is elected unhealthy stops it, transfers, and "
+    "does not start it if the transfer fails",
+    "[control][S-39]") {
     const bool known = GENERATE(false, true);
     auto with = settings();
     with.active = known ? Active::yes : Active::unknown;
@@ -181,7 +181,7 @@ TEST_CASE(
     CHECK(loop.count_of("rank") + loop.count_of("transfer") >= 2);
 }
 
-TEST_CASE("with compat=go a restarted conductor stops its sequencer at once", "[control][s2.5.1][S-74]") {
+TEST_CASE("with compat=go a restarted conductor stops its sequencer at once", "[control][S-74]") {
     auto with = go_settings();
     with.active = Active::yes;
     Loop loop{with};
@@ -201,8 +201,8 @@ TEST_CASE("a sequencing leader that turns unhealthy stops, then transfers", "[co
     CHECK(loop.counted(Counter::transfers, true) == 1);
 }
 
-TEST_CASE("stop and transfer both fail: the state stays, both errors are told, both are tried again",
-          "[control][S-39][s5.3.2]") {
+TEST_CASE("if stop and transfer both fail, the state stays, both errors are logged and both calls are retried",
+          "[control][S-39]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -234,7 +234,7 @@ TEST_CASE("the stop works and the transfer fails: only the transfer is tried aga
     CHECK(loop.loop_state() == sick_follower);
 }
 
-TEST_CASE("the stop fails and the transfer works: the stop is tried until it works", "[control][S-39][P-8]") {
+TEST_CASE("the stop fails and the transfer works: the stop is tried until it works", "[control][S-39]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -255,12 +255,12 @@ TEST_CASE("the stop fails and the transfer works: the stop is tried until it wor
     CHECK(loop.count_of("stop") == 5);
 }
 
-TEST_CASE("a follower elected into a stalled chain starts, waits without a transfer, and is well again",
+TEST_CASE("a follower elected on a stalled chain starts, and waits without a transfer until it is healthy",
           "[control][S-40]") {
     const bool go = GENERATE(false, true);
     Loop loop{go ? go_settings() : settings()};
     promote_sick(loop);
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, false, true});
     CHECK(loop.prev() == sick_leader);
@@ -274,7 +274,7 @@ TEST_CASE("a follower elected into a stalled chain starts, waits without a trans
     CHECK(loop.prev() == LoopState{true, true, true});
 }
 
-TEST_CASE("a follower elected without reach of its node does not start but transfers", "[control][S-40]") {
+TEST_CASE("a new leader that cannot reach its node transfers leadership without a start", "[control][S-40]") {
     Loop loop;
     promote_sick(loop, FaultClass::node_down);
     CHECK_FALSE(loop.is_flying("confirm"));
@@ -285,7 +285,7 @@ TEST_CASE("a follower elected without reach of its node does not start but trans
 TEST_CASE("a builder that fails while the leader waits ends the wait", "[control][S-40]") {
     Loop loop;
     promote_sick(loop);
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     loop.judge(sick(FaultClass::builder_partial));
     loop.answer("stop", Done{});
@@ -306,10 +306,10 @@ TEST_CASE("a leader whose builder is down or unreachable stops and transfers onc
 }
 
 TEST_CASE("a pause during a hanging start is acknowledged in the same step, and no call follows",
-          "[control][S-42][P-30]") {
+          "[control][S-42]") {
     Loop loop;
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     const auto hanging = loop.flying("start").call;
     loop.pass(3s);
     const auto decision = loop.give(PauseRequest{OperatorRequestId{7}});
@@ -317,7 +317,7 @@ TEST_CASE("a pause during a hanging start is acknowledged in the same step, and 
     CHECK(decision.replies[0].request_id == OperatorRequestId{7});
     CHECK(decision.replies[0].error.empty());
     CHECK(decision.abandon == std::vector<Call>{hanging});
-    loop.give(Answered{hanging, Done{}});  // too late to be believed
+    loop.give(Answered{hanging, Done{}});  // too late, so it is ignored
     CHECK(loop.policy.situation().active == Active::unknown);
     loop.refreshed(true);
     loop.called.clear();
@@ -358,24 +358,24 @@ TEST_CASE("pause and resume are idempotent, and a paused conductor can be stoppe
 }
 
 TEST_CASE("a node that was restarted under a leader sequences again without a change of leadership",
-          "[control][S-44][P-4]") {
+          "[control][S-44]") {
     Loop loop;
     loop.sequence();
     const auto verdict = GENERATE(well(), sick(FaultClass::stale));
     loop.judge(well());
     loop.answer("active", ActiveIs{false});
     loop.judge(verdict);  // whether or not the head has aged meanwhile
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state().active);
     CHECK(loop.count_of("transfer") + loop.count_of("rank") == 0);
 }
 
-TEST_CASE("a wait beyond the recovery grace hands over to a healthy voter", "[control][S-45][P-3]") {
+TEST_CASE("a wait beyond the recovery grace transfers leadership to a healthy voter", "[control][S-45]") {
     Loop loop{settings(),
               {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
     promote_sick(loop, FaultClass::hard);
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     for (int i = 0; i < 29; ++i) {
         loop.give(HeadMoved{block(static_cast<std::uint64_t>(11 + i))});
@@ -390,11 +390,11 @@ TEST_CASE("a wait beyond the recovery grace hands over to a healthy voter", "[co
 }
 
 // Seed 6014275 of tests/sim: it was stopped again before it could make a block, some twenty times a second.
-TEST_CASE("a sole voter whose wait was in vain gives the next start as much time", "[control][P-3]") {
+TEST_CASE("a sole voter whose wait for health ran out waits equally long after the next start", "[control]") {
     Loop loop{settings(), {}};
     promote_sick(loop);
     for (long start = 1; start <= 3; ++start) {
-        loop.climb_to_start();
+        loop.answer_until_start();
         loop.answer("start", Done{});
         REQUIRE(loop.count_of("start") == start);
         loop.pass(5s);
@@ -407,7 +407,7 @@ TEST_CASE("a sole voter whose wait was in vain gives the next start as much time
     }
 }
 
-TEST_CASE("a leader five blocks behind posts them in order and starts", "[control][S-46][P-1]") {
+TEST_CASE("a leader five blocks behind posts them in order and starts", "[control][S-46]") {
     Loop loop;
     loop.lead();
     loop.confirm(block(10), BlockNumber{3});
@@ -419,13 +419,14 @@ TEST_CASE("a leader five blocks behind posts them in order and starts", "[contro
         loop.pass(50ms);
         loop.answer("head", HeadIs{block(number)});
     }
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
-    CHECK(loop.count_of("confirm") == 2);  // the start stands on a head confirmed after the repair
+    CHECK(loop.count_of("confirm") == 2);  // the head is confirmed again after the repair
 }
 
-TEST_CASE("a leader behind without a ring hands over to a voter that has the head", "[control][S-46][P-1]") {
+TEST_CASE("a leader that is behind and lacks the payloads transfers to a voter that has the head",
+          "[control][S-46]") {
     Loop loop{settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.lead();
     const auto began = loop.now;
@@ -440,8 +441,8 @@ TEST_CASE("a leader behind without a ring hands over to a voter that has the hea
     CHECK(loop.fact(step_failed, "err") == "unsafe head mismatch");
 }
 
-TEST_CASE("a sole voter that is sick finds no peer, and sequences again when its health returns",
-          "[control][S-24][P-7]") {
+TEST_CASE("a sole voter that is unhealthy finds no peer, and sequences again when its health returns",
+          "[control][S-24]") {
     Loop loop{settings(), {}};
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -457,12 +458,12 @@ TEST_CASE("a sole voter that is sick finds no peer, and sequences again when its
     loop.fail("transfer", FailureKind::other, "cannot find peer");
     CHECK(loop.fact("failed to transfer leadership", "err") == "cannot find peer");
     loop.judge(well());
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
 }
 
-TEST_CASE("a sole voter that is sick only because it does not sequence starts again by itself",
+TEST_CASE("a sole voter that is unhealthy only because it does not sequence starts again by itself",
           "[control][S-24]") {
     Loop loop{settings(), {}};
     loop.sequence();
@@ -472,7 +473,7 @@ TEST_CASE("a sole voter that is sick only because it does not sequence starts ag
     loop.fail("transfer", FailureKind::other, "cannot find peer");
     loop.refreshed(false);
     loop.pass(50ms);
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, false, true});
 }

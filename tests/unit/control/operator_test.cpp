@@ -1,4 +1,4 @@
-// What operators ask for: pause, resume, waiver, override, shutdown; and what a paused leader may do.
+// Operators' requests (pause, resume, waiver, override, shutdown), and the behaviour of a paused leader.
 #include "core/control/policy.hpp"
 
 #include "tests/unit/control/support.hpp"
@@ -18,7 +18,7 @@ PolicySettings paused_settings() {
 }  // namespace
 
 TEST_CASE("a resume is refused where the node does not answer, and the conductor stays paused",
-          "[control][policy][s3.4]") {
+          "[control][policy]") {
     Loop loop{paused_settings()};
     loop.refreshed(false);
     loop.give(ResumeRequest{OperatorRequestId{1}});
@@ -48,7 +48,7 @@ TEST_CASE("a pause that overtakes a resume wins", "[control][policy]") {
     CHECK(loop.policy.situation().paused);
 }
 
-TEST_CASE("a pause ends what is in flight, whatever it is", "[control][policy][I-4]") {
+TEST_CASE("a pause abandons any call in flight", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -68,7 +68,7 @@ TEST_CASE("a pause ends what is in flight, whatever it is", "[control][policy][I
 }
 
 TEST_CASE("a leader elected while paused yields once, to a member known healthy and unpaused",
-          "[control][policy][P-2][S-64]") {
+          "[control][policy][S-64]") {
     Loop loop{paused_settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.refreshed(false);
     loop.lead();
@@ -78,15 +78,15 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
     loop.see({peer(peer_b), peer(peer_c)});
     CHECK(loop.count_of("transfer") == 1);
     loop.follow();
-    loop.lead();  // another reign
+    loop.lead();  // a new term
     CHECK(loop.count_of("transfer") == 2);
     loop.follow();
     CHECK(loop.in_flight.empty());
     CHECK(loop.counted(Counter::transfers, true) == 1);
 }
 
-TEST_CASE("a leader elected while paused stays where nobody is known to be able to act, and says so",
-          "[control][policy][P-2][S-25]") {
+TEST_CASE("a leader elected while paused stays leader with a warning if no successor is known",
+          "[control][policy][S-25]") {
     auto paused_b = peer(peer_b);
     paused_b.status.paused = peer_status::Tristate::yes;
     Loop loop{paused_settings(), {paused_b, silent_peer(peer_c)}};
@@ -100,7 +100,7 @@ TEST_CASE("a leader elected while paused stays where nobody is known to be able 
     CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_b);
 }
 
-TEST_CASE("a successor is chosen by health, then by head", "[control][policy][P-2]") {
+TEST_CASE("a successor is chosen by health, then by head", "[control][policy]") {
     auto high = peer(peer_c);
     high.status.head = block(11);
     Loop loop{paused_settings(), {peer(peer_b), high}};
@@ -116,7 +116,7 @@ TEST_CASE("a successor is chosen by health, then by head", "[control][policy][P-
 }
 
 TEST_CASE("a leader does not yield for a pause that came later, for a sequencer run by hand, or in compat=go",
-          "[control][policy][P-2][S-4]") {
+          "[control][policy][S-4]") {
     SECTION("paused while leading") {
         Loop loop;
         loop.sequence();
@@ -143,7 +143,7 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
     }
 }
 
-TEST_CASE("before the node has answered its probe there is no start and no stop", "[control][policy][s2.2.6]") {
+TEST_CASE("before the node has answered its probe there is no start and no stop", "[control][policy]") {
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
@@ -156,8 +156,7 @@ TEST_CASE("before the node has answered its probe there is no start and no stop"
     CHECK(loop.is_flying("confirm"));
 }
 
-TEST_CASE("the grace after a start begins when the node is ruled, however long that took",
-          "[control][policy][s2.5.2]") {
+TEST_CASE("the startup grace period begins only when the node is ready", "[control][policy]") {
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
@@ -172,7 +171,7 @@ TEST_CASE("the grace after a start begins when the node is ruled, however long t
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a refused sibling means nothing to a follower or a paused leader", "[control][policy][P-51]") {
+TEST_CASE("a follower and a paused leader ignore a refused sibling", "[control][policy]") {
     Loop loop;
     SECTION("follower") {
         loop.follow();
@@ -186,20 +185,19 @@ TEST_CASE("a refused sibling means nothing to a follower or a paused leader", "[
     CHECK(loop.count_of("stop") == 0);
 }
 
-TEST_CASE("a start whose outcome is unknown is presumed to produce when leadership is handed on",
-          "[control][policy]") {
+TEST_CASE("after a start with unknown outcome a transfer also stops the sequencer", "[control][policy]") {
     Loop loop;
     loop.follow();
     loop.judge(sick());
     loop.refreshed(false);
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.pass(10s);
     CHECK(loop.is_flying("stop"));
     CHECK(loop.line("failed to start sequencer, transferring leadership instead") != nullptr);
 }
 
-TEST_CASE("a waiver holds for this reign, until the next start that succeeds", "[control][policy][s5.5.7]") {
+TEST_CASE("a waiver ends with the term or with the next successful start", "[control][policy]") {
     Loop loop{settings(), {silent_peer(peer_b)}};
     loop.give(WaivePeerCheckRequest{OperatorRequestId{1}});
     CHECK(loop.replies.back().error == "node is not the leader");
@@ -220,7 +218,7 @@ TEST_CASE("a waiver holds for this reign, until the next start that succeeds", "
     CHECK_FALSE(loop.is_flying("start"));
 }
 
-TEST_CASE("the own override changes nothing but what is shown", "[control][policy][I-6]") {
+TEST_CASE("a member's own override changes only its reports", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.give(OverrideSet{true});
@@ -231,7 +229,7 @@ TEST_CASE("the own override changes nothing but what is shown", "[control][polic
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a planned stop of the leader stops, hands over and leaves", "[control][policy][s2.4.4][S-26]") {
+TEST_CASE("a leader's shutdown stops the sequencer and transfers leadership", "[control][policy][S-26]") {
     Loop loop;
     loop.sequence();
     CHECK_FALSE(loop.give(StopRequest{}).finished);
@@ -243,7 +241,7 @@ TEST_CASE("a planned stop of the leader stops, hands over and leaves", "[control
     CHECK_FALSE(loop.policy.next_deadline().has_value());
 }
 
-TEST_CASE("a planned stop never takes longer than 5 s", "[control][policy][s2.4.4]") {
+TEST_CASE("a shutdown takes at most 5 s", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.give(StopRequest{});
@@ -255,8 +253,8 @@ TEST_CASE("a planned stop never takes longer than 5 s", "[control][policy][s2.4.
     CHECK(loop.finished);
 }
 
-TEST_CASE("leadership lost during a planned stop ends it as soon as the sequencer has stopped",
-          "[control][policy][s2.4.4]") {
+TEST_CASE("if leadership is lost during a shutdown, it completes when the sequencer has stopped",
+          "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.give(StopRequest{});
@@ -266,14 +264,13 @@ TEST_CASE("leadership lost during a planned stop ends it as soon as the sequence
     CHECK(loop.finished);
 }
 
-TEST_CASE("a stop leaves the sequencer running where there is nothing to hand over",
-          "[control][policy][S-26]") {
+TEST_CASE("a shutdown without a transfer leaves the sequencer running", "[control][policy][S-26]") {
     auto with = settings();
     std::vector<peer_status::PeerEntry> rows{peer(peer_b)};
-    SECTION("nobody known") {
+    SECTION("no successor is known") {
         rows = {silent_peer(peer_b)};
     }
-    SECTION("not wanted") {
+    SECTION("the transfer is switched off") {
         with.transfer_at_shutdown = false;
     }
     SECTION("compat=go") {
@@ -285,14 +282,13 @@ TEST_CASE("a stop leaves the sequencer running where there is nothing to hand ov
     CHECK(loop.called.empty());
 }
 
-TEST_CASE("a follower leaves at once", "[control][policy][s2.4.4]") {
+TEST_CASE("a follower shuts down at once", "[control][policy]") {
     Loop loop;
     loop.follow();
     CHECK(loop.give(StopRequest{}).finished);
 }
 
-TEST_CASE("a planned stop right after leadership has gone leaves no second sequencer behind",
-          "[control][policy][s2.4.4][P-8]") {
+TEST_CASE("a shutdown right after the loss of leadership stops the sequencer first", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.follow();
@@ -319,8 +315,7 @@ TEST_CASE("a planned stop right after leadership has gone leaves no second seque
     CHECK(loop.in_flight.empty());
 }
 
-TEST_CASE("a planned stop tells a node that refuses to stop again, for as long as there is time",
-          "[control][policy][s2.4.4][P-8]") {
+TEST_CASE("a shutdown retries a refused stop", "[control][policy]") {
     const bool leads = GENERATE(true, false);
     Loop loop;
     loop.sequence();
@@ -333,13 +328,13 @@ TEST_CASE("a planned stop tells a node that refuses to stop again, for as long a
     }
     CHECK_FALSE(loop.finished);
     loop.pass(50ms);
-    SECTION("until it does") {
+    SECTION("until it succeeds") {
         loop.fail("stop");
         loop.pass(100ms);
         loop.answer("stop", Done{});
         CHECK(loop.finished);
     }
-    SECTION("and not longer") {
+    SECTION("until the time limit") {
         while (loop.now < start_of_time + 4990ms) {
             if (loop.is_flying("stop")) loop.fail("stop");
             loop.pass(10ms);
@@ -351,12 +346,12 @@ TEST_CASE("a planned stop tells a node that refuses to stop again, for as long a
     }
 }
 
-TEST_CASE("lines that operators alert on keep their keys", "[control][policy][s7.5][S-57]") {
+TEST_CASE("lines that operators alert on keep their keys", "[control][policy][S-57]") {
     Loop loop;
     loop.lead();
     CHECK(loop.fact("Leadership status changed", "server") == "seq-0");
     CHECK(loop.fact("Leadership status changed", "leader") == "true");
-    loop.climb_to_start();
+    loop.answer_until_start();
     CHECK(loop.fact("starting sequencer", "active") == "false");
     CHECK(loop.fact("comparing unsafe head", "consensus") == "10");
     loop.answer("start", Done{});

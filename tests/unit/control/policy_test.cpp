@@ -1,4 +1,5 @@
-// What the matrix does not show: siblings, refreshes, strategies, failures, lateness, lines and counts.
+// The policy beyond the numbered scenarios: siblings, queries of the node, strategies, failures, late
+// responses, log lines and counts.
 #include "core/control/policy.hpp"
 
 #include "tests/unit/control/support.hpp"
@@ -7,8 +8,7 @@ using namespace conductor;
 using namespace conductor::control;
 using namespace conductor::control::test;
 
-TEST_CASE("a follower that cannot learn whether its node produces goes on asking, with back-off",
-          "[control][policy][P-8]") {
+TEST_CASE("a follower retries admin_sequencerActive with backoff", "[control][policy]") {
     auto with = settings();
     with.active = Active::unknown;
     Loop loop{with};
@@ -24,8 +24,7 @@ TEST_CASE("a follower that cannot learn whether its node produces goes on asking
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a refused sibling leads to stop, post and start on the replicated head",
-          "[control][policy][P-51][S-67]") {
+TEST_CASE("a refused sibling leads to stop, post and start on the replicated head", "[control][policy][S-67]") {
     Loop loop;
     loop.sequence();
     loop.give(SiblingRefused{});
@@ -44,14 +43,13 @@ TEST_CASE("a refused sibling leads to stop, post and start on the replicated hea
     CHECK(loop.count_of("transfer") == 0);
 }
 
-TEST_CASE("a refused sibling does not keep a chain standing that has just come back from a stall",
-          "[control][policy][P-51][S-67]") {
+TEST_CASE("a refused sibling is also repaired during the wait for health", "[control][policy][S-67]") {
     Loop loop;
     loop.follow();
     loop.judge(sick());
     loop.refreshed(false);
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     loop.refreshed(true);
     loop.give(SiblingRefused{});
@@ -65,8 +63,8 @@ TEST_CASE("a refused sibling does not keep a chain standing that has just come b
     CHECK(loop.count_of("rank") == 0);
 }
 
-TEST_CASE("a refused sibling is cured without a builder, too, where nobody better is known",
-          "[control][policy][P-13][P-51]") {
+TEST_CASE("a refused sibling is also repaired without a builder, if no healthy voter is known",
+          "[control][policy]") {
     Loop loop{settings(), {peer(peer_b, peer_status::Health::degraded)}};
     loop.sequence();
     loop.judge(sick(FaultClass::builder_partial));
@@ -83,8 +81,8 @@ TEST_CASE("a refused sibling is cured without a builder, too, where nobody bette
     CHECK(loop.policy.situation().active == Active::yes);
 }
 
-TEST_CASE("after a reset of the head nobody is offered leadership for his blocks of the dead branch",
-          "[control][policy][s5.5.8][s5.10.5]") {
+TEST_CASE("after a reset of the head a voter on the abandoned branch does not get leadership",
+          "[control][policy]") {
     auto on_dead_branch = peer(peer_b);
     on_dead_branch.status.head = block(13);
     Loop loop{settings(), {on_dead_branch, peer(peer_c)}};
@@ -97,7 +95,7 @@ TEST_CASE("after a reset of the head nobody is offered leadership for his blocks
     CHECK(std::get<StartSequencer>(loop.flying("start").task).head == reset_to.hash);
 }
 
-TEST_CASE("each health cycle asks whether the node produces", "[control][policy][P-4]") {
+TEST_CASE("each health cycle asks whether the node produces", "[control][policy]") {
     Loop loop;
     loop.sequence();
     for (int i = 0; i < 5; ++i) {
@@ -108,7 +106,7 @@ TEST_CASE("each health cycle asks whether the node produces", "[control][policy]
     CHECK(loop.count_of("active") == 5);
 }
 
-TEST_CASE("a refresh that hangs gives way to what must be done", "[control][policy]") {
+TEST_CASE("a hanging query is abandoned for an action", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(well());
@@ -118,7 +116,7 @@ TEST_CASE("a refresh that hangs gives way to what must be done", "[control][poli
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a failed refresh changes no belief", "[control][policy]") {
+TEST_CASE("a failed query keeps the last known state", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(well());
@@ -127,7 +125,7 @@ TEST_CASE("a failed refresh changes no belief", "[control][policy]") {
     CHECK(loop.in_flight.empty());
 }
 
-TEST_CASE("a sequencer that was started by hand beside a follower is stopped", "[control][policy][P-4]") {
+TEST_CASE("a sequencer that was started by hand beside a follower is stopped", "[control][policy]") {
     Loop loop;
     loop.follow();
     loop.judge(well());
@@ -135,7 +133,7 @@ TEST_CASE("a sequencer that was started by hand beside a follower is stopped", "
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a stop that the node does not confirm is made again", "[control][policy][P-8]") {
+TEST_CASE("a stop that the node does not confirm is made again", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.follow();
@@ -144,8 +142,8 @@ TEST_CASE("a stop that the node does not confirm is made again", "[control][poli
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a node that says it has stopped and goes on is told again at once, and then with pauses",
-          "[control][policy][P-8][s5.11.2]") {
+TEST_CASE("a node that keeps sequencing after a stop is stopped again at once, then with backoff",
+          "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.follow();
@@ -159,11 +157,11 @@ TEST_CASE("a node that says it has stopped and goes on is told again at once, an
     loop.answer("stop", Done{});
     loop.refreshed(false);
     loop.judge(well());
-    loop.refreshed(true);  // somebody has started it again
+    loop.refreshed(true);  // it was started by hand
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a stop that hangs does not delay the transfer beyond the soft time-out", "[control][policy][P-6]") {
+TEST_CASE("a stop that hangs does not delay the transfer beyond the soft time-out", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::node_down));
@@ -197,7 +195,7 @@ TEST_CASE("leadership that returns while a stop hangs does not wait for the stop
 }
 
 TEST_CASE("a leader whose chain counts as stalled before its start is answered may make its first block",
-          "[control][policy][s5.3]") {
+          "[control][policy]") {
     Loop loop;
     loop.lead();
     loop.confirm(block(10));
@@ -212,12 +210,12 @@ TEST_CASE("a leader whose chain counts as stalled before its start is answered m
     CHECK(loop.count_of("transfer") == 0);
 }
 
-TEST_CASE("leadership lost during a climb ends it, and a start in flight is not forgotten",
-          "[control][policy][s5.11.3]") {
+TEST_CASE("a loss of leadership ends a start attempt, and a start in flight counts as unknown",
+          "[control][policy]") {
     Loop loop;
     loop.lead();
     const bool starting = GENERATE(true, false);
-    if (starting) loop.climb_to_start();
+    if (starting) loop.answer_until_start();
     loop.follow();
     CHECK_FALSE(loop.is_flying("start"));
     CHECK_FALSE(loop.is_flying("confirm"));
@@ -227,8 +225,7 @@ TEST_CASE("leadership lost during a climb ends it, and a start in flight is not 
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a reign that ended and began again between two looks starts from the ground",
-          "[control][policy][I-2]") {
+TEST_CASE("leadership that is lost and regained between two events restarts the attempt", "[control][policy]") {
     Loop loop;
     loop.lead();
     const auto stale = loop.flying("confirm").call;
@@ -239,7 +236,7 @@ TEST_CASE("a reign that ended and began again between two looks starts from the 
     CHECK_FALSE(loop.is_flying("head"));
 }
 
-TEST_CASE("health lost during a climb ends it where the table says transfer", "[control][policy][s5.11.3]") {
+TEST_CASE("a loss of health ends a start attempt if the state table asks for a transfer", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(well());
@@ -250,10 +247,10 @@ TEST_CASE("health lost during a climb ends it where the table says transfer", "[
     CHECK(loop.is_flying("rank"));
 }
 
-TEST_CASE("a start that fails is tried again first after 50 ms", "[control][policy][P-14]") {
+TEST_CASE("a start that fails is tried again first after 50 ms", "[control][policy]") {
     Loop loop;
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.fail("start", FailureKind::remote_error, "sequencer is not the leader, aborting");
     CHECK(loop.in_flight.empty());
     loop.pass(49ms);
@@ -262,8 +259,7 @@ TEST_CASE("a start that fails is tried again first after 50 ms", "[control][poli
     CHECK(loop.is_flying("confirm"));
 }
 
-TEST_CASE("a start that fails for more than 10 s is wedged, and one that works is not",
-          "[control][policy][s7.3]") {
+TEST_CASE("a start that fails for more than 10 s is wedged, and one that works is not", "[control][policy]") {
     Loop loop;
     loop.lead();
     const auto began = loop.now;
@@ -275,15 +271,14 @@ TEST_CASE("a start that fails for more than 10 s is wedged, and one that works i
     CHECK(loop.policy.start_wedged(loop.now));
     CHECK(loop.policy.start_refusal()->why == StartRefusal::unconfirmed);
     loop.pass(2s);
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK_FALSE(loop.policy.start_wedged(loop.now));
     // 50 100 200 400 800 1600 2000 2000 2000 2000: no more than its back-off allows.
     CHECK(loop.count_of("confirm") <= 12);
 }
 
-TEST_CASE("the strategy's targets are tried in order, then consensus chooses",
-          "[control][policy][s5.8][S-23]") {
+TEST_CASE("the strategy's targets are tried in order, then consensus chooses", "[control][policy][S-23]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -304,7 +299,7 @@ TEST_CASE("the strategy's targets are tried in order, then consensus chooses",
     CHECK(failed[0] == FailedTarget{peer_b, 50ms});
 }
 
-TEST_CASE("round-robin speaks as in Go, attempt by attempt", "[control][policy][s5.7]") {
+TEST_CASE("round-robin logs op-conductor's lines for each attempt", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -328,8 +323,8 @@ TEST_CASE("round-robin speaks as in Go, attempt by attempt", "[control][policy][
     CHECK(std::get<TransferLead>(loop.flying("transfer").task).target.empty());
 }
 
-TEST_CASE("a transfer already in progress, or not ours to make, counts as done",
-          "[control][policy][s5.6.2][S-23]") {
+TEST_CASE("a transfer counts as done if one is in progress or this member is not the leader",
+          "[control][policy][S-23]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -340,7 +335,7 @@ TEST_CASE("a transfer already in progress, or not ours to make, counts as done",
     CHECK(loop.line("failed to transfer leadership") == nullptr);
 }
 
-TEST_CASE("a transfer that was answered well but left us leading is made again", "[control][policy][P-7]") {
+TEST_CASE("a successful transfer is repeated if this member still leads", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -348,13 +343,13 @@ TEST_CASE("a transfer that was answered well but left us leading is made again",
     loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
     loop.refreshed(false);
-    CHECK(loop.policy.situation().leads);  // the view of leadership is consensus' alone
+    CHECK(loop.policy.situation().leads);  // only Raft's events change it
     CHECK_FALSE(loop.is_flying("rank"));
     loop.pass(1s);
     CHECK(loop.is_flying("rank"));
 }
 
-TEST_CASE("a target that gave leadership back is remembered for 30 s", "[control][policy][P-9]") {
+TEST_CASE("a target that gave leadership back is remembered for 30 s", "[control][policy]") {
     Loop loop;
     loop.sequence();
     loop.judge(sick(FaultClass::hard));
@@ -381,8 +376,7 @@ TEST_CASE("a strategy that hangs is given up after half a second", "[control][po
     CHECK(std::get<TransferLead>(loop.flying("transfer").task).target.empty());
 }
 
-TEST_CASE("a start held back by a rule is not answered with a transfer that would not help",
-          "[control][policy][s5.5.8]") {
+TEST_CASE("a start that another member prevents causes no useless transfer", "[control][policy]") {
     auto overridden = peer(peer_c, peer_status::Health::stalled);
     overridden.status.overridden = peer_status::Tristate::yes;
     Loop loop{settings(), {peer(peer_b, peer_status::Health::stalled), overridden}};
@@ -397,8 +391,8 @@ TEST_CASE("a start held back by a rule is not answered with a transfer that woul
     CHECK(loop.is_flying("confirm"));  // at once, not when the back-off ends
 }
 
-TEST_CASE("another active sequencer is told and counted when leadership is gained, and waited for by nobody",
-          "[control][policy][P-8]") {
+TEST_CASE("a new leader logs and counts another active sequencer, and does not wait for it",
+          "[control][policy]") {
     auto active = peer(peer_b);
     active.status.active = peer_status::Tristate::yes;
     Loop loop{settings(), {active}};
@@ -425,7 +419,7 @@ TEST_CASE("late and unknown answers change nothing", "[control][policy]") {
     CHECK(loop.in_flight.empty());
 }
 
-TEST_CASE("a shell that never answers wedges nothing", "[control][policy]") {
+TEST_CASE("a port that never responds does not block the policy", "[control][policy]") {
     Loop loop;
     loop.lead();
     loop.pass(60s);
@@ -434,10 +428,10 @@ TEST_CASE("a shell that never answers wedges nothing", "[control][policy]") {
           "unable to retrieve unsafe head from consensus: failed to apply barrier: context deadline exceeded");
 }
 
-TEST_CASE("each change of state is counted with the triple at its entry", "[control][policy][s5.2]") {
+TEST_CASE("each change of state is counted with the state in which its action began", "[control][policy]") {
     Loop loop;
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{});
     std::vector<LoopState> entered;
     for (const auto& count : loop.counts)
@@ -445,11 +439,11 @@ TEST_CASE("each change of state is counted with the triple at its entry", "[cont
     CHECK(entered == std::vector<LoopState>{{true, true, false}, {true, true, true}});
 }
 
-TEST_CASE("what was already so counts as success=false, and a failure does not count there",
-          "[control][policy][P-38]") {
+TEST_CASE("already started or stopped counts as success=false, and a failure is counted separately",
+          "[control][policy]") {
     Loop loop;
     loop.lead();
-    loop.climb_to_start();
+    loop.answer_until_start();
     loop.answer("start", Done{true, {}});
     CHECK(loop.counted(Counter::starts, false) == 1);
     loop.follow();

@@ -1,4 +1,4 @@
-// What the peers have to say about a start (conductor.md 5.5.7, 5.5.8).
+// How the reports of other members affect a start: overrides, higher heads, an empty log.
 #include "tests/unit/control/start_attempt.hpp"
 
 using namespace conductor;
@@ -15,7 +15,7 @@ peer_status::PeerEntry overridden(const ServerId& id) {
 
 }  // namespace
 
-TEST_CASE("no start while another member is overridden, voter or not", "[control][ladder][s5.5.8][S-32]") {
+TEST_CASE("no start while another member is overridden, voter or not", "[control][start][S-32]") {
     auto row = overridden(peer_c);
     row.member.voter = GENERATE(true, false);
     StartAttempt attempt{{}, {peer(peer_b), row}};
@@ -26,8 +26,7 @@ TEST_CASE("no start while another member is overridden, voter or not", "[control
     CHECK(attempt.refusal().hold);
 }
 
-TEST_CASE("an override that is learnt during the climb still holds the start back",
-          "[control][ladder][s5.5.8]") {
+TEST_CASE("an override that is reported during the attempt still prevents the start", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
@@ -36,8 +35,7 @@ TEST_CASE("an override that is learnt during the climb still holds the start bac
     CHECK(attempt.refusal().why == StartRefusal::peer_overridden);
 }
 
-TEST_CASE("no start before the first poll of the peers has ended, answered or not",
-          "[control][ladder][s5.5.8]") {
+TEST_CASE("no start before the first poll of the peers has ended, answered or not", "[control][start]") {
     auto row = silent_peer(peer_c);
     row.asked = false;
     StartAttempt attempt{{}, {peer(peer_b), row}};
@@ -48,8 +46,7 @@ TEST_CASE("no start before the first poll of the peers has ended, answered or no
     CHECK(attempt.asks<StartSequencer>());
 }
 
-TEST_CASE("a start that goes on without a member's word names that member, once a reign",
-          "[control][ladder][s1.7.4][S-65]") {
+TEST_CASE("a start without a member's report names that member once per term", "[control][start][S-65]") {
     StartAttempt attempt{{}, {peer(peer_b), silent_peer(peer_c)}};
     const auto warnings = [&] {
         return std::count_if(attempt.lines.begin(), attempt.lines.end(), [](const Line& line) {
@@ -64,13 +61,13 @@ TEST_CASE("a start that goes on without a member's word names that member, once 
     CHECK(warnings() == 1);
 }
 
-TEST_CASE("a voter above the replicated head is handed leadership, once", "[control][ladder][s5.5.8][S-32]") {
+TEST_CASE("a voter above the replicated head is handed leadership, once", "[control][start][S-32]") {
     auto sick_but_high = ahead(peer_c, 60);
     sick_but_high.status.health = peer_status::Health::unhealthy;  // its chain stands still
     StartAttempt attempt{{}, {ahead(peer_b, 55), sick_but_high}};
     attempt.compare(block(10), block(10));
     CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
-    attempt.compare(block(10), block(10));  // it has come back
+    attempt.compare(block(10), block(10));  // leadership has returned
     CHECK(attempt.refusal().why == StartRefusal::peer_ahead);
     CHECK(attempt.refusal().alarm);
     attempt.waived = true;
@@ -79,7 +76,7 @@ TEST_CASE("a voter above the replicated head is handed leadership, once", "[cont
 }
 
 TEST_CASE("a voter above the replicated head that is not known to be unpaused holds the start back",
-          "[control][ladder][s5.5.8]") {
+          "[control][start]") {
     auto row = ahead(peer_c, 60);
     row.status.paused = GENERATE(peer_status::Tristate::yes, peer_status::Tristate::unknown);
     StartAttempt attempt{{}, {peer(peer_b), row}};
@@ -87,22 +84,21 @@ TEST_CASE("a voter above the replicated head that is not known to be unpaused ho
     CHECK(attempt.refusal().why == StartRefusal::peer_ahead);
 }
 
-TEST_CASE("a node as high as the highest voter brings its own head in", "[control][ladder][s5.5.8]") {
+TEST_CASE("a leader whose node is as high as the highest voter commits its own head", "[control][start]") {
     StartAttempt attempt{{}, {peer(peer_b), ahead(peer_c, 60)}};
     attempt.compare(block(10), block(60));
     CHECK(attempt.asks<AskBlock>());
 }
 
-TEST_CASE("an empty group starts from the leader's head when every voter has answered",
-          "[control][ladder][s5.5.7][S-5]") {
+TEST_CASE("on an empty log the leader starts from its own head when every voter has responded",
+          "[control][start][S-5]") {
     StartAttempt attempt{
         {}, GENERATE(std::vector<peer_status::PeerEntry>{}, std::vector{ahead(peer_b, 7), ahead(peer_c, 6)})};
     attempt.compare(std::nullopt, block(7));
     CHECK(attempt.start_head() == block(7).hash);
 }
 
-TEST_CASE("an empty group does not start from the leader's head while a voter is silent",
-          "[control][ladder][s5.5.7][S-66]") {
+TEST_CASE("on an empty log the leader does not start while a voter is silent", "[control][start][S-66]") {
     auto row = ahead(peer_c, 6);
     SECTION("as a whole") {
         row = silent_peer(peer_c);
@@ -127,14 +123,14 @@ TEST_CASE("an empty group does not start from the leader's head while a voter is
     CHECK(attempt.start_head() == block(7).hash);
 }
 
-TEST_CASE("an empty group gives leadership to the highest voter", "[control][ladder][s5.5.7][S-66]") {
+TEST_CASE("on an empty log leadership goes to the highest voter", "[control][start][S-66]") {
     StartAttempt attempt{{}, {ahead(peer_b, 8), ahead(peer_c, 9)}};
     attempt.compare(std::nullopt, block(7));
     CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
 }
 
-TEST_CASE("an empty group does not start beside an active sequencer, waived or not",
-          "[control][ladder][s5.5.7][S-66]") {
+TEST_CASE("on an empty log another active sequencer prevents the start, even with a waiver",
+          "[control][start][S-66]") {
     auto row = ahead(peer_c, 6);
     row.status.active = peer_status::Tristate::yes;
     StartAttempt attempt{{}, {ahead(peer_b, 7), row}};
@@ -144,7 +140,7 @@ TEST_CASE("an empty group does not start beside an active sequencer, waived or n
     CHECK(attempt.refusal().text == "no unsafe head");
 }
 
-TEST_CASE("an empty group does not choose between two blocks of one number", "[control][ladder][s5.5.7]") {
+TEST_CASE("on an empty log two different blocks of one number prevent the start", "[control][start]") {
     auto row = peer(peer_b);
     row.status.head = Head{BlockNumber{7}, hash(99)};
     StartAttempt attempt{{}, {row}};
@@ -153,14 +149,14 @@ TEST_CASE("an empty group does not choose between two blocks of one number", "[c
     CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
 }
 
-TEST_CASE("an empty group does not start from a node that knows no block", "[control][ladder][s5.5.7]") {
+TEST_CASE("on an empty log a node without a block is not started", "[control][start]") {
     StartAttempt attempt{{}, {}};
     attempt.compare(std::nullopt, Head{});
     CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
 }
 
-TEST_CASE("a payload that appears while an empty group is asked is confirmed before the start",
-          "[control][ladder][fresh-start]") {
+TEST_CASE("a first payload that appears during the attempt is confirmed before the start",
+          "[control][start][fresh-start]") {
     StartAttempt attempt{{}, {}};
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, std::nullopt, std::nullopt});

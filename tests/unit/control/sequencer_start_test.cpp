@@ -1,4 +1,4 @@
-// The start ladder, rung by rung (conductor.md 5.5), and every refusal once.
+// Each step of starting the sequencer, and each reason for a failure.
 #include "core/control/sequencer_start.hpp"
 
 #include "tests/unit/control/start_attempt.hpp"
@@ -9,21 +9,21 @@ using namespace conductor::control::test;
 
 namespace {
 
-StartSettings go_ladder() {
+StartSettings go_start_settings() {
     return go_settings().start;
 }
 
 }  // namespace
 
-TEST_CASE("equal heads start on the replicated hash", "[control][ladder][s5.5]") {
-    StartAttempt attempt{GENERATE(StartSettings{}, go_ladder())};
+TEST_CASE("equal heads start on the replicated hash", "[control][start]") {
+    StartAttempt attempt{GENERATE(StartSettings{}, go_start_settings())};
     attempt.compare(block(10), block(10));
     CHECK(attempt.start_head() == block(10).hash);
     attempt.answer(Done{true, {}});
     CHECK(std::get<Started>(attempt.action).already);
 }
 
-TEST_CASE("no start without confirmed leadership", "[control][ladder][I-2]") {
+TEST_CASE("no start without confirmed leadership", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.fail(FailureKind::not_leader, "node is not the leader");
@@ -32,14 +32,14 @@ TEST_CASE("no start without confirmed leadership", "[control][ladder][I-2]") {
           "unable to retrieve unsafe head from consensus: failed to apply barrier: node is not the leader");
 }
 
-TEST_CASE("leadership confirmed in another term is not ours", "[control][ladder][I-2]") {
+TEST_CASE("a confirmation from another term is rejected", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{4}, block(10), BlockNumber{1}});
     CHECK(attempt.refusal().why == StartRefusal::unconfirmed);
 }
 
-TEST_CASE("a node that does not tell its head is not started", "[control][ladder][s5.5]") {
+TEST_CASE("a node that does not tell its head is not started", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
@@ -49,7 +49,7 @@ TEST_CASE("a node that does not tell its head is not started", "[control][ladder
           "failed to get latest unsafe block from EL during compareUnsafeHead phase: boom");
 }
 
-TEST_CASE("a gap within the depth is closed in ascending order", "[control][ladder][s5.5.4]") {
+TEST_CASE("a gap within the depth is closed in ascending order", "[control][start]") {
     const auto gap = GENERATE(1U, 2U, 31U, 32U);
     StartAttempt attempt;
     attempt.compare(block(100), block(100 - gap));
@@ -65,8 +65,7 @@ TEST_CASE("a gap within the depth is closed in ascending order", "[control][ladd
     CHECK(attempt.start_head() == block(100).hash);
 }
 
-TEST_CASE("a node that catches up by gossip while we post is not posted what it has",
-          "[control][ladder][s5.5.4]") {
+TEST_CASE("blocks that arrive by gossip during a repair are not posted", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(5));
     attempt.answer(Done{});
@@ -74,14 +73,14 @@ TEST_CASE("a node that catches up by gossip while we post is not posted what it 
     CHECK(std::get<PostPayload>(std::get<Task>(attempt.action)).number == BlockNumber{10});
 }
 
-TEST_CASE("a payload that does not become head within 2 s is a mismatch", "[control][ladder][s5.5.4]") {
+TEST_CASE("a payload that does not become head within 2 s is a mismatch", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
     attempt.answer(Done{});
     const auto posted = attempt.now;
     while (attempt.asks<AskHead>()) {
         if (attempt.now == posted)
-            attempt.fail();  // a failed look is only a look
+            attempt.fail();  // a failed query does not end the attempt
         else
             attempt.answer(HeadIs{block(9)});
         if (const auto* wait = std::get_if<WaitUntil>(&attempt.action)) {
@@ -94,7 +93,7 @@ TEST_CASE("a payload that does not become head within 2 s is a mismatch", "[cont
     CHECK(attempt.refusal().text == "unsafe head mismatch");
 }
 
-TEST_CASE("a failed post is told as the node told it", "[control][ladder][s5.5]") {
+TEST_CASE("a failed post reports the node's error", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::timed_out, "Post \"URL\": context deadline exceeded");
@@ -102,7 +101,7 @@ TEST_CASE("a failed post is told as the node told it", "[control][ladder][s5.5]"
     CHECK(attempt.refusal().text == "Post \"URL\": context deadline exceeded");
 }
 
-TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][ladder][s8.4]") {
+TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::refused, "payload has bad block hash: A, actual block hash is: B");
@@ -111,7 +110,7 @@ TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][ladder]
 }
 
 TEST_CASE("a payload too large to post moves leadership at once to a voter that has the head",
-          "[control][ladder][S-75]") {
+          "[control][start][S-75]") {
     StartAttempt attempt{{}, {ahead(peer_b, 9), ahead(peer_c, 10)}};
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
@@ -119,7 +118,7 @@ TEST_CASE("a payload too large to post moves leadership at once to a voter that 
 }
 
 TEST_CASE("a payload too large to post waits for gossip with the alarm on where no voter has the head",
-          "[control][ladder][S-75]") {
+          "[control][start][S-75]") {
     StartAttempt attempt{{}, {ahead(peer_b, 9), silent_peer(peer_c)}};
     attempt.compare(block(10), block(9));
     attempt.fail(FailureKind::refused, "413 Request Entity Too Large");
@@ -131,8 +130,9 @@ TEST_CASE("a payload too large to post waits for gossip with the alarm on where 
     CHECK(attempt.start_head() == block(10).hash);
 }
 
-// The leader that was making good a long outage is lost: op-node publishes no block that is a minute old.
-TEST_CASE("what no other voter has is posted from the log, however much it is", "[control][ladder][s5.5.4]") {
+// This happens if the leader dies while it catches up after an outage: op-node publishes no block older than a
+// minute.
+TEST_CASE("blocks that no other voter has are posted from the log without a limit", "[control][start]") {
     StartAttempt attempt{{}, {ahead(peer_b, 100), lost_peer(peer_c)}};
     attempt.compare(block(1000), block(100));
     for (std::uint64_t number = 101; number <= 1000; ++number) {
@@ -143,9 +143,9 @@ TEST_CASE("what no other voter has is posted from the log, however much it is", 
     CHECK(attempt.asks<ConfirmLead>());
 }
 
-// A lagging member that is elected beside such ones would post for minutes what the next one has.
-TEST_CASE("an op-conductor, which cannot tell its head, and whoever was never heard may have what we lack",
-          "[control][ladder][s5.5.4]") {
+// Otherwise a lagging leader would spend minutes posting blocks that another member has.
+TEST_CASE("an op-conductor or a voter that never responded is assumed to have the missing blocks",
+          "[control][start]") {
     auto go = peer(peer_b);
     go.status.protocol = peer_status::Protocol::go;
     go.status.head.reset();
@@ -154,13 +154,12 @@ TEST_CASE("an op-conductor, which cannot tell its head, and whoever was never he
         attempt.compare(block(1000), block(100));
         CHECK(attempt.refusal().why == StartRefusal::behind);
         attempt.now += 9s;
-        attempt.compare(block(1000), block(100));  // it did not help: what we have is better than no chain
+        attempt.compare(block(1000), block(100));  // gossip did not help, so it posts after all
         CHECK(attempt.asks<PostPayload>());
     }
 }
 
-TEST_CASE("a voter that returns with the head while we post a long way is handed leadership",
-          "[control][ladder][s5.5.4]") {
+TEST_CASE("a voter that returns with the head during a long repair gets leadership", "[control][start]") {
     StartAttempt attempt{{}, {ahead(peer_b, 100), lost_peer(peer_c)}};
     attempt.compare(block(1000), block(100));
     attempt.answer(Done{});
@@ -170,8 +169,7 @@ TEST_CASE("a voter that returns with the head while we post a long way is handed
     CHECK(attempt.handed_to() == std::vector<ServerId>{peer_c});
 }
 
-TEST_CASE("a repair depth of 1 is op-conductor's rule, whoever else has the blocks",
-          "[control][ladder][s5.5.4]") {
+TEST_CASE("a repair depth of 1 applies even if no other voter has the blocks", "[control][start]") {
     StartSettings settings;
     settings.depth = 1;
     StartAttempt attempt{settings, {ahead(peer_b, 8), silent_peer(peer_c)}};
@@ -183,7 +181,7 @@ TEST_CASE("a repair depth of 1 is op-conductor's rule, whoever else has the bloc
 }
 
 TEST_CASE("a gap beyond depth or ring is left to gossip, and after the catch-up time to another voter",
-          "[control][ladder][s5.5.4][P-1]") {
+          "[control][start]") {
     const bool deep = GENERATE(true, false);
     StartAttempt attempt{{}, {ahead(peer_b, 50), silent_peer(peer_c)}};
     const auto look = [&] { attempt.compare(block(50), block(deep ? 17 : 45), BlockNumber{deep ? 1U : 47U}); };
@@ -207,9 +205,10 @@ TEST_CASE("a gap beyond depth or ring is left to gossip, and after the catch-up 
     CHECK(attempt.handed_to() == std::vector<ServerId>{peer_b});
 }
 
-TEST_CASE("where no voter has the head, leadership goes after the catch-up time to the nearest that can be fed",
-          "[control][ladder][s5.5.4][P-1]") {
-    // One who lacks the head looks sick once the chain stands still.
+TEST_CASE(
+    "if no voter has the head, leadership goes after the catch-up time to the nearest that can be repaired",
+    "[control][start]") {
+    // A member without the head looks unhealthy once the chain has stalled.
     auto nearest = ahead(peer_c, 49);
     nearest.status.health = peer_status::Health::unhealthy;
     StartAttempt attempt{{}, {ahead(peer_b, 18), nearest}};
@@ -222,7 +221,7 @@ TEST_CASE("where no voter has the head, leadership goes after the catch-up time 
     CHECK(attempt.asks<PostPayload>());
 }
 
-TEST_CASE("a voter that has the head goes before one that is near it", "[control][ladder][s5.5.4]") {
+TEST_CASE("a voter that has the head is preferred to one that is near it", "[control][start]") {
     StartAttempt attempt{{}, {ahead(peer_b, 49), ahead(peer_c, 50)}};
     attempt.compare(block(50), block(10));
     attempt.now += 9s;
@@ -231,12 +230,12 @@ TEST_CASE("a voter that has the head goes before one that is near it", "[control
 }
 
 TEST_CASE("a voter near the head is handed leadership only if it is known to be unpaused and not unready",
-          "[control][ladder][s1.7.4]") {
+          "[control][start]") {
     auto row = ahead(peer_b, 49);
     SECTION("paused") {
         row.status.paused = peer_status::Tristate::yes;
     }
-    SECTION("paused or not, who knows") {
+    SECTION("unknown whether paused") {
         row.status.paused = peer_status::Tristate::unknown;
     }
     SECTION("not ready") {
@@ -252,7 +251,7 @@ TEST_CASE("a voter near the head is handed leadership only if it is known to be 
     CHECK(attempt.refusal().why == StartRefusal::behind);
 }
 
-TEST_CASE("a payload too large to post is not for a voter that lacks it either", "[control][ladder][S-75]") {
+TEST_CASE("leadership does not go to a voter that also lacks the oversized payload", "[control][start][S-75]") {
     StartAttempt attempt{{}, {ahead(peer_b, 48), ahead(peer_c, 47)}};
     attempt.compare(block(50), block(46));
     attempt.answer(Done{});
@@ -262,15 +261,15 @@ TEST_CASE("a payload too large to post is not for a voter that lacks it either",
 }
 
 TEST_CASE("leadership is never handed to a voter that is not known to have the head and to be fit",
-          "[control][ladder][s1.7.4]") {
+          "[control][start]") {
     auto row = peer(peer_b);
     SECTION("unknown") {
         row = silent_peer(peer_b);
     }
-    SECTION("no nearer to it than we are") {
+    SECTION("not nearer to the head than this node") {
         row = ahead(peer_b, 10);
     }
-    SECTION("nearer, and too far from it to be fed") {
+    SECTION("nearer, but too far behind for a repair") {
         row = ahead(peer_b, 17);
     }
     SECTION("another block of that number") {
@@ -292,8 +291,7 @@ TEST_CASE("leadership is never handed to a voter that is not known to have the h
     CHECK(attempt.refusal().alarm);
 }
 
-TEST_CASE("a node ahead of the replicated head has its head committed before the start",
-          "[control][ladder][s5.5.4][P-50]") {
+TEST_CASE("a node ahead of the replicated head has its head committed before the start", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(60));
     REQUIRE(attempt.asks<AskBlock>());
@@ -309,8 +307,8 @@ TEST_CASE("a node ahead of the replicated head has its head committed before the
     CHECK(attempt.start_head() == block(60).hash);
 }
 
-TEST_CASE("a node ahead whose payload cannot be had stays stopped, with an alarm",
-          "[control][ladder][s5.5.4][S-65]") {
+TEST_CASE("a node that is ahead stays stopped with an alarm if its payload cannot be read",
+          "[control][start][S-65]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(60));
     attempt.answer(HeadIs{block(10)});
@@ -319,7 +317,7 @@ TEST_CASE("a node ahead whose payload cannot be had stays stopped, with an alarm
     CHECK(attempt.refusal().alarm);
 }
 
-TEST_CASE("a commit of the local head that fails starts nothing", "[control][ladder][s5.5.4]") {
+TEST_CASE("a commit of the local head that fails starts nothing", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(60));
     attempt.answer(HeadIs{block(10)});
@@ -328,7 +326,7 @@ TEST_CASE("a commit of the local head that fails starts nothing", "[control][lad
     CHECK(attempt.refusal().why == StartRefusal::commit_failed);
 }
 
-TEST_CASE("an ancestor that cannot be read is no fork", "[control][ladder][s5.5.4]") {
+TEST_CASE("an ancestor that cannot be read is no fork", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(60));
     attempt.fail(FailureKind::timed_out);
@@ -336,9 +334,9 @@ TEST_CASE("an ancestor that cannot be read is no fork", "[control][ladder][s5.5.
     CHECK_FALSE(attempt.refusal().alarm);
 }
 
-// A block that was under way when the majority was lost, and whose place was taken under an override.
-TEST_CASE("a replicated head that no voter's node has gives way to the one that all have",
-          "[control][ladder][s5.5.4][P-50]") {
+// The block was being committed when the majority was lost, and an override replaced it.
+TEST_CASE("a replicated head that no voter's node has is replaced by the head that all have",
+          "[control][start]") {
     const auto of_c = GENERATE(std::optional{block(60)}, std::optional{block(59)},
                                std::optional{Head{BlockNumber{60}, hash(7)}}, std::optional<Head>{});
     auto c = peer(peer_c);
@@ -356,8 +354,7 @@ TEST_CASE("a replicated head that no voter's node has gives way to the one that 
 }
 
 // It may be a node of another chain.
-TEST_CASE("the replicated head of a group of one does not give way to its own node",
-          "[control][ladder][s5.5.4][s5.10.5]") {
+TEST_CASE("a sole voter's node does not replace the replicated head", "[control][start]") {
     StartAttempt attempt{{}, {ahead(peer_b, 60)}};
     attempt.view.rows[0].member.voter = false;
     if (GENERATE(true, false)) attempt.view.rows.clear();
@@ -366,7 +363,7 @@ TEST_CASE("the replicated head of a group of one does not give way to its own no
     CHECK(attempt.refusal().why == StartRefusal::fork);
 }
 
-TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[control][ladder][s5.5.4]") {
+TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[control][start]") {
     StartAttempt attempt{{}, {silent_peer(peer_b), ahead(peer_c, 10)}};
     const auto where = GENERATE(0, 1, 2);
     if (where == 0) {
@@ -384,8 +381,8 @@ TEST_CASE("a node on another branch raises an alarm and is not rolled back", "[c
 }
 
 TEST_CASE("with compat=go only a gap of exactly one is repaired, and the start follows at once",
-          "[control][ladder][s5.5][S-74]") {
-    StartAttempt attempt{go_ladder()};
+          "[control][start][S-74]") {
+    StartAttempt attempt{go_start_settings()};
     attempt.compare(block(10), block(9), std::nullopt);
     REQUIRE(attempt.asks<PostPayload>());
     attempt.answer(Done{});
@@ -398,7 +395,7 @@ TEST_CASE("with compat=go only a gap of exactly one is repaired, and the start f
     CHECK(attempt.refusal().text == "no unsafe head");
 }
 
-TEST_CASE("a refused start is certain or not, by what the node said", "[control][ladder][s5.5][s8.4]") {
+TEST_CASE("the kind of a start's failure decides whether its outcome is known", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(10));
     SECTION("a node that said no has not started") {
@@ -410,7 +407,7 @@ TEST_CASE("a refused start is certain or not, by what the node said", "[control]
         attempt.fail(GENERATE(FailureKind::timed_out, FailureKind::unreachable, FailureKind::other));
         CHECK(attempt.refusal().outcome_unknown);
     }
-    SECTION("what only an operator can change is an alarm") {
+    SECTION("a configuration error raises the alarm") {
         attempt.fail(FailureKind::bad_config, "sequencer is not enabled");
         CHECK(attempt.refusal().alarm);
     }
@@ -418,7 +415,7 @@ TEST_CASE("a refused start is certain or not, by what the node said", "[control]
 }
 
 TEST_CASE("a head that moved since it was confirmed is confirmed again before the start",
-          "[control][ladder][fresh-start]") {
+          "[control][start][fresh-start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});

@@ -1,4 +1,4 @@
-// A ladder with its feet on the ground: a test answers its rungs by hand.
+// A SequencerStart with its inputs. The test answers each call.
 #pragma once
 
 #include <optional>

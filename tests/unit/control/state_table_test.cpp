@@ -1,4 +1,4 @@
-// Every row of the state table (conductor.md 5.3), as Go has it and as ours changes it.
+// Every row of the state table, with op-conductor's rules and with the additions of conductord.
 #include "core/control/state_table.hpp"
 
 #include "tests/unit/control/support.hpp"
@@ -18,7 +18,7 @@ Situation at(bool leads, const HealthStatus& verdict, Active active, LoopState p
     situation.verdict = verdict;
     situation.active = active;
     situation.prev = prev;
-    situation.born = start_of_time;
+    situation.grace_from = start_of_time;
     return situation;
 }
 LoopRules go_rules() {
@@ -37,7 +37,7 @@ const LoopState sequencing{true, true, true};
 
 }  // namespace
 
-TEST_CASE("a follower's row follows health and activity alone, in both rule sets", "[control][row][s5.3]") {
+TEST_CASE("a follower's row follows health and activity alone, in both rule sets", "[control][row]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
     CHECK(row_of(at(false, sick(), no), rules) == LoopAction::follow_sick);
     CHECK(row_of(at(false, well(), no), rules) == LoopAction::follow);
@@ -45,12 +45,12 @@ TEST_CASE("a follower's row follows health and activity alone, in both rule sets
     CHECK(row_of(at(false, well(), yes), rules) == LoopAction::stop);
 }
 
-TEST_CASE("a follower that does not know whether its node produces asks", "[control][row][P-8]") {
+TEST_CASE("a follower that does not know whether its node produces asks", "[control][row]") {
     CHECK(row_of(at(false, well(), unknown)) == LoopAction::ask_active);
     CHECK(row_of(at(false, sick(), unknown)) == LoopAction::ask_active);
 }
 
-TEST_CASE("a healthy leader starts what does not produce, and leaves alone what does", "[control][row][s5.3]") {
+TEST_CASE("a healthy leader starts a stopped sequencer and leaves an active one alone", "[control][row]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
     CHECK(row_of(at(true, well(), no), rules) == LoopAction::start);
     CHECK(row_of(at(true, well(), unknown), rules) == LoopAction::start);
@@ -58,7 +58,7 @@ TEST_CASE("a healthy leader starts what does not produce, and leaves alone what 
 }
 
 TEST_CASE("T-F-F starts only if it was an idle follower before and the node can be reached",
-          "[control][row][s5.3][S-40]") {
+          "[control][row][S-40]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
     const auto fault =
         GENERATE(FaultClass::stale, FaultClass::hard, FaultClass::builder_partial, FaultClass::builder_down,
@@ -72,7 +72,7 @@ TEST_CASE("T-F-F starts only if it was an idle follower before and the node can 
 }
 
 TEST_CASE("T-F-T waits only after T-F-F, not for a dead node and not for a builder",
-          "[control][row][s5.3][S-40][S-41]") {
+          "[control][row][S-40][S-41]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
     CHECK(row_of(at(true, sick(FaultClass::stale), yes, led_sick), rules) == LoopAction::wait);
     CHECK(row_of(at(true, sick(FaultClass::hard), yes, led_sick), rules) == LoopAction::wait);
@@ -84,7 +84,7 @@ TEST_CASE("T-F-T waits only after T-F-F, not for a dead node and not for a build
     CHECK(row_of(at(true, sick(fault), yes, sequencing), rules) == LoopAction::hand_over);
 }
 
-TEST_CASE("no row depends on the override of this node", "[control][row][I-6]") {
+TEST_CASE("no row depends on the override of this node", "[control][row]") {
     const auto leads = GENERATE(true, false);
     const auto healthy = GENERATE(true, false);
     const auto active = GENERATE(yes, no, unknown);
@@ -94,21 +94,20 @@ TEST_CASE("no row depends on the override of this node", "[control][row][I-6]") 
     CHECK(row_of(situation) == before);
 }
 
-TEST_CASE("after a start nothing is stopped before a leader is known or the grace is over",
-          "[control][row][s2.5.2]") {
+TEST_CASE("after a start nothing is stopped before a leader is known or the grace is over", "[control][row]") {
     auto situation = at(false, GENERATE(well(), sick()), yes);
     situation.leader_known = false;
-    situation.born = moment;
+    situation.grace_from = moment;
     const auto choice = next_action(moment + 2999ms, situation, {});
     CHECK(choice.action == LoopAction::grace);
-    CHECK(choice.look_again == moment + 3s);
+    CHECK(choice.recheck_at == moment + 3s);
     CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::stop);
     CHECK(next_action(moment, situation, go_rules()).action == LoopAction::stop);
     situation.leader_known = true;
     CHECK(next_action(moment, situation, {}).action == LoopAction::stop);
 }
 
-TEST_CASE("the wait ends for want of new blocks", "[control][row][P-3]") {
+TEST_CASE("the wait ends if no new block appears", "[control][row]") {
     auto situation = at(true, sick(), yes, led_sick);
     situation.waiting_since = moment;
     CHECK(next_action(moment + 9s, situation, {}).action == LoopAction::wait);
@@ -119,13 +118,13 @@ TEST_CASE("the wait ends for want of new blocks", "[control][row][P-3]") {
 }
 
 TEST_CASE("the wait ends early for a voter known to be healthy, but not before it has settled",
-          "[control][row][P-3][S-45]") {
+          "[control][row][S-45]") {
     auto situation = at(true, sick(), yes, led_sick);
     situation.waiting_since = moment;
     situation.progress_at = moment + 3s;
     situation.peers.rows = {peer(peer_b), silent_peer(peer_c)};
     CHECK(next_action(moment + 2s, situation, {}).action == LoopAction::wait);
-    CHECK(next_action(moment + 2s, situation, {}).look_again == moment + 3s);
+    CHECK(next_action(moment + 2s, situation, {}).recheck_at == moment + 3s);
     CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::hand_over);
 
     situation.peers.rows[0].status.health = peer_status::Health::stalled;
@@ -135,8 +134,7 @@ TEST_CASE("the wait ends early for a voter known to be healthy, but not before i
     CHECK(next_action(moment + 3s, situation, {}).action == LoopAction::wait);
 }
 
-TEST_CASE("the wait ends after the grace, unless it is known that nobody could do better",
-          "[control][row][P-3]") {
+TEST_CASE("the wait ends after the recovery grace, unless no other voter could lead", "[control][row]") {
     auto situation = at(true, sick(), yes, led_sick);
     situation.waiting_since = moment;
     situation.progress_at = moment + 29s;  // it does produce
@@ -151,14 +149,14 @@ TEST_CASE("the wait ends after the grace, unless it is known that nobody could d
     CHECK(next_action(moment + 39s, situation, {}).action == LoopAction::hand_over);  // 10 s without a block
 }
 
-TEST_CASE("a wait that was left is not begun again in the same spell", "[control][row][P-3]") {
+TEST_CASE("a wait that has run out does not begin again while the leader stays unhealthy", "[control][row]") {
     auto situation = at(true, sick(), yes, led_sick);
     situation.wait_is_over = true;
     CHECK(row_of(situation) == LoopAction::hand_over);
 }
 
-TEST_CASE("a sequencer that only lost its builder goes on, unless somebody better is known",
-          "[control][row][P-13]") {
+TEST_CASE("a sequencer that only lost its builder continues unless a healthy voter is known",
+          "[control][row]") {
     auto situation = at(true, sick(FaultClass::builder_partial), yes, sequencing);
     situation.peers.rows = {peer(peer_b, peer_status::Health::degraded), silent_peer(peer_c)};
     CHECK(row_of(situation) == LoopAction::hold_partial);
@@ -170,8 +168,8 @@ TEST_CASE("a sequencer that only lost its builder goes on, unless somebody bette
     CHECK(row_of(situation) == LoopAction::hand_over);
 }
 
-TEST_CASE("a leader that is fit but for its head's age starts again when its node was restarted",
-          "[control][row][P-4]") {
+TEST_CASE("a leader whose only fault is an old head starts again after a restart of its node",
+          "[control][row]") {
     auto situation = at(true, sick(FaultClass::stale), no, sequencing);
     CHECK(row_of(situation) == LoopAction::transfer);
     situation.fell_idle = true;
@@ -180,7 +178,7 @@ TEST_CASE("a leader that is fit but for its head's age starts again when its nod
     CHECK(row_of(situation) == LoopAction::transfer);
 }
 
-TEST_CASE("a leader that is fit but for its head's age starts again when nobody took over",
+TEST_CASE("a leader whose only fault is an old head starts again after a failed transfer",
           "[control][row][S-24]") {
     auto situation = at(true, sick(FaultClass::stale), no, sequencing);
     situation.transfer_failed = true;
@@ -188,18 +186,18 @@ TEST_CASE("a leader that is fit but for its head's age starts again when nobody 
     CHECK(row_of(situation, go_rules()) == LoopAction::transfer);
 }
 
-TEST_CASE("checks that cannot look move leadership once per cool-down", "[control][row][plugin-abi-7.4]") {
+TEST_CASE("checks without a result cause one transfer per cooldown", "[control][row][plugin-abi-7.4]") {
     auto verdict = sick(FaultClass::hard);
     verdict.only_faults = true;
     auto situation = at(true, verdict, GENERATE(yes, no), sequencing);
     CHECK(row_of(situation) != LoopAction::hold_fault);
     situation.fault_transfer_at = moment - 59s;
     CHECK(row_of(situation) == LoopAction::hold_fault);
-    CHECK(next_action(moment, situation, {}).look_again == moment + 1s);
+    CHECK(next_action(moment, situation, {}).recheck_at == moment + 1s);
     situation.fault_transfer_at = moment - 60s;
     CHECK(row_of(situation) != LoopAction::hold_fault);
     situation.verdict.fault_cooldown = 90s;
-    CHECK(next_action(moment, situation, {}).look_again == moment + 30s);
+    CHECK(next_action(moment, situation, {}).recheck_at == moment + 30s);
     situation.fault_transfer_at = moment - 90s;
     CHECK(row_of(situation) != LoopAction::hold_fault);
     situation.fault_transfer_at = moment;
@@ -207,21 +205,21 @@ TEST_CASE("checks that cannot look move leadership once per cool-down", "[contro
     CHECK(row_of(situation) != LoopAction::hold_fault);
 }
 
-TEST_CASE("a refused sibling stops a sequencing leader", "[control][row][P-51]") {
+TEST_CASE("a refused sibling stops a sequencing leader", "[control][row]") {
     auto situation = at(true, well(), yes, sequencing);
     situation.sibling = true;
     CHECK(row_of(situation) == LoopAction::stop_sibling);
 }
 
-TEST_CASE("a choice that time may change says when to look again", "[control][row]") {
+TEST_CASE("a choice that depends on time has a deadline", "[control][row]") {
     auto situation = at(true, sick(), yes, led_sick);
     situation.waiting_since = moment;
     for (auto at_time = moment; at_time < moment + 60s;) {
         const auto choice = next_action(at_time, situation, {});
         if (choice.action != LoopAction::wait) break;
-        REQUIRE(choice.look_again.has_value());
-        REQUIRE(*choice.look_again > at_time);
-        at_time = *choice.look_again;
+        REQUIRE(choice.recheck_at.has_value());
+        REQUIRE(*choice.recheck_at > at_time);
+        at_time = *choice.recheck_at;
     }
 }
 

@@ -1,4 +1,4 @@
-// A small world around one Policy: answers what it asks, and remembers what it did.
+// Test values, and a driver for one Policy that answers its calls and records its decisions.
 #pragma once
 
 #include <algorithm>
@@ -61,7 +61,7 @@ inline peer_status::PeerEntry silent_peer(const ServerId& id) {
     return row;
 }
 
-/// One that has answered before.
+/// A silent member that has responded before.
 inline peer_status::PeerEntry lost_peer(const ServerId& id) {
     auto row = silent_peer(id);
     row.age = 5s;
@@ -81,7 +81,7 @@ inline PolicySettings go_settings() {
     return made;
 }
 
-/// A policy, what it has in flight, and what it has said so far.
+/// A policy with its calls in flight and its output so far.
 class Loop {
 public:
     explicit Loop(PolicySettings with = settings(),
@@ -104,7 +104,7 @@ public:
         finished = finished || decision.finished;
         return decision;
     }
-    /// Lets time pass, obeying every deadline on the way.
+    /// Advances the time, with a Tick at every deadline.
     void pass(Duration duration) {
         const auto until = now + duration;
         for (int guard = 0; guard < 10000; ++guard) {
@@ -119,7 +119,7 @@ public:
     void see(std::vector<peer_status::PeerEntry> rows) { give(PeersSeen{{std::move(rows)}}); }
     void lead() { give(RoleChanged{true, term = term.next(), true}); }
     void follow() { give(RoleChanged{false, term = term.next(), true}); }
-    void judge(const HealthStatus& verdict) { give(Judged{verdict}); }
+    void judge(const HealthStatus& verdict) { give(HealthReported{verdict}); }
 
     /// The only call of this kind in flight; fails the test if there is none.
     const Action& flying(const std::string& name) const {
@@ -154,8 +154,8 @@ public:
     Decision confirm(std::optional<Head> head, std::optional<BlockNumber> ring_from = BlockNumber{1}) {
         return answer("confirm", Confirmed{term, head, head ? ring_from : std::nullopt});
     }
-    /// Climbs with equal heads up to the start call.
-    void climb_to_start() {
+    /// Answers with equal heads until the start is called.
+    void answer_until_start() {
         confirm(block(10));
         answer("head", HeadIs{block(10)});
         REQUIRE(is_flying("start"));
@@ -163,7 +163,7 @@ public:
     /// T-T-T, by an election in good health.
     void sequence() {
         lead();
-        climb_to_start();
+        answer_until_start();
         answer("start", Done{});
         refreshed(true);
         REQUIRE(policy.situation().active == Active::yes);

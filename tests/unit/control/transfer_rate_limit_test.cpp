@@ -1,4 +1,4 @@
-// Leadership that nobody can use is not passed round without end.
+// Leadership does not circle without limit while no member can sequence.
 #include "core/control/transfer_rate_limit.hpp"
 
 #include "tests/unit/control/support.hpp"
@@ -9,7 +9,7 @@ using namespace conductor::control::test;
 
 namespace {
 
-// Elected into a stalled chain of which the node lacks more than can be posted, and so is everybody else.
+// Elected on a stalled chain. All nodes lack more blocks than can be posted.
 void elected_far_behind(Loop& loop) {
     loop.lead();
     loop.confirm(block(100), BlockNumber{90});
@@ -31,7 +31,7 @@ Loop far_behind(PolicySettings with = settings()) {
 
 }  // namespace
 
-TEST_CASE("every other voter may be tried at once, then hand-overs keep a distance that doubles to 30 s",
+TEST_CASE("every other voter may be tried at once, then the delay between transfers doubles to 30 s",
           "[control][pace]") {
     TransferRateLimit transfer_rate{{}};
     auto now = start_of_time;
@@ -49,7 +49,7 @@ TEST_CASE("every other voter may be tried at once, then hand-overs keep a distan
     }
 }
 
-TEST_CASE("a minute without a hand-over, or a new block, ends the spell", "[control][pace]") {
+TEST_CASE("a minute without a transfer, or a new block, resets the limit", "[control][pace]") {
     TransferRateLimit transfer_rate{{}};
     for (int i = 0; i < 3; ++i) transfer_rate.handed_over(start_of_time);
     SECTION("a minute") {
@@ -68,7 +68,7 @@ TEST_CASE("a minute without a hand-over, or a new block, ends the spell", "[cont
     }
 }
 
-TEST_CASE("leadership that comes back once more than there are others stays, and the start is tried again",
+TEST_CASE("after one transfer per other voter the leader keeps leadership and retries its start",
           "[control][pace][policy]") {
     auto loop = far_behind();
     for (int i = 0; i < 2; ++i) {
@@ -88,8 +88,8 @@ TEST_CASE("leadership that comes back once more than there are others stays, and
         loop.pass(5ms);
     }
     CHECK(loop.now - last >= 1990ms);
-    CHECK(loop.now - last <= 4s);          // 2 s, and what is left of the back-off of the start
-    CHECK(loop.count_of("confirm") >= 5);  // it was no idle wait
+    CHECK(loop.now - last <= 4s);          // 2 s plus the remaining backoff of the start
+    CHECK(loop.count_of("confirm") >= 5);  // it retried meanwhile
     passes_on(loop);
     CHECK(loop.counted(Counter::transfers, true) == 3);
 }
@@ -108,7 +108,7 @@ TEST_CASE("a member that leadership has come back to starts as soon as it can", 
     CHECK(loop.count_of("rank") == 2);
 }
 
-TEST_CASE("a member without reach of its node tries each other voter at once, and then waits 2 s",
+TEST_CASE("a member that cannot reach its node tries each other voter at once, then waits 2 s",
           "[control][pace][policy]") {
     Loop loop{settings(), {peer(peer_b)}};
     loop.follow();
@@ -125,7 +125,7 @@ TEST_CASE("a member without reach of its node tries each other voter at once, an
 }
 
 // Seed 8001232 of tests/sim: the other could not start and brought leadership back within milliseconds.
-TEST_CASE("a paused leader yields no faster than others hand over", "[control][pace][policy][P-2]") {
+TEST_CASE("the rate limit also applies to a paused leader", "[control][pace][policy]") {
     Loop loop{settings(), {peer(peer_b), peer(peer_c)}};
     loop.follow();
     loop.give(PauseRequest{OperatorRequestId{1}});
@@ -142,7 +142,7 @@ TEST_CASE("a paused leader yields no faster than others hand over", "[control][p
     CHECK(loop.count_of("transfer") == 3);
 }
 
-TEST_CASE("a new block lets the next hand-over go at once", "[control][pace][policy]") {
+TEST_CASE("a new block allows the next transfer at once", "[control][pace][policy]") {
     Loop loop{settings(), {peer(peer_b)}};
     loop.follow();
     loop.judge(sick(FaultClass::node_down));
@@ -154,7 +154,7 @@ TEST_CASE("a new block lets the next hand-over go at once", "[control][pace][pol
     CHECK(loop.is_flying("rank"));
 }
 
-TEST_CASE("a sequencer that has been well hands over at once, however often it did before",
+TEST_CASE("a leader that has been healthy transfers at once, regardless of earlier transfers",
           "[control][pace][policy][S-39]") {
     Loop loop{settings(), {peer(peer_b)}};
     loop.sequence();
@@ -171,8 +171,7 @@ TEST_CASE("a sequencer that has been well hands over at once, however often it d
     CHECK(loop.is_flying("stop"));
 }
 
-TEST_CASE("a transfer that failed, or was answered well and left us leading, holds nothing back",
-          "[control][pace][policy]") {
+TEST_CASE("a transfer after which this member still leads does not count", "[control][pace][policy]") {
     Loop loop{settings(), {peer(peer_b)}};
     loop.follow();
     loop.judge(sick(FaultClass::node_down));
@@ -192,7 +191,8 @@ TEST_CASE("a transfer that failed, or was answered well and left us leading, hol
 }
 
 // Three sick members with compat=go passed leadership round 240 times a second.
-TEST_CASE("under compat=go a sick leader passes on again after 100 ms, for ever", "[control][pace][policy]") {
+TEST_CASE("under compat=go an unhealthy leader always transfers again after 100 ms",
+          "[control][pace][policy]") {
     Loop loop{go_settings(), {peer(peer_b), peer(peer_c)}};
     loop.follow();
     loop.judge(sick(FaultClass::node_down));

@@ -8,7 +8,7 @@
 using namespace conductor;
 using namespace conductor::daemon;
 
-TEST_CASE("a line keeps its level, message and keys, and its event comes last", "[daemon][log][7.5]") {
+TEST_CASE("a line keeps its level, message and keys, and its event comes last", "[daemon][log]") {
     const logging::Capture capture;
     ControlLog log{true};
     log.say({control::Level::warn,
@@ -28,7 +28,8 @@ TEST_CASE("a line without an event has no such key", "[daemon][log]") {
     CHECK(capture.contains("lvl=debug"));
 }
 
-TEST_CASE("a good round is said each time as in Go, or only when it is news", "[daemon][log][4.7.5]") {
+TEST_CASE("a healthy round is logged every time with log.compat, otherwise only after a change",
+          "[daemon][log]") {
     const bool compat = GENERATE(true, false);
     const logging::Capture capture{logging::Level::info};
     ControlLog log{compat};
@@ -40,7 +41,7 @@ TEST_CASE("a good round is said each time as in Go, or only when it is news", "[
     CHECK(capture.lines().size() == (compat ? 3 : 2));
 }
 
-TEST_CASE("counts and rounds go on to whoever keeps figures", "[daemon][log]") {
+TEST_CASE("counts and rounds are passed on to the metrics", "[daemon][log]") {
     const logging::Capture capture;
     int counts = 0;
     int rounds = 0;

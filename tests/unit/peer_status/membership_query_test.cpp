@@ -1,4 +1,4 @@
-// What an empty node learns of itself from conductors that are in a group, in none, silent, or somebody else.
+// The membership query against conductors that are in a cluster, in none, or silent, and against other servers.
 #include "core/peer_status/membership_query.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -52,7 +52,7 @@ std::vector<PeerAnswer> ask(const std::vector<Contact>& whom) {
 
 }  // namespace
 
-TEST_CASE("a membership lists a server with a vote or without", "[peers][roll-call][s5.4.1]") {
+TEST_CASE("a membership lists voters and non-voters", "[peers][membership]") {
     CHECK(read_membership(group_of("012"), asker) == MembershipAnswer::listed);
     CHECK(read_membership(group_of("1"), asker) == MembershipAnswer::listed);
     CHECK(read_membership(R"({"Servers":[{"ID":"seq-1"}]})", asker) == MembershipAnswer::listed);
@@ -62,8 +62,8 @@ TEST_CASE("a membership lists a server with a vote or without", "[peers][roll-ca
     CHECK(read_membership(R"({"servers":[{"id":"seq-11"}]})", asker) == MembershipAnswer::not_listed);
 }
 
-TEST_CASE("a conductor without a group says so, and what cannot be read says nothing",
-          "[peers][roll-call][s5.4.1]") {
+TEST_CASE("an empty membership means no cluster, and an unreadable one counts as silence",
+          "[peers][membership]") {
     CHECK(read_membership(R"({"servers":null,"version":0})", asker) == MembershipAnswer::no_group);
     CHECK(read_membership(R"({"servers":[],"version":0})", asker) == MembershipAnswer::no_group);
     const auto* text = GENERATE("", "null", "[]", "{}", R"({"servers":7})", R"({"servers":[7]})",
@@ -72,7 +72,7 @@ TEST_CASE("a conductor without a group says so, and what cannot be read says not
     CHECK(read_membership(text, asker) == MembershipAnswer::silent);
 }
 
-TEST_CASE("every conductor is asked, and a silent one is told apart", "[peers][roll-call][s5.4.1]") {
+TEST_CASE("every conductor is asked, and a silent one is told apart", "[peers][membership]") {
     const auto lists = conductor_with(group_of("012"));
     const auto does_not = conductor_with(group_of("02"));
     const auto in_none = conductor_with(R"({"servers":null,"version":0})");
@@ -87,7 +87,7 @@ TEST_CASE("every conductor is asked, and a silent one is told apart", "[peers][r
     CHECK(heard[3].membership == MembershipAnswer::silent);
 }
 
-TEST_CASE("what was answered before this node knew its address is read again", "[peers][roll-call][s5.4.1]") {
+TEST_CASE("responses are evaluated again once this member knows its address", "[peers][membership]") {
     boost::asio::io_context core;
     MembershipQuery call{core, asker, 2s};
     call.introduce({"10.0.0.1:50050"});
@@ -98,8 +98,8 @@ TEST_CASE("what was answered before this node knew its address is read again", "
     CHECK(again[1].membership == MembershipAnswer::silent);
 }
 
-TEST_CASE("a conductor behind TLS is asked as any other, and silent where its certificate does not count",
-          "[peers][roll-call][s5.4.1]") {
+TEST_CASE("a conductor behind TLS is asked, and counts as silent if its certificate is not trusted",
+          "[peers][membership]") {
     const test::Certificate certificate{"IP:127.0.0.1"};
     const test::Certificate other_ca{"IP:127.0.0.1"};
     const test::TlsServer lists{certificate,
@@ -111,15 +111,15 @@ TEST_CASE("a conductor behind TLS is asked as any other, and silent where its ce
     CHECK(ask({whom}).front().membership == MembershipAnswer::silent);
 }
 
-TEST_CASE("a conductor that hangs is silent in time", "[peers][roll-call][s5.4.1]") {
+TEST_CASE("a hanging conductor counts as silent after the timeout", "[peers][membership]") {
     const test::BlackHole hole;
     const auto heard = ask({contact("a", hole.port())});
     REQUIRE(heard.size() == 1);
     CHECK(heard[0].membership == MembershipAnswer::silent);
 }
 
-TEST_CASE("whom a blank node asks are the others of peers.rpc, or the host of a candidate",
-          "[peers][roll-call][s1.7.2]") {
+TEST_CASE("a node without state asks the conductors in peers.rpc, or the host of a candidate",
+          "[peers][membership]") {
     const AddressBook book{
         asker,
         8545,

@@ -1,4 +1,4 @@
-// Members that answer as ours do, as Go's do, late, never, or nonsense: what the table says of them.
+// The poller against conductord, op-conductor, and members that respond late, never or with garbage.
 #include "core/peer_status/poller.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -29,7 +29,7 @@ const std::string ours_text{
     R"("overridden":false,"active":true,"ready":true,"head":{"number":7,"hash":")" +
     hash_text + R"("}})"};
 
-/// The RPC of one member: a result for each method, everything else is not known there.
+/// The RPC server of one member, with a fixed result for each method that it has.
 class RpcDouble {
 public:
     explicit RpcDouble(std::map<std::string, std::string> results) : results_{std::move(results)} {}
@@ -83,12 +83,13 @@ const std::map<std::string, std::string> as_go{{"conductor_sequencerHealthy", "t
                                                {"conductor_paused", "true"},
                                                {"conductor_leaderOverridden", "false"}};
 
-/// A poller on a core thread that the test turns.
+/// A poller whose event loop the test runs.
 class Watch {
 public:
     explicit Watch(PollerSettings settings = {300ms, 300ms}, Duration counts = 10s) : counts_{counts} {
-        poller.emplace(core, self, settings, table,
-                       Poller::Ears{[this](const Note& note) { notes.push_back(note); }, [this] { ++rounds; }});
+        poller.emplace(
+            core, self, settings, table,
+            Poller::Callbacks{[this](const Note& note) { notes.push_back(note); }, [this] { ++rounds; }});
     }
     ~Watch() {
         bool stopped = false;
@@ -130,7 +131,7 @@ public:
 
 }  // namespace
 
-TEST_CASE("a member of ours says everything in one call", "[peers][poller][s1.7.3]") {
+TEST_CASE("a conductord reports its whole status in one call", "[peers][poller]") {
     RpcDouble member{as_ours};
     Watch watch;
     watch.meet(member.url(), Reach::configured, "secret");
@@ -149,8 +150,8 @@ TEST_CASE("a member of ours says everything in one call", "[peers][poller][s1.7.
     CHECK(watch.notes.empty());
 }
 
-TEST_CASE("a Go member is asked what it knows, and not each time what it does not",
-          "[peers][poller][s1.7.5][S-63]") {
+TEST_CASE("an op-conductor is polled with its own methods, and rarely with conductor_peerStatus",
+          "[peers][poller][S-63]") {
     RpcDouble member{as_go};
     Watch watch;
     watch.meet(member.url());
@@ -167,18 +168,18 @@ TEST_CASE("a Go member is asked what it knows, and not each time what it does no
     CHECK(member.asked("conductor_paused") > member.asked("conductor_peerStatus"));
 }
 
-TEST_CASE("a Go member that became ours is recognised", "[peers][poller][s1.7.5]") {
+TEST_CASE("an upgrade from op-conductor to conductord is recognized", "[peers][poller]") {
     RpcDouble member{as_go};
     Watch watch{{50ms, 50ms}};
     watch.meet(member.url());
     REQUIRE(watch.until([&] { return watch.row().status.protocol == Protocol::go; }));
-    auto both = as_go;  // as ours do; it never falls silent
+    auto both = as_go;  // conductord has both sets of methods, so no poll fails
     both.insert(as_ours.begin(), as_ours.end());
     member.answer(both);
     CHECK(watch.until([&] { return watch.row().status.protocol == Protocol::ours; }));
 }
 
-TEST_CASE("what an older Go member lacks is unknown, the rest is believed", "[peers][poller][s1.7.5][S-63]") {
+TEST_CASE("a method that an older op-conductor lacks leaves only that fact unknown", "[peers][poller][S-63]") {
     RpcDouble member{{{"conductor_sequencerHealthy", "false"}}};
     Watch watch;
     watch.meet(member.url());
@@ -191,7 +192,7 @@ TEST_CASE("what an older Go member lacks is unknown, the rest is believed", "[pe
     CHECK_FALSE(candidate(row));
 }
 
-TEST_CASE("whoever knows none of the methods is no conductor, and unknown", "[peers][poller][s1.7.4][S-63]") {
+TEST_CASE("a server with none of the methods is unknown", "[peers][poller][S-63]") {
     RpcDouble member{{}};
     Watch watch;
     watch.meet(member.url());
@@ -200,7 +201,7 @@ TEST_CASE("whoever knows none of the methods is no conductor, and unknown", "[pe
     CHECK(watch.noted(NoteKind::silent) == 1);
 }
 
-TEST_CASE("an answer that is nonsense is silence", "[peers][poller][s1.7.4]") {
+TEST_CASE("an unreadable response counts as silence", "[peers][poller]") {
     const std::string nonsense =
         GENERATE("null", "[]", "{}", R"({"id":"seq-1"})", R"({"id":"","protocol":"conductord"})",
                  R"({"id":"seq-1","protocol":"conductord","paused":"no"})",
@@ -216,8 +217,7 @@ TEST_CASE("an answer that is nonsense is silence", "[peers][poller][s1.7.4]") {
     CHECK(member.asked("conductor_paused") == 0);
 }
 
-TEST_CASE("a member that hangs is unknown at the deadline and holds nobody up",
-          "[peers][poller][s1.7.3][S-63]") {
+TEST_CASE("a hanging member is unknown after the timeout and delays no other", "[peers][poller][S-63]") {
     const BlackHole hole;
     RpcDouble member{as_ours};
     Watch watch{{100ms, 100ms}};
@@ -233,7 +233,7 @@ TEST_CASE("a member that hangs is unknown at the deadline and holds nobody up",
     CHECK(watch.noted(NoteKind::silent) == 1);
 }
 
-TEST_CASE("a dead host is unknown, and known again once it answers", "[peers][poller][s1.7.6][S-63]") {
+TEST_CASE("a dead host is unknown, and known again once it answers", "[peers][poller][S-63]") {
     const auto port = test::free_port();
     Watch watch;
     watch.meet({"127.0.0.1", port, "/", {}});
@@ -245,8 +245,8 @@ TEST_CASE("a dead host is unknown, and known again once it answers", "[peers][po
     CHECK(watch.until([&] { return watch.row().known; }));
 }
 
-TEST_CASE("a member behind TLS is known where its certificate counts, and otherwise unknown with the reason",
-          "[peers][poller][s1.7.1][S-63]") {
+TEST_CASE("a member behind TLS is known if its certificate is trusted, and otherwise unknown with the reason",
+          "[peers][poller][S-63]") {
     const test::Certificate certificate{"IP:127.0.0.1"};
     const test::Certificate other_ca{"IP:127.0.0.1"};
     test::TlsServer member{certificate, [](const std::string& request) {
@@ -262,7 +262,7 @@ TEST_CASE("a member behind TLS is known where its certificate counts, and otherw
     CHECK_FALSE(watch.row().known);
     REQUIRE(watch.noted(NoteKind::silent) == 1);
     CHECK(watch.notes.front().detail.starts_with("never answered: tls: failed to verify certificate: "));
-    CHECK(member.requests == 0);  // nor was the token shown
+    CHECK(member.requests == 0);  // so the token was not sent
 
     watch.poller->set_contacts(
         {{{other, true, Reach::configured}, url, "secret", *TlsTrust::make(certificate.file())}});
@@ -271,7 +271,7 @@ TEST_CASE("a member behind TLS is known where its certificate counts, and otherw
     CHECK(member.request.find("Authorization: Bearer secret\r\n") != std::string::npos);
 }
 
-TEST_CASE("what was known is forgotten when nothing more is heard", "[peers][poller][s1.7.4]") {
+TEST_CASE("the status of a silent member expires", "[peers][poller]") {
     auto member = std::make_unique<RpcDouble>(as_ours);
     Watch watch{{50ms, 50ms}, 400ms};
     watch.meet(member->url());
@@ -284,7 +284,7 @@ TEST_CASE("what was known is forgotten when nothing more is heard", "[peers][pol
     CHECK(watch.until([&] { return watch.noted(NoteKind::back) == 1; }));
 }
 
-TEST_CASE("an answer under another id is unknown", "[peers][poller][s1.7.2][S-63]") {
+TEST_CASE("an answer under another id is unknown", "[peers][poller][S-63]") {
     auto text = ours_text;
     text.replace(text.find("seq-1"), 5, "seq-9");
     RpcDouble member{{{"conductor_peerStatus", text}}};
@@ -295,7 +295,7 @@ TEST_CASE("an answer under another id is unknown", "[peers][poller][s1.7.2][S-63
     CHECK(watch.noted(NoteKind::another_id) == 1);
 }
 
-TEST_CASE("a guess that reaches this node itself is dropped without a word", "[peers][poller][s1.7.2][S-63]") {
+TEST_CASE("a guessed address that leads to this member is dropped without a warning", "[peers][poller][S-63]") {
     auto text = ours_text;
     text.replace(text.find("seq-1"), 5, "seq-0");
     RpcDouble member{{{"conductor_peerStatus", text}}};
@@ -308,7 +308,7 @@ TEST_CASE("a guess that reaches this node itself is dropped without a word", "[p
     CHECK(watch.notes.empty());
 }
 
-TEST_CASE("a lease time-out that is not ours is noted once", "[peers][poller][s1.7.6]") {
+TEST_CASE("a different lease timeout is noted once", "[peers][poller]") {
     auto text = ours_text;
     text.replace(text.find(":500,"), 5, ":200,");
     RpcDouble member{{{"conductor_peerStatus", text}}};
@@ -319,7 +319,7 @@ TEST_CASE("a lease time-out that is not ours is noted once", "[peers][poller][s1
     CHECK(watch.noted(NoteKind::lease_differs) == 1);
 }
 
-TEST_CASE("whoever is removed is asked no more, and whoever comes is asked at once", "[peers][poller]") {
+TEST_CASE("a removed member is no longer polled, and a new one is polled at once", "[peers][poller]") {
     RpcDouble member{as_ours};
     Watch watch{{60s, 2s}};
     watch.poller->set_contacts({});
@@ -332,8 +332,8 @@ TEST_CASE("whoever is removed is asked no more, and whoever comes is asked at on
     CHECK(member.asked("conductor_peerStatus") == 1);
 }
 
-TEST_CASE("a listed member is asked where the list says, others where their raft address lets guess",
-          "[peers][address_book][s1.7.2][S-63]") {
+TEST_CASE("a member's RPC address comes from peers.rpc, or is guessed from its Raft address",
+          "[peers][address_book][S-63]") {
     const auto voter = consensus::Suffrage::voter;
     const AddressBook book{
         self, 8547, {{other, {"rpc.example", 80, "/", {}}, "secret"}, {ServerId{"gone"}, {}, {}}}};
@@ -356,14 +356,14 @@ TEST_CASE("a listed member is asked where the list says, others where their raft
     CHECK(contacts[4].member.reach == Reach::none);
 }
 
-TEST_CASE("with an RPC port of the system's choice nobody is guessed", "[peers][address_book]") {
+TEST_CASE("with RPC port 0 no address is guessed", "[peers][address_book]") {
     const AddressBook book{self, 0, {}};
     const auto contacts = book.contacts({{other, "10.0.0.2:50050", consensus::Suffrage::voter}});
     REQUIRE(contacts.size() == 1);
     CHECK(contacts[0].member.reach == Reach::none);
 }
 
-TEST_CASE("a status is read as it was written, and what is not known is null", "[peers][json][s3.4.9]") {
+TEST_CASE("a status is read as it was written, with null for unknown values", "[peers][json]") {
     const auto status = read_status(ours_text);
     REQUIRE(status);
     CHECK(status_json(*status) == ours_text);
@@ -379,8 +379,7 @@ TEST_CASE("a status is read as it was written, and what is not known is null", "
     CHECK(read_status(R"({"later":[1],"protocol":"conductord","id":"seq-1"})"));
 }
 
-TEST_CASE("the table shows every other member, its age and whether its address is a guess",
-          "[peers][json][s3.4.9]") {
+TEST_CASE("the table shows every other member, its age and whether its address is a guess", "[peers][json]") {
     Table table{{.self = self}};
     table.set_members({{other, true, Reach::guessed}, {ServerId{"seq-2"}, true, Reach::none}});
     Status go;

@@ -41,7 +41,7 @@ bool has(const std::vector<Note>& notes, NoteKind kind, const ServerId& id) {
 
 }  // namespace
 
-TEST_CASE("a member that was never asked is unknown, and the first poll has not ended", "[peers][s1.7.4]") {
+TEST_CASE("a member that was never asked is unknown, and the first poll has not ended", "[peers]") {
     const auto view = three().view(start);
     REQUIRE(view.rows.size() == 2);
     CHECK_FALSE(view.rows[0].known);
@@ -50,12 +50,12 @@ TEST_CASE("a member that was never asked is unknown, and the first poll has not 
     CHECK_FALSE(view.all_voters_known());
 }
 
-TEST_CASE("the own id is not part of the table", "[peers][s1.7.1]") {
+TEST_CASE("the own id is not part of the table", "[peers]") {
     CHECK(three().view(start).find(a) == nullptr);
     CHECK(three().view(start).find(b) != nullptr);
 }
 
-TEST_CASE("an answer counts for two periods and not a moment longer", "[peers][s1.7.4]") {
+TEST_CASE("an answer counts for two periods and not a moment longer", "[peers]") {
     auto table = three();
     CHECK(table.answered(start, b, well(b)).empty());
     CHECK(table.view(start + 2s).find(b)->known);
@@ -65,14 +65,14 @@ TEST_CASE("an answer counts for two periods and not a moment longer", "[peers][s
     CHECK(late.find(b)->age == Duration{2s + 1ns});
 }
 
-TEST_CASE("a lost poll changes nothing before the last answer is too old", "[peers][s1.7.4]") {
+TEST_CASE("a lost poll changes nothing before the last answer is too old", "[peers]") {
     auto table = three();
     (void)table.answered(start, b, well(b));
     CHECK(table.silent(start + 1s, b).empty());
     CHECK(table.view(start + 1s).find(b)->known);
 }
 
-TEST_CASE("a voter that falls silent is warned of once, and its return is told", "[peers][s1.7.6]") {
+TEST_CASE("a voter's silence and its return are each noted once", "[peers]") {
     auto table = three();
     (void)table.answered(start, b, well(b));
     CHECK(has(table.silent(start + 3s, b), NoteKind::silent, b));
@@ -81,19 +81,18 @@ TEST_CASE("a voter that falls silent is warned of once, and its return is told",
     CHECK(table.answered(start + 6s, b, well(b)).empty());
 }
 
-TEST_CASE("a voter that never answered is warned of after its first poll", "[peers][s1.7.6]") {
+TEST_CASE("a voter that never answered is warned of after its first poll", "[peers]") {
     auto table = three();
     CHECK(has(table.silent(start, b), NoteKind::silent, b));
     CHECK(table.silent(start + 1s, b).empty());
 }
 
-TEST_CASE("a silent non-voter is not worth a warning", "[peers][s1.7.6]") {
+TEST_CASE("a silent non-voter is not worth a warning", "[peers]") {
     auto table = table_of({{a}, {b}, {c, false, Reach::guessed}});
     CHECK(table.silent(start, c).empty());
 }
 
-TEST_CASE("the first poll has ended when each member that can be asked was asked, answered or not",
-          "[peers][s5.5.8]") {
+TEST_CASE("the first poll has ended when each member that can be asked was asked, answered or not", "[peers]") {
     auto table = three();
     (void)table.answered(start, b, well(b));
     CHECK_FALSE(table.view(start).first_poll_ended());
@@ -102,20 +101,18 @@ TEST_CASE("the first poll has ended when each member that can be asked was asked
     CHECK_FALSE(table.view(start).all_voters_known());
 }
 
-TEST_CASE("a member that cannot be asked stays unknown and does not keep the first poll open",
-          "[peers][s1.7.2]") {
+TEST_CASE("a member that cannot be asked stays unknown and does not keep the first poll open", "[peers]") {
     auto table = table_of({{a}, {b, true, Reach::none}});
     CHECK(table.view(start).first_poll_ended());
     CHECK_FALSE(table.view(start).all_voters_known());
 }
 
-TEST_CASE("a sole voter knows all other voters", "[peers][s1.7.4]") {
+TEST_CASE("a sole voter knows all other voters", "[peers]") {
     CHECK(table_of({{a}}).view(start).all_voters_known());
     CHECK(table_of({{a}}).view(start).first_poll_ended());
 }
 
-TEST_CASE("an answer under another id is unknown, voids what was known, and is warned of once",
-          "[peers][s1.7.2][S-63]") {
+TEST_CASE("a response under another id makes the member unknown, with one warning", "[peers][S-63]") {
     auto table = three();
     (void)table.answered(start, b, well(b));
     const auto notes = table.answered(start + 1s, b, well(c));
@@ -124,7 +121,7 @@ TEST_CASE("an answer under another id is unknown, voids what was known, and is w
     CHECK_FALSE(has(table.answered(start + 2s, b, well(c)), NoteKind::another_id, b));
 }
 
-TEST_CASE("a Go member names no id and is believed", "[peers][s1.7.5]") {
+TEST_CASE("the response of an op-conductor counts although it has no id", "[peers]") {
     auto table = three();
     Status go;
     go.protocol = Protocol::go;
@@ -140,7 +137,7 @@ TEST_CASE("a Go member names no id and is believed", "[peers][s1.7.5]") {
     CHECK_FALSE(eligible(row));  // it cannot say that it is ready
 }
 
-TEST_CASE("a lease time-out that differs from ours is warned of once for each value", "[peers][s1.7.6]") {
+TEST_CASE("a lease time-out that differs from ours is warned of once for each value", "[peers]") {
     auto table = three();
     auto status = well(b);
     status.lease_timeout = 200ms;
@@ -150,7 +147,7 @@ TEST_CASE("a lease time-out that differs from ours is warned of once for each va
     CHECK(has(table.answered(start + 2s, b, status), NoteKind::lease_differs, b));
 }
 
-TEST_CASE("a changed membership keeps what is known of those who stay", "[peers]") {
+TEST_CASE("a change of membership keeps the status of the remaining members", "[peers]") {
     auto table = three();
     (void)table.answered(start, b, well(b));
     (void)table.answered(start, c, well(c));
@@ -164,7 +161,7 @@ TEST_CASE("a changed membership keeps what is known of those who stay", "[peers]
     CHECK_FALSE(table.view(start).find(b)->known);  // asked elsewhere from now on
 }
 
-TEST_CASE("who may be handed leadership is known to be a fit, unpaused voter", "[peers][P-2][P-47]") {
+TEST_CASE("a candidate for leadership is a voter that is known to be fit and not paused", "[peers]") {
     auto table = three();
     auto status = well(b);
     const auto row_of = [&](Status said) {
@@ -175,7 +172,7 @@ TEST_CASE("who may be handed leadership is known to be a fit, unpaused voter", "
     CHECK(eligible(row_of(status)));
     CHECK(healthy_candidate(row_of(status)));
 
-    SECTION("stalled or degraded is fit, but not healthy without reservation") {
+    SECTION("a stalled or degraded voter is a candidate, but not a healthy one") {
         status.health = GENERATE(Health::stalled, Health::degraded);
         CHECK(candidate(row_of(status)));
         CHECK_FALSE(healthy_candidate(row_of(status)));
@@ -202,7 +199,7 @@ TEST_CASE("who may be handed leadership is known to be a fit, unpaused voter", "
     }
 }
 
-TEST_CASE("health has the words of conductor_peerStatus", "[peers][s1.7.3]") {
+TEST_CASE("health values have the names of conductor_peerStatus", "[peers]") {
     for (const auto health : {Health::healthy, Health::degraded, Health::stalled, Health::unhealthy})
         CHECK(health_of(to_text(health)) == health);
     CHECK(health_of("fine") == Health::unknown);

@@ -21,27 +21,29 @@ peer_status::View seen(bool known, peer_status::Tristate active) {
 
 }  // namespace
 
-TEST_CASE("a failover lasts from the loss of the leader to the first head of our own reign",
+TEST_CASE("a failover lasts from the loss of the leader to the new leader's first payload",
           "[daemon][outage]") {
     OutageWatch watch;
     watch.leader_known(outage_began, false);
-    watch.leader_known(outage_began + 1s, false);  // still nobody
+    watch.leader_known(outage_began + 1s, false);  // still no leader
     watch.elected(LogIndex{7});
     CHECK_FALSE(watch.head_moved(outage_began + 2s, LogIndex{6}).has_value());  // replayed
     CHECK(watch.head_moved(outage_began + 3s, LogIndex{8}) == Duration{3s});
     CHECK_FALSE(watch.head_moved(outage_began + 4s, LogIndex{9}).has_value());
 }
 
-TEST_CASE("a failover that another member ends is not ours", "[daemon][outage]") {
+TEST_CASE("a failover that another member ends is not measured here", "[daemon][outage]") {
     OutageWatch watch;
     watch.leader_known(outage_began, false);
     watch.leader_known(outage_began + 1s, true);
     CHECK_FALSE(watch.head_moved(outage_began + 2s, LogIndex{8}).has_value());
     watch.elected(LogIndex{8});
-    CHECK_FALSE(watch.head_moved(outage_began + 3s, LogIndex{9}).has_value());  // nobody was missed in between
+    CHECK_FALSE(
+        watch.head_moved(outage_began + 3s, LogIndex{9}).has_value());  // a leader was known all the time
 }
 
-TEST_CASE("only time at whose both ends nobody is known to produce counts as idle", "[daemon][outage]") {
+TEST_CASE("an interval counts as idle only if all sequencers are known to be stopped at both ends",
+          "[daemon][outage]") {
     OutageWatch watch;
     CHECK(watch.looked(outage_began, true, {}) == Duration::zero());
     CHECK(watch.looked(outage_began + 1s, true, seen(true, peer_status::Tristate::no)) == Duration{1s});

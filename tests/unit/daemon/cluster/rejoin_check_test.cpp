@@ -1,5 +1,4 @@
-// What becomes of a vote that may have been forgotten, with a real replica over a disk in memory and conductors
-// that say what the test wants.
+// Voting after a start with an empty disk, with a real Raft node on a disk in memory and scripted conductors.
 #include "core/daemon/cluster/rejoin_check.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -23,7 +22,7 @@ namespace {
 const consensus::Sender rival{ServerId{"seq-2"}, "127.0.0.1:50050"};
 const std::string own_place{"10.0.0.1:50050"};
 
-// Whom the group calls seq-9 has the address of the node that asks.
+// seq-9 is listed with the address of the node under test.
 std::string membership(const std::string& ids) {
     std::string servers;
     for (const char id : ids)
@@ -32,7 +31,7 @@ std::string membership(const std::string& ids) {
     return R"({"servers":)" + (ids.empty() ? "null" : "[" + servers + "]") + R"(,"version":1})";
 }
 
-/// A conductor that answers every question about its group in the same way.
+/// A conductor that always returns the same membership.
 conductor::test::Peer conductor_in(const std::string& ids) {
     return conductor::test::Peer{std::vector<conductor::test::Script>(20, [ids](conductor::test::Line& line) {
         while (true) {
@@ -56,7 +55,7 @@ config::Settings settings_of(bool bootstrap) {
     return settings;
 }
 
-/// A node that has just come up over `disk`.
+/// A node that has just started on `disk`.
 class Blank {
 public:
     Blank(MemoryDisk& disk, const config::Settings& settings, const std::vector<std::uint16_t>& listed,
@@ -65,7 +64,7 @@ public:
         raft_node::Options options;
         options.raft.self = {ServerId{"seq-1"}, own_place};
         options.raft.heartbeat_timeout = options.raft.election_timeout =
-            60ms;  // a held vote is mute for 2E + L
+            60ms;  // a held vote means no responses for 2 election timeouts and a lease
         options.raft.lease_timeout = 50ms;
         raft_node::Events events;
         question.listen_to(events);
@@ -130,7 +129,7 @@ public:
         return until([&] {
             if (std::chrono::steady_clock::now() >= next) {
                 feed();
-                next = std::chrono::steady_clock::now() + 20ms;  // not faster than it is worked off
+                next = std::chrono::steady_clock::now() + 20ms;  // not faster than it is processed
             }
             return node->vote_hold() == VoteHold::none;
         });
@@ -156,8 +155,8 @@ private:
 
 }  // namespace
 
-TEST_CASE("an empty node that a conductor lists holds its vote until a leader has fed it",
-          "[daemon][vote][C-86][P-53]") {
+TEST_CASE("an empty node that a conductor lists holds its vote until it has a leader's log",
+          "[daemon][vote][C-86]") {
     const auto lists = conductor_in("0123");
     MemoryDisk disk;
     {
@@ -167,7 +166,7 @@ TEST_CASE("an empty node that a conductor lists holds its vote until a leader ha
         CHECK(node.node->not_ready() == "vote is held");
         CHECK(node.logged("listed by seq-2"));
     }
-    Blank again{disk, settings_of(false), {}};  // it needs nobody to remember that
+    Blank again{disk, settings_of(false), {}};  // the state is on disk
     REQUIRE(again.node->vote_hold() == VoteHold::held);
     CHECK_FALSE(again.votes(3));
     REQUIRE(again.is_free_once_fed());
@@ -176,7 +175,7 @@ TEST_CASE("an empty node that a conductor lists holds its vote until a leader ha
     CHECK(again.votes(5));
 }
 
-TEST_CASE("a listed conductor that is silent is no consent, nor are those that know of no group",
+TEST_CASE("neither a silent conductor nor conductors without a cluster release the vote",
           "[daemon][vote][C-86]") {
     const auto does_not = conductor_in("02");
     const auto in_none = conductor_in("");
@@ -197,8 +196,8 @@ TEST_CASE("a listed conductor that is silent is no consent, nor are those that k
     CHECK(node.node->vote_hold() == VoteHold::asking);
 }
 
-TEST_CASE("in a group that is being formed those who are in none yet do not keep a vote back",
-          "[daemon][vote][s5.4.1]") {
+TEST_CASE("while a cluster is being formed, conductors that are not in it yet do not block the vote",
+          "[daemon][vote]") {
     const auto does_not = conductor_in("0");
     const auto in_none = conductor_in("");
     MemoryDisk disk;
@@ -207,8 +206,8 @@ TEST_CASE("in a group that is being formed those who are in none yet do not keep
     CHECK(node.votes(1));
 }
 
-TEST_CASE("a node that nobody lists votes, and asks again after a restart in the middle",
-          "[daemon][vote][C-38][s5.4.1]") {
+TEST_CASE("a node that no conductor lists votes, and repeats a query that a restart interrupted",
+          "[daemon][vote][C-38]") {
     MemoryDisk disk;
     {
         Blank node{disk, settings_of(false), {conductor::test::free_port()}};
@@ -223,17 +222,17 @@ TEST_CASE("a node that nobody lists votes, and asks again after a restart in the
     CHECK(again.until([&] { return again.votes(term++); }));
 }
 
-TEST_CASE("whoever is fed while it asks is a member, and holds its vote until that is on disk",
+TEST_CASE("a node that receives entries during its query holds its vote until they are on disk",
           "[daemon][vote][C-86]") {
     MemoryDisk disk;
     Blank node{disk, settings_of(false), {conductor::test::free_port()}};
     REQUIRE(node.node->vote_hold() == VoteHold::asking);
     REQUIRE(node.is_free_once_fed());
-    CHECK(node.logged("a leader feeds it"));
+    CHECK(node.logged("a leader sends it entries"));
     CHECK(node.votes(5));
 }
 
-TEST_CASE("without a list the host of a candidate is asked, and where nobody can be asked it votes as Go",
+TEST_CASE("without peers.rpc the candidate's host is asked, and if that fails the node votes",
           "[daemon][vote][C-38]") {
     MemoryDisk disk;
     SECTION("the candidate's conductor lists it") {
@@ -257,11 +256,11 @@ TEST_CASE("without a list the host of a candidate is asked, and where nobody can
     SECTION("there is none") {
         Blank node{disk, settings_of(false), {}, conductor::test::free_port()};
         CHECK(node.votes(2));  // after one try
-        CHECK(node.logged("no conductor can be asked"));
+        CHECK(node.logged("cannot ask any conductor"));
     }
 }
 
-TEST_CASE("raft.join=new frees a vote, and an empty node that is new asks nobody", "[daemon][vote][C-38]") {
+TEST_CASE("raft.join=new releases a held vote and skips the query", "[daemon][vote][C-38]") {
     const auto lists = conductor_in("12");
     MemoryDisk disk;
     {
@@ -281,21 +280,21 @@ TEST_CASE("raft.join=new frees a vote, and an empty node that is new asks nobody
     CHECK(fresh.votes(1));
 }
 
-TEST_CASE("an empty node with the bootstrap flag founds a group unless a conductor is in one",
-          "[daemon][vote][P-36]") {
+TEST_CASE("an empty node with the bootstrap flag creates a cluster unless a conductor is in one",
+          "[daemon][vote]") {
     MemoryDisk disk;
-    SECTION("nobody to ask: at once") {
+    SECTION("at once without peers.rpc") {
         Blank node{disk, settings_of(true), {}};
         CHECK(node.founded == 1);
         CHECK(node.node->vote_hold() == VoteHold::none);
     }
-    SECTION("silence does not hold it back, and is said") {
+    SECTION("with a warning if a conductor is silent") {
         Blank node{disk, settings_of(true), {conductor::test::free_port()}};
         REQUIRE(node.until([&] { return node.founded == 1; }));
         CHECK(node.node->vote_hold() == VoteHold::none);
         CHECK(node.logged("seq-2"));
     }
-    SECTION("others without a group do not") {
+    SECTION("if the others are in no cluster") {
         const auto in_none = conductor_in("");
         Blank node{disk, settings_of(true), {in_none.port()}};
         CHECK(node.until([&] { return node.founded == 1; }));
@@ -304,19 +303,19 @@ TEST_CASE("an empty node with the bootstrap flag founds a group unless a conduct
         const auto lists = conductor_in("12");
         Blank node{disk, settings_of(true), {conductor::test::free_port(), lists.port()}};
         REQUIRE(node.comes_to(VoteHold::held));
-        CHECK(node.logged("does not found one"));
+        CHECK(node.logged("not bootstrapping"));
         CHECK(node.founded == 0);
     }
     SECTION("a group that does not list it") {
         const auto does_not = conductor_in("2");
         Blank node{disk, settings_of(true), {does_not.port()}};
         REQUIRE(node.comes_to(VoteHold::none));
-        CHECK(node.logged("does not found one"));
+        CHECK(node.logged("not bootstrapping"));
         CHECK(node.founded == 0);
     }
 }
 
-TEST_CASE("a node with a log asks nobody, with the bootstrap flag or without", "[daemon][vote]") {
+TEST_CASE("a node with a log makes no query, with or without the bootstrap flag", "[daemon][vote]") {
     MemoryDisk disk;
     {
         Blank node{disk, settings_of(false), {}};

@@ -1,4 +1,4 @@
-// The probe of the node, minute by minute, on a clock turned by hand.
+// The probe of op-node, in virtual time.
 #include "core/daemon/node/node_probe.hpp"
 
 #include "core/runtime/logging.hpp"
@@ -45,7 +45,7 @@ const Failed refused{FailureKind::unreachable, "connection refused"};
 
 }  // namespace
 
-TEST_CASE("a node that lets a conductor decide is ready", "[daemon][probe][2.2]") {
+TEST_CASE("a node with a conductor enabled is ready", "[daemon][probe]") {
     Probed probed;
     probed.start();
     CHECK(probed.asked == 1);
@@ -73,7 +73,7 @@ TEST_CASE("the probe waits without limit for a node that has no conductor enable
     CHECK(probed.outcomes[0].error.empty());
 }
 
-TEST_CASE("a node too old to be asked is taken for a yes, and that is known", "[daemon][probe][2.2.2][S-49]") {
+TEST_CASE("a node without the method counts as ready, and the outcome says so", "[daemon][probe][S-49]") {
     Probed probed;
     probed.start();
     probed.answer(Failed{FailureKind::unsupported, "the method does not exist"});
@@ -82,7 +82,7 @@ TEST_CASE("a node too old to be asked is taken for a yes, and that is known", "[
     CHECK(probed.outcomes[0].cannot_tell);
 }
 
-TEST_CASE("a node that is not up yet is asked again every five seconds", "[daemon][probe][2.2.5][S-49]") {
+TEST_CASE("a node that is not up yet is asked again every five seconds", "[daemon][probe][S-49]") {
     Probed probed;
     probed.start();
     for (int refusals = 1; refusals <= 3; ++refusals) {
@@ -96,7 +96,7 @@ TEST_CASE("a node that is not up yet is asked again every five seconds", "[daemo
     CHECK(probed.outcomes.size() == 1);
 }
 
-TEST_CASE("after sixty tries the last error ends the wait", "[daemon][probe][2.2.3]") {
+TEST_CASE("after sixty tries the last error ends the wait", "[daemon][probe]") {
     Probed probed;
     probed.start();
     for (int i = 0; i < 59; ++i) {
@@ -112,7 +112,7 @@ TEST_CASE("after sixty tries the last error ends the wait", "[daemon][probe][2.2
     CHECK(probed.asked == 60);
 }
 
-TEST_CASE("that the node is waited for is said at once, and once a minute", "[daemon][probe][P-32]") {
+TEST_CASE("the wait for the node is logged at once and then every minute", "[daemon][probe]") {
     const logging::Capture capture;
     Probed probed;
     probed.start();
@@ -128,7 +128,7 @@ TEST_CASE("that the node is waited for is said at once, and once a minute", "[da
     CHECK(said[1].find("attempt=13 ") != std::string::npos);
 }
 
-TEST_CASE("a probe that has gone asks no more", "[daemon][probe]") {
+TEST_CASE("a destroyed probe makes no further call", "[daemon][probe]") {
     Probed probed;
     probed.start();
     probed.answer(refused);

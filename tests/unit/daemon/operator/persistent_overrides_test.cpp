@@ -1,4 +1,4 @@
-// Orders of an operator that a restart must not forget, on real files.
+// Override and pause across restarts, on real files.
 #include "core/daemon/operator/persistent_overrides.hpp"
 
 #include <unistd.h>
@@ -19,7 +19,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A control loop that says what it was told.
+/// A control loop that records its requests.
 class Loop final : public control::ControlOperator {
 public:
     void pause(std::string by, control::OperatorDone done) override {
@@ -37,8 +37,8 @@ public:
 
     std::vector<std::string> told;
     std::string refusal;             ///< of a resume
-    std::function<void()> slips_in;  ///< between the word of who resumes and the loop that hears it
-    bool pause_comes_later{false};   ///< the loop has yet to hear of it
+    std::function<void()> slips_in;  ///< runs just before the loop receives a resume
+    bool pause_comes_later{false};   ///< the loop does not answer a pause yet
 
 private:
     void take(const std::string& what, const control::OperatorDone& done) {
@@ -61,7 +61,7 @@ public:
     boost::asio::io_context core;
     Loop loop;
 
-    /// How long the answer to an order takes that `give` gives; nothing: more than two seconds.
+    /// The response time of the request that `give` makes; empty after 2 s.
     template <class Give>
     std::optional<std::chrono::milliseconds> answered(Give give) {
         std::optional<std::string> answer;
@@ -93,7 +93,7 @@ private:
 }  // namespace
 
 TEST_CASE("an override is on disk before it is acknowledged, and outlives the process until it is cleared",
-          "[daemon][orders][3.4.8][S-65]") {
+          "[daemon][orders][S-65]") {
     Home home;
     CHECK_FALSE(home.orders().overridden.has_value());
     {
@@ -108,7 +108,7 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
     CHECK(home.loop.told == std::vector<std::string>{"on", "on", "off"});
 }
 
-TEST_CASE("an override with a time to live clears itself, and its mark with it", "[daemon][orders][P-43]") {
+TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][orders]") {
     Home home;
     const logging::Capture capture;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
@@ -121,11 +121,11 @@ TEST_CASE("an override with a time to live clears itself, and its mark with it",
     CHECK(home.until([&] { return home.loop.told.back() == "off"; }));
     CHECK(home.until([&] { return !home.orders().overridden; }));
     CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
-    CHECK(capture.contains("override of leadership has run out"));
+    CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("by=10.0.0.9:4711"));
 }
 
-TEST_CASE("a later word about the override ends the time of the earlier one", "[daemon][orders][P-43]") {
+TEST_CASE("a later override request cancels the expiry of the earlier one", "[daemon][orders]") {
     const bool stays = GENERATE(true, false);
     Home home;
     const logging::Capture capture;
@@ -134,25 +134,24 @@ TEST_CASE("a later word about the override ends the time of the earlier one", "[
     CHECK(home.answered([&](auto done) { orders.override_leader({stays}, done); }));
     CHECK_FALSE(home.until([&] { return home.loop.told.size() > 2; }, 1500ms));
     CHECK(home.orders().overridden.has_value() == stays);
-    CHECK_FALSE(capture.contains("has run out"));
+    CHECK_FALSE(capture.contains("has expired"));
 }
 
-TEST_CASE("an override goes on for the rest of its time after a restart, and not at all once that is over",
-          "[daemon][orders][P-43][S-65]") {
+TEST_CASE("after a restart an override lasts for its remaining time, if any", "[daemon][orders][S-65]") {
     const bool over = GENERATE(false, true);
     Home home;
     const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
     const OverrideRecord mark{asked, asked + (over ? 9s : 11s), "10.0.0.9:4711"};
-    REQUIRE(write_mark(home.files, home.directory(), "override", mark).has_value());
+    REQUIRE(write_record(home.files, home.directory(), "override", mark).has_value());
     REQUIRE(home.orders().overridden == mark);
 
     const logging::Capture capture;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.take_up(home.orders());
+    orders.restore(home.orders());
     if (!over) CHECK(home.loop.told == std::vector<std::string>{"on"});
     CHECK(home.until([&] { return home.loop.told.back() == "off" && !home.orders().overridden; }));
     CHECK(home.loop.told.size() == (over ? 1U : 2U));
-    CHECK(capture.contains("override of leadership has run out"));
+    CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("leadership is still overridden by an operator") != over);
 }
 
@@ -170,37 +169,36 @@ TEST_CASE("an expired override ends after its hook, unless the operator has rene
     CHECK(home.loop.told.back() == (renewed ? "on" : "off"));
 }
 
-TEST_CASE("a clock that was set back does not prolong an override", "[daemon][orders][P-43][P-46]") {
+TEST_CASE("a clock that was set back does not prolong an override", "[daemon][orders]") {
     Home home;
     const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;
-    REQUIRE(write_mark(home.files, home.directory(), "override", {asked, asked + 1s, {}}).has_value());
+    REQUIRE(write_record(home.files, home.directory(), "override", {asked, asked + 1s, {}}).has_value());
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.take_up(home.orders());
+    orders.restore(home.orders());
     CHECK(home.loop.told == std::vector<std::string>{"on"});
     CHECK(home.until([&] { return home.loop.told.back() == "off"; }));
 }
 
-TEST_CASE("a mark that cannot be read is an order all the same, until it is taken back",
-          "[daemon][orders][3.4.8]") {
+TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][orders]") {
     const std::string content =
         GENERATE(as<std::string>{}, "", "\n\n", "until_unix_ms soon\n", "until_unix_ms 99999999999999999999\n",
                  "until_unix_ms -1\nby \n", "something else 17\n");
     CAPTURE(content);
-    const auto mark = read_mark(content);
+    const auto mark = parse_record(content);
     CHECK_FALSE(mark.until.has_value());
-    CHECK(read_mark(to_text({OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"})) ==
+    CHECK(parse_record(to_text({OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"})) ==
           OverrideRecord{OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"});
 
     Home home;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.take_up({mark, std::nullopt});
+    orders.restore({mark, std::nullopt});
     CHECK(home.loop.told == std::vector<std::string>{"on"});
-    // As far in the future as a number goes: no timer overflows.
-    orders.take_up({read_mark("since_unix_ms 0\nuntil_unix_ms 9223372036854775807\n"), std::nullopt});
+    // The largest possible time must not overflow the timer.
+    orders.restore({parse_record("since_unix_ms 0\nuntil_unix_ms 9223372036854775807\n"), std::nullopt});
     CHECK_FALSE(home.until([&] { return home.loop.told.back() == "off"; }, 100ms));
 }
 
-TEST_CASE("while an override stands a line says so again and again, and no longer", "[daemon][orders][P-43]") {
+TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][orders]") {
     Home home;
     const logging::Capture capture;
     const auto reminders = [&] {
@@ -217,8 +215,7 @@ TEST_CASE("while an override stands a line says so again and again, and no longe
     CHECK_FALSE(home.until([&] { return reminders() > said; }, 200ms));
 }
 
-TEST_CASE("a pause that outlives a restart is taken up with its age and whoever asked for it",
-          "[daemon][orders][P-35]") {
+TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][orders]") {
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
     Home home;
     {
@@ -227,26 +224,26 @@ TEST_CASE("a pause that outlives a restart is taken up with its age and whoever 
     }
     const logging::Capture capture;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), keep};
-    orders.take_up(home.orders());
+    orders.restore(home.orders());
     const bool kept = keep == KeepPause::yes;
     CHECK(home.loop.told.size() == (kept ? 2U : 1U));
     CHECK(home.loop.told.back() == "pause by 10.0.0.9:4711");
     CHECK(capture.contains("still paused by an operator, from before the restart") == kept);
 }
 
-TEST_CASE("a pause outlives the process only where that was asked for", "[daemon][orders][P-35]") {
+TEST_CASE("a pause is saved only with paused.persist", "[daemon][orders]") {
     Home home;
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), keep};
     CHECK(home.answered([&](auto done) { orders.pause({}, done); }));
-    // Acknowledged with the disk, or when its time was up.
+    // The response may have come before the write.
     CHECK(home.until([&] { return home.orders().paused.has_value() == (keep == KeepPause::yes); }));
     CHECK(home.answered([&](auto done) { orders.resume(done); }));
     CHECK(home.until([&] { return !home.orders().paused.has_value(); }));
     CHECK(home.loop.told == std::vector<std::string>{"pause", "resume"});
 }
 
-TEST_CASE("a resume that is refused leaves the mark of the pause", "[daemon][orders][P-35]") {
+TEST_CASE("a failed resume keeps the saved pause", "[daemon][orders]") {
     Home home;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
     CHECK(home.answered([&](auto done) { orders.pause({}, done); }));
@@ -257,8 +254,7 @@ TEST_CASE("a resume that is refused leaves the mark of the pause", "[daemon][ord
     CHECK(home.orders().paused.has_value());
 }
 
-TEST_CASE("a pause that slips into a resume leaves its mark only if it is obeyed after it",
-          "[daemon][orders][P-35]") {
+TEST_CASE("a pause that races with a resume stays saved only if it takes effect after it", "[daemon][orders]") {
     const bool after = GENERATE(false, true);
     Home home;
     {
@@ -271,50 +267,49 @@ TEST_CASE("a pause that slips into a resume leaves its mark only if it is obeyed
     CHECK(home.orders().paused.has_value() == after);
 }
 
-TEST_CASE("what changed while another process held the directory is taken up as it is now",
-          "[daemon][orders][3.4.8][S-70]") {
+TEST_CASE("changes that the previous owner of the directory made are restored", "[daemon][orders][S-70]") {
     Home home;
     const OverrideRecord mark{OverrideRecord::Wall{1s}, std::nullopt, "10.0.0.9:4711"};
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    SECTION("an override that was taken back") {
-        orders.take_up({mark, std::nullopt});
-        orders.take_up({});
+    SECTION("an override was cleared") {
+        orders.restore({mark, std::nullopt});
+        orders.restore({});
         CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
     }
-    SECTION("an override that was given") {
-        orders.take_up({});
-        orders.take_up({mark, std::nullopt});
+    SECTION("an override was set") {
+        orders.restore({});
+        orders.restore({mark, std::nullopt});
         CHECK(home.loop.told == std::vector<std::string>{"on"});
     }
     SECTION("nothing") {
-        orders.take_up({mark, std::nullopt});
-        orders.take_up({mark, std::nullopt});
+        orders.restore({mark, std::nullopt});
+        orders.restore({mark, std::nullopt});
         CHECK(home.loop.told == std::vector<std::string>{"on"});
     }
-    SECTION("what was ordered here meanwhile has the last word") {
-        orders.take_up({mark, std::nullopt});
+    SECTION("a request to this process wins") {
+        orders.restore({mark, std::nullopt});
         CHECK(home.answered([&](auto done) { orders.override_leader({false}, done); }));
-        orders.take_up({mark, std::nullopt});
+        orders.restore({mark, std::nullopt});
         CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
     }
 }
 
-TEST_CASE("an order stands unless the disk says that its mark is not there", "[daemon][orders][3.4.8]") {
+TEST_CASE("a setting is in force unless its file is known not to exist", "[daemon][orders]") {
     Home home;
-    REQUIRE(write_mark(home.files, home.directory(), "paused", {}).has_value());
+    REQUIRE(write_record(home.files, home.directory(), "paused", {}).has_value());
     conductor::test::FaultyFiles faulty{home.files};
     const std::string broken = GENERATE(as<std::string>{}, "open", "list", "read");
     faulty.plan({.operation = broken, .path_part = "seq-1", .code = EIO, .once = false});
     CHECK(read_overrides(faulty, home.directory()).paused.has_value());
     CHECK_FALSE(read_overrides(home.files, home.directory()).overridden.has_value());
     CHECK_FALSE(read_overrides(home.files, home.directory() + "/nowhere").overridden.has_value());
-    // Where no file can be, there is no order either.
+    // An invalid path counts as no file.
     CHECK_FALSE(read_overrides(home.files, "/dev/null/seq-1").overridden.has_value());
     CHECK_FALSE(read_overrides(home.files, home.directory() + std::string(300, 'x')).overridden.has_value());
 }
 
-TEST_CASE("a disk that hangs delays no order: each is in force at once, and acknowledged within its bound",
-          "[daemon][orders][P-30][P-35]") {
+TEST_CASE("with a hanging disk each request takes effect at once and is acknowledged after its time limit",
+          "[daemon][orders]") {
     Home home;
     conductor::test::FaultyFiles faulty{home.files};
     PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::yes};
@@ -325,7 +320,7 @@ TEST_CASE("a disk that hangs delays no order: each is in force at once, and ackn
     CHECK(*overridden >= PersistentOverrides::override_time_limit);
     CHECK(home.loop.told.back() == "on");
 
-    // Behind the one that hangs.
+    // This write is queued behind the hanging one.
     const auto paused = home.answered([&](auto done) { orders.pause({}, done); });
     REQUIRE(paused.has_value());
     CHECK(*paused >= PersistentOverrides::pause_time_limit);
@@ -335,12 +330,11 @@ TEST_CASE("a disk that hangs delays no order: each is in force at once, and ackn
 
     faulty.release_syncs();
     CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
-    CHECK(home.orders().paused.has_value());  // kept late, in the order in which they were given
+    CHECK(home.orders().paused.has_value());  // saved late
     CHECK(home.orders().overridden.has_value());
 }
 
-TEST_CASE("while the disk hangs only the newest order of each kind waits for it",
-          "[daemon][orders][P-30][3.4.8]") {
+TEST_CASE("while the disk hangs only the newest content of each file is queued", "[daemon][orders]") {
     constexpr std::size_t many{300};
     Home home;
     conductor::test::FaultyFiles faulty{home.files};
@@ -357,9 +351,9 @@ TEST_CASE("while the disk hangs only the newest order of each kind waits for it"
         orders.pause({}, count);
     }
     orders.override_leader({true}, count);
-    CHECK(home.loop.told.size() == 2 * many + 2);  // each is in force, the disk notwithstanding
+    CHECK(home.loop.told.size() == 2 * many + 2);  // each has taken effect
 
-    // Who was overruled is answered with the order that overruled it, or when its timeout ends.
+    // A replaced request is answered together with its replacement, or after its time limit.
     faulty.release_syncs();
     const auto work = boost::asio::make_work_guard(home.core);
     for (const auto began = now(); answered < 2 * many + 2 && now() - began < 5s;) home.core.run_one_for(10ms);
@@ -369,7 +363,7 @@ TEST_CASE("while the disk hangs only the newest order of each kind waits for it"
     CHECK(home.orders().paused.has_value());
 }
 
-TEST_CASE("without persistence a pause asks no disk", "[daemon][orders][P-30]") {
+TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][orders]") {
     Home home;
     conductor::test::FaultyFiles faulty{home.files};
     PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::no};
@@ -382,7 +376,7 @@ TEST_CASE("without persistence a pause asks no disk", "[daemon][orders][P-30]") 
     faulty.release_syncs();
 }
 
-TEST_CASE("an order that cannot be kept is carried out, and said", "[daemon][orders]") {
+TEST_CASE("an override that cannot be saved takes effect, with an error in the log", "[daemon][orders]") {
     const std::string broken = GENERATE(as<std::string>{}, "open", "write", "fdatasync", "rename");
     Home home;
     conductor::test::FaultyFiles faulty{home.files};
@@ -396,7 +390,7 @@ TEST_CASE("an order that cannot be kept is carried out, and said", "[daemon][ord
     CHECK_FALSE(home.orders().overridden.has_value());
 }
 
-TEST_CASE("orders that need no memory are passed on", "[daemon][orders]") {
+TEST_CASE("requests that save nothing are passed on", "[daemon][orders]") {
     Home home;
     PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
     orders.waive_peer_check([](const auto&) {});
