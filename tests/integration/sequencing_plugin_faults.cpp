@@ -18,8 +18,8 @@ struct Fault {
     const char* detail;   ///< in the same report; empty: not checked
 };
 
-constexpr const char* cannot_look = "msg=\"health check cannot look\" check=extra err=";
-constexpr const char* holds = "msg=\"health check holds something against the sequencer\" check=extra reason=";
+constexpr const char* cannot_look = "msg=\"health check gave no result\" check=extra err=";
+constexpr const char* holds = "msg=\"health check reports an unhealthy sequencer\" check=extra reason=";
 
 const std::vector<Fault> faults{
     {"throw", "err=\"judge threw\"", "null", ""},

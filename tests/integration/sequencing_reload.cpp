@@ -108,8 +108,7 @@ TEST_CASE("a CONDUCTOR_SINGLE plugin is replaced, or restored if the new instanc
     host.write("mode = \"unhealthy\"");
     CHECK(host->ask("conductor_reload").find(R"("reloaded":["extra"])") != std::string::npos);
     CHECK(host->says("conductor_sequencerHealthy", "false"));
-    CHECK(
-        host->logs("msg=\"health check holds something against the sequencer\" check=extra reason=single.bad"));
+    CHECK(host->logs("msg=\"health check reports an unhealthy sequencer\" check=extra reason=single.bad"));
 }
 
 TEST_CASE("any number of instances may change in one reload", "[sequencing][reload]") {

@@ -208,7 +208,7 @@ TEST_CASE("a file that is no library is no plugin", "[sequencing][plugins]") {
     PluginHost host{"no-library", "org.example.sample", {}, plugins.path()};
     const auto said = host.refusal(1);
     CHECK(said.find("is not installed") != std::string::npos);
-    CHECK(said.find("passed over: " + (plugins.path() / "sample.so").string() + ": not a shared library") !=
+    CHECK(said.find("skipped: " + (plugins.path() / "sample.so").string() + ": not a shared library") !=
           std::string::npos);
 }
 
@@ -231,7 +231,7 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
         const char* words;
     };
     const auto wrong = GENERATE(Wrong{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.1"},
-                                Wrong{"unlike_note", "is unlike its note"},
+                                Wrong{"unlike_note", "differs from its note"},
                                 Wrong{"throws_in_create", "an exception left the plugin"},
                                 Wrong{"short_entry", "its entry table has 8 bytes"},
                                 Wrong{"short_descriptor", "its descriptor has 16 bytes"},
@@ -271,7 +271,7 @@ TEST_CASE("after a crash in a plugin's constructor the last log line names the l
     // The third start no longer loads it.
     (void)host.refusal(128 + SIGABRT);
     REQUIRE(host->start_daemon());
-    CHECK(host->logs("brought the daemon down twice within ten minutes and is left out"));
+    CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
 }
 
 TEST_CASE("a plugin that crashed the daemon twice is left out at the third start, which is paused",
@@ -280,7 +280,7 @@ TEST_CASE("a plugin that crashed the daemon twice is left out at the third start
     for (int i = 0; i < 2; ++i)
         CHECK(last_line(host.refusal(128 + SIGABRT)).find("(org.example.sample, ") != std::string::npos);
     REQUIRE(host->start_daemon());
-    CHECK(host->logs("brought the daemon down twice within ten minutes and is left out"));
+    CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
     CHECK(host->logs("starting paused: a gate health check is disabled"));
     CHECK(host->says("conductor_paused", "true"));
     CHECK(host->ask("conductor_plugins").find("org.example.sample") == std::string::npos);
