@@ -1,5 +1,5 @@
-// The hash that a payload ought to claim (payload.md §6), for `commit.check-hash`. Costs milliseconds for a
-// megabyte: run it beside replication. Pure; any thread.
+// Computes a payload's block hash, for `commit.check-hash`. This takes milliseconds per megabyte, so by default
+// it runs outside the commit path. Pure.
 #pragma once
 
 #include "core/base/ordinal.hpp"
@@ -8,12 +8,12 @@
 
 namespace conductor::payload {
 
-/// keccak256(RLP(header)), the header rebuilt from the payload.
-///   errors  an empty transaction, which no trie can hold (Go leaves it out without a word, so the block
-///           passes as another one); a number of 2^63 or more, of which Go computes nonsense
+/// keccak256(RLP(header)), with the header rebuilt from the payload. Fails on an empty transaction, which a
+/// trie cannot hold (op-node omits it silently), and on a number of 2^63 or more (op-node computes a wrong
+/// hash).
 [[nodiscard]] Result<BlockHash, ErrorText> block_hash(const Envelope& envelope);
 
-/// Whether the payload claims its true hash; if not, in the words of op-node.
+/// Compares the payload's blockHash with the computed one. The error has op-node's text.
 [[nodiscard]] Result<void, ErrorText> check_block_hash(const Envelope& envelope);
 
 }  // namespace conductor::payload

@@ -1,5 +1,5 @@
-// An envelope under construction: members arrive in any order, and only the whole decides its version. The
-// scalars go straight to where the SSZ form has them, since all versions put them at the same place. Pure.
+// An envelope that is being decoded from JSON. Keys arrive in any order, and the version is known only at the
+// end. Scalars are written directly to their SSZ offsets, which are the same in all versions. Pure.
 #pragma once
 
 #include <array>
@@ -15,13 +15,13 @@ namespace conductor::payload {
 
 enum class Form : std::uint8_t { data, quantity, extra_data, transactions, withdrawals };
 
-/// One key of the payload object (payload.md §1.2), or the root of the envelope.
+/// A key of the payload object, or parentBeaconBlockRoot.
 struct Key {
     std::string_view name;
     Form form{Form::data};
     std::size_t offset{0};  ///< in the envelope
-    std::size_t size{0};    ///< bytes there
-    std::string_view type;  ///< as Go's messages call it
+    std::size_t size{0};    ///< in bytes
+    std::string_view type;  ///< the Go type, for error messages
 };
 
 namespace key {
@@ -76,18 +76,18 @@ struct Draft {
     std::array<std::uint8_t, layout::withdrawals_root + 32> fixed{};  ///< root and fixed part, as in V4
     std::array<std::uint8_t, layout::max_extra_data> extra{};
     std::size_t extra_size{0};
-    std::bitset<key::count> present;  ///< given, and not as null where null means absent
+    std::bitset<key::count> present;  ///< for optional keys, null counts as absent
     bool root_present{false};
 
     [[nodiscard]] std::span<std::uint8_t> at(const Key& which) noexcept {
         return std::span{fixed}.subspan(which.offset, which.size);
     }
     [[nodiscard]] bool withdrawals_root_is_empty_trie() const noexcept;
-    /// 1 … 4, by content (payload.md §2.6 rule 2).
+    /// 1 to 4, depending on the keys present (docs/formats/payloads.md#version).
     [[nodiscard]] unsigned version() const noexcept;
     /// Bytes of root and fixed part in that version.
     [[nodiscard]] std::size_t fixed_size() const noexcept;
-    /// Fills in the offsets, for `count` transactions of `bytes` together.
+    /// Writes the SSZ offsets for `count` transactions with a total of `bytes`.
     void set_offsets(std::size_t count, std::size_t bytes) noexcept;
 };
 

@@ -13,7 +13,7 @@ using layout::u32_at;
 using layout::u64_at;
 using std::to_string;
 
-// What is wrong with a transactions region, checks T1 … T6 in Go's order; empty if nothing.
+// Returns the first error in the transaction list, in the order of op-conductor's checks; empty if it is valid.
 std::string transactions_fault(ByteSpan region) {
     if (region.empty()) return {};
     const auto scope = region.size();
@@ -40,7 +40,8 @@ std::string transactions_fault(ByteSpan region) {
     return {};
 }
 
-// Checks P1 … W2 for one of V3 and V4, in Go's order; empty if the bytes decode.
+// Returns the first error in decoding `ssz` as `version`, in the order of op-conductor's checks; empty if it is
+// valid.
 std::string fault_as(ByteSpan ssz, Version version) {
     const auto number = static_cast<std::size_t>(version);
     const std::size_t fixed = layout::fixed_part[number];
@@ -83,8 +84,8 @@ BlockHash hash_at(ByteSpan ssz, std::size_t offset) {
 
 }  // namespace
 
-// The tag decides the version: the sets of bytes that decode as V3 and as V4 are disjoint (§3.2). Go tries V4
-// and then reports V3's complaint, whatever was wrong; `precise` keeps what was wrong with the tagged version.
+// The extraData offset determines the version, so no input decodes as both V3 and V4. op-conductor tries V4
+// first and always reports the error of V3. `precise` has the error of the version that the offset indicates.
 Result<Envelope, SszError> envelope_from_ssz(Bytes ssz) {
     const auto bytes = ssz.span();
     if (bytes.size() < layout::root_size) {

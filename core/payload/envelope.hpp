@@ -1,5 +1,5 @@
-// The execution payload envelope in the one form the conductor keeps: its SSZ bytes, exactly as accepted
-// (payload.md §2.8), with the few facts that rules ask for read out of them. Pure.
+// An execution payload envelope: its SSZ bytes exactly as accepted, and the few fields that the conductor uses
+// (docs/formats/payloads.md). Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@ namespace conductor::payload {
 
 enum class Version : std::uint8_t { v3 = 3, v4 = 4 };  ///< Ecotone … Holocene; Isthmus and later
 
-/// Bytes that decode as V3 or V4. Made by envelope_from_ssz and the transcoder alone.
+/// A valid V3 or V4 envelope. Create it only with envelope_from_ssz() or the functions of transcode.hpp.
 struct Envelope {
     Bytes ssz;
     Version version{Version::v3};
@@ -24,15 +24,14 @@ struct Envelope {
 };
 
 struct SszError {
-    std::string text;     ///< what Go's two-step decode reports (payload.md §4.2): for clients
-    std::string precise;  ///< what is really wrong (§4.1): for the log
+    std::string text;     ///< op-conductor's text, for clients
+    std::string precise;  ///< the actual cause, for the log
 };
 
-/// Checks every offset (payload.md §4.1) and reads the facts; the bytes are shared, not copied.
-///   errors  SszError; empty input has the text of E0 with 0, as Restore says it
+/// Validates all offsets and reads the fields. The bytes are shared, not copied.
 [[nodiscard]] Result<Envelope, SszError> envelope_from_ssz(Bytes ssz);
 
-/// Transactions of an envelope, in order; opaque bytes, possibly empty ones (payload.md §2.4).
+/// The transactions of an envelope as opaque bytes. A transaction may be empty.
 class Transactions {
 public:
     Transactions() noexcept = default;
@@ -53,7 +52,7 @@ struct Withdrawal {
     std::uint64_t amount_gwei{0};
 };
 
-/// Everything inside an envelope, as views into its bytes: valid while they live.
+/// All fields of an envelope. The spans point into its bytes.
 struct Fields {
     ByteSpan parent_beacon_block_root, parent_hash, fee_recipient, state_root, receipts_root, logs_bloom,
         prev_randao;

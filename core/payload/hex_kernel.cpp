@@ -8,7 +8,7 @@
 namespace conductor::payload {
 namespace {
 
-// 0xff where the character is no digit: its high bits survive the collection in `wrong` below.
+// 0xff marks a non-digit. Its high bits survive the OR into `wrong` below.
 constexpr std::array<std::uint8_t, 256> digit_values = [] {
     std::array<std::uint8_t, 256> values{};
     values.fill(0xff);

@@ -5,7 +5,7 @@
 namespace conductor::payload::hex_builds {
 namespace {
 
-// As decode_16 in hex_kernel_ssse3.cpp, twice as wide.
+// As decode_16, twice as wide.
 __attribute__((target("avx2"))) inline __m256i decode_32(const char* text, __m256i& right) noexcept {
     const auto c = _mm256_loadu_si256(reinterpret_cast<const __m256i*>(text));
     const auto number = _mm256_sub_epi8(c, _mm256_set1_epi8('0'));

@@ -5,8 +5,8 @@
 namespace conductor::payload::hex_builds {
 namespace {
 
-// Sixteen characters to eight bytes in the low half of each 16-bit lane; `right` keeps a zero lane for every
-// character that is no digit. A character c is a digit if c − '0' ≤ 9 or (c | 0x20) − 'a' ≤ 5, unsigned.
+// Decodes 16 characters to 8 bytes, one in the low half of each 16-bit element. A non-digit clears its byte in
+// `right`. A character c is a digit if c − '0' ≤ 9 or (c | 0x20) − 'a' ≤ 5, unsigned.
 __attribute__((target("ssse3"))) inline __m128i decode_16(const char* text, __m128i& right) noexcept {
     const auto c = _mm_loadu_si128(reinterpret_cast<const __m128i*>(text));
     const auto number = _mm_sub_epi8(c, _mm_set1_epi8('0'));
@@ -28,8 +28,7 @@ __attribute__((target("ssse3"))) inline void decode_32(const char* text, std::ui
 
 }  // namespace
 
-// A tail shorter than a step is done by one more step over the last 32 digits: some bytes are written
-// twice, with the same value.
+// A short tail is handled by decoding the last 32 digits, which writes some bytes twice.
 __attribute__((target("ssse3"))) bool decode_ssse3(const char* text, std::size_t digits,
                                                    std::uint8_t* out) noexcept {
     if (digits < 32) return decode_portable(text, digits, out);

@@ -9,7 +9,7 @@
 namespace conductor::payload {
 namespace {
 
-using Lanes = std::array<std::uint64_t, 25>;  // lane (x, y) at x + 5y; little-endian, as memory has it here
+using Lanes = std::array<std::uint64_t, 25>;  // FIPS 202's lane (x, y) is at x + 5y, little-endian
 
 static_assert(std::endian::native == std::endian::little);
 
@@ -19,7 +19,7 @@ struct Tables {
     std::array<std::size_t, 25> targets{};      // pi: where a source lane goes
 };
 
-// FIPS 202 §3.2: all of them follow from two small recurrences.
+// The tables follow from the two recurrences in the step mappings of FIPS 202.
 constexpr Tables tables = [] {
     Tables t;
     std::size_t x = 1;

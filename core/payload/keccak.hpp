@@ -1,5 +1,5 @@
-// Keccak-256 as Ethereum uses it: the padding of the competition (0x01), not that of SHA-3 (0x06), which is
-// why OpenSSL cannot stand in. Pure.
+// Keccak-256 as Ethereum uses it, with the original padding 0x01. OpenSSL 3.0 offers only SHA-3, which pads
+// with 0x06. Pure.
 #pragma once
 
 #include <array>
@@ -15,7 +15,7 @@ using Digest = std::array<std::uint8_t, 32>;
 class Keccak256 {
 public:
     Keccak256& update(ByteSpan bytes) noexcept;
-    /// The digest of all that was given; the object is spent.
+    /// Returns the digest. The object must not be used afterwards.
     [[nodiscard]] Digest finish() noexcept;
 
 private:

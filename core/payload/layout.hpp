@@ -1,6 +1,6 @@
-// Where everything lies in the SSZ form of an envelope (payload.md §2.2), and how its little-endian numbers
-// are read and written. Offsets count from the envelope's first byte; those stored inside it count from
-// byte 32, the payload's first. Pure.
+// The offsets of an SSZ envelope's fields (docs/formats/payloads.md), and access to its little-endian numbers.
+// The constants count from the start of the envelope. Offsets stored in the envelope count from byte 32, where
+// the payload starts. Pure.
 #pragma once
 
 #include <array>
@@ -26,7 +26,7 @@ constexpr std::size_t gas_limit = 444;
 constexpr std::size_t gas_used = 452;
 constexpr std::size_t timestamp = 460;
 constexpr std::size_t extra_data_offset =
-    468;  ///< its value is the length of the fixed part: the version's tag
+    468;  ///< its value identifies the version
 constexpr std::size_t base_fee_per_gas = 472;
 constexpr std::size_t block_hash = 504;
 constexpr std::size_t transactions_offset = 536;
@@ -43,7 +43,7 @@ constexpr std::size_t max_transactions = 1U << 20U;
 constexpr std::size_t max_withdrawals = 16;
 constexpr std::size_t withdrawal_size = 44;  ///< index u64, validatorIndex u64, address 20, amount u64
 
-/// Root of an empty trie. Go treats a withdrawalsRoot of this value as absent when it encodes (§2.6 rule 2).
+/// The root of an empty trie. op-conductor's encoder treats a withdrawalsRoot of this value as absent.
 constexpr std::array<std::uint8_t, 32> empty_trie_root{
     0x56, 0xe8, 0x1f, 0x17, 0x1b, 0xcc, 0x55, 0xa6, 0xff, 0x83, 0x45, 0xe6, 0x92, 0xc0, 0xf8, 0x6e,
     0x5b, 0x48, 0xe0, 0x1b, 0x99, 0x6c, 0xad, 0xc0, 0x01, 0x62, 0x2f, 0xb5, 0xe3, 0x63, 0xb4, 0x21};

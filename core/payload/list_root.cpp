@@ -32,8 +32,8 @@ Path path_of(std::size_t index) {
     return path;
 }
 
-/// Builds nodes over ranges of positions in the order of the keys, which is 1 … 127, 0, 128 …: index zero is
-/// written 80, between 7f and 8180.
+/// Builds trie nodes over ranges of positions in key order. That order is 1 … 127, 0, 128 …, because RLP
+/// encodes index 0 as 0x80, between 0x7f and 0x8180.
 class Builder {
 public:
     Builder(std::size_t count, const std::function<ByteSpan(std::size_t)>& item)
@@ -65,7 +65,7 @@ private:
         return out;
     }
 
-    // A leaf without its value, which may be large and is hashed where it lies.
+    // A leaf's encoding up to its value. The value may be large, so it is hashed in place.
     struct LeafHead {
         ByteVector bytes;  // list prefix, path, prefix of the value
         ByteSpan value;
@@ -113,7 +113,7 @@ private:
         return rlp::list(body);
     }
 
-    // Where the positions with this nibble at `depth` end. Keys are in order, so halving finds it.
+    // Binary search for the end of the positions that have this nibble at `depth`.
     [[nodiscard]] std::size_t end_of(std::uint8_t nibble, std::size_t low, std::size_t high,
                                      std::size_t depth) const {
         while (low < high) {
@@ -139,7 +139,7 @@ private:
             rlp::append_string(body, Keccak256{}.update(head.bytes).update(head.value).finish());
         }
     }
-    // A node below 32 bytes stands in its parent itself, any other by its digest.
+    // A parent embeds a node of less than 32 bytes, and refers to a larger one by its hash.
     static void append_reference(ByteVector& body, const ByteVector& encoded) {
         if (encoded.size() < 32) {
             rlp::append(body, encoded);

@@ -1,5 +1,5 @@
-// The root of the Merkle Patricia trie over a list, as block headers name it: keys are RLP(index), values the
-// items (payload.md §6). Pure; stack depth at most one frame for each of the key's eight nibbles.
+// The root of the Merkle Patricia trie of a list, as in block headers: the keys are RLP(index). The recursion
+// is bounded by the eight nibbles of a key. Pure.
 #pragma once
 
 #include <cstddef>

@@ -18,7 +18,7 @@ struct Prefix {
     [[nodiscard]] ByteSpan span() const noexcept { return {bytes.data(), size}; }
 };
 [[nodiscard]] Prefix prefix(std::uint8_t small, std::uint64_t body) noexcept;
-/// The same for a string, which is its own prefix if it is one byte below 0x80.
+/// The prefix of a string. A single byte below 0x80 has none.
 [[nodiscard]] Prefix string_prefix(ByteSpan text) noexcept;
 
 void append(ByteVector& out, ByteSpan bytes);

@@ -9,7 +9,7 @@ namespace {
 
 using std::to_string;
 
-// The digits behind `0x`. `empty`: the string has no characters at all, which some grammars take for zero.
+// The digits after `0x`. `empty` is set for "", which some Go types accept as zero.
 struct Digits {
     std::string_view text;
     bool empty{false};

@@ -1,5 +1,5 @@
-// The scalar grammars of payload.md §1.4: what Go's hex types accept of a JSON token, and what they say when
-// they do not. They see the text between the quotes as it came: an escape is just no digit. Pure.
+// Decodes JSON tokens as go-ethereum's hex types do, with the same error texts. Escapes are not resolved, so
+// they count as invalid digits. Pure.
 #pragma once
 
 #include <cstdint>
@@ -13,7 +13,7 @@
 
 namespace conductor::payload {
 
-/// Where a value stands and what Go calls its type. Views: made for every value, spelled out for the wrong one.
+/// The path and Go type of a value. They are formatted only if there is an error.
 struct Place {
     std::string_view parent;  ///< `executionPayload.` and the like, or empty
     std::string_view key;     ///< empty: the whole argument

@@ -7,7 +7,7 @@
 
 namespace conductor::payload {
 
-// Held by the pool and by every lent buffer, so that the last of them to go frees it.
+// Shared by the pool and by all buffers in use.
 struct SszPool::Shelf {
     explicit Shelf(Limits allowed) : limits{allowed} { idle.reserve(limits.idle_buffers); }
 
@@ -24,7 +24,7 @@ struct SszPool::Shelf {
         return buffer;
     }
 
-    // What is not kept is freed here, outside the lock.
+    // A buffer that is not kept is freed with the parameter, after the lock is released.
     void put(Buffer buffer) {
         const std::scoped_lock lock{mutex};
         if (idle.size() >= limits.idle_buffers || buffer.capacity > limits.idle_bytes - held) return;

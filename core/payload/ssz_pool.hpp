@@ -1,7 +1,6 @@
-// Memory for encoded payloads that stays mapped between commits: the page faults of fresh memory cost more
-// than the transcoding (payload.md §7.2). Bounded: what is idle beyond the limits goes back to the system.
-// Any thread; the mutex guards a list of a few pointers, and bytes may be released wherever their last owner
-// goes. The pool may die before what it lent.
+// Reuses buffers for encoded payloads, because the page faults of fresh memory cost more than the transcoding.
+// Idle buffers beyond the limits are freed. Thread-safe; a buffer may be released on any thread, and may
+// outlive the pool.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +16,7 @@ public:
         std::size_t idle_bytes{64U << 20U};
     };
 
-    /// Mutable bytes with one owner; shared ownership turns them into Bytes.
+    /// Writable until it becomes the owner of a Bytes.
     struct Buffer {
         std::unique_ptr<std::uint8_t[]> bytes;
         std::size_t capacity{0};
@@ -26,7 +25,7 @@ public:
     SszPool();
     explicit SszPool(Limits limits);
 
-    /// At least `bytes`, with whatever an earlier user left in them. Comes back by itself.
+    /// An uninitialised buffer of at least `bytes`. It returns to the pool when its last owner releases it.
     [[nodiscard]] std::shared_ptr<Buffer> take(std::size_t bytes);
     [[nodiscard]] std::size_t idle_buffers() const;
     [[nodiscard]] std::size_t idle_bytes() const;

@@ -1,6 +1,6 @@
-// Between the JSON of the commit call and the SSZ that is replicated (payload.md §1, §2, §7). Two ways in: one
-// pass over the whole HTTP body at memory speed for what machines send, which knows only yes; and an exact
-// one, which gives Go's answer to any text. Where both say yes they say the same. Pure; any thread.
+// Converts between the JSON of a commit call and the SSZ that is replicated (docs/formats/payloads.md). The
+// fast decoder handles requests as op-node writes them, in one pass, and reports no errors. The exact decoder
+// gives op-conductor's result for any input. If both accept an input, their output is identical. Pure.
 #pragma once
 
 #include <optional>
@@ -19,23 +19,22 @@ struct Strictness {
     bool strict{true};
 };
 
-/// A refusal as the JSON-RPC answer carries it.
+/// A JSON-RPC error.
 struct CommitRefusal {
     int code{0};
-    std::string message;  ///< complete, `invalid argument 0: ` included where it belongs
+    std::string message;  ///< includes the prefix `invalid argument 0: ` if there is one
     friend bool operator==(const CommitRefusal&, const CommitRefusal&) = default;
 };
 
-/// What the call without an argument, or with null for it, is answered (Go's handler crashes).
+/// The error for a missing or null argument. op-conductor's handler crashes in this case.
 [[nodiscard]] CommitRefusal missing_payload_refusal();
 
-/// The envelope that `param`, the one positional argument as it stands in the body, describes.
-///   errors  −32602, −32700, −32603 and −32000 with Go's texts, or ours where payload.md §9 refuses more
-///   bounds  constant stack; memory below 2 × the text, the message of an overlong extraData aside
+/// The exact decoder. `param` is the JSON text of the call's argument. Errors have op-conductor's codes and
+/// texts, except for the additional checks in docs/formats/payloads.md#checks-before-replication. Uses constant
+/// stack, and less memory than twice the text, apart from the message for an overlong extraData.
 [[nodiscard]] Result<Envelope, CommitRefusal> envelope_from_json(std::string_view param, Strictness = {});
 
-/// What of the above is said before the content is looked at: `param` is no JSON, or not of the envelope's
-/// types.
+/// Only the syntax and type errors of envelope_from_json().
 [[nodiscard]] std::optional<CommitRefusal> decoding_refusal(std::string_view param);
 
 struct CommitCall {
@@ -43,11 +42,11 @@ struct CommitCall {
     Envelope envelope;
 };
 
-/// Recognises exactly one call of `conductor_commitUnsafePayload` with one regular envelope, in any order of
-/// members. Nothing: take the exact way; the body is byte for byte what it was.
+/// The fast decoder. Accepts a single `conductor_commitUnsafePayload` call with a regular envelope, with keys
+/// in any order. Otherwise returns nothing and leaves the body unchanged for the exact decoder.
 [[nodiscard]] std::optional<CommitCall> fast_commit_call(JsonBuffer& body, SszPool& pool);
 
-/// The JSON that Go prints for the envelope (§1.7).
+/// The envelope as JSON, byte for byte as op-conductor prints it.
 [[nodiscard]] std::string envelope_to_json(const Envelope& envelope);
 
 }  // namespace conductor::payload

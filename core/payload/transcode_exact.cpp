@@ -1,7 +1,6 @@
-// The exact way from JSON to SSZ: Go's decoder, crash by crash, on raw tokens. Its order of complaints is the
-// specification (payload.md §1.4, §1.5, §4.3): a wrong scalar ends the decoding at once, a wrong container is
-// remembered and decoding goes on; then the encoder's complaints; and only what Go would have replicated is
-// held against our stricter rules (§9).
+// The exact decoder from JSON to SSZ. It reports errors in op-conductor's order. An invalid scalar ends
+// decoding at once. A container of the wrong type is reported only if no invalid scalar follows. The errors of
+// the SSZ encoder come next, and the checks of `commit.strict` last.
 #include <algorithm>
 #include <optional>
 #include <utility>
@@ -28,18 +27,18 @@ CommitRefusal refuse_encoding(std::string_view why) {
     return {-32000, "failed to marshal payload envelope: " + std::string{why}};
 }
 
-/// The payload in memory. The lists have no place in the draft until the version is known.
+/// The decoded payload. The lists are kept apart, because their offsets depend on the version.
 struct Payload {
     Draft draft;
     std::vector<std::uint8_t> bodies;
     std::vector<std::uint32_t> ends;  // of each transaction in `bodies`
     WithdrawalList withdrawals;
-    std::bitset<key::count> given;  // key seen, with whatever value
+    std::bitset<key::count> given;  // the key was present, even if null
 };
 
 class Decoder {
 public:
-    // Afterwards root() and payload() are what Go's decoder would have left in memory.
+    // Afterwards root() and payload() have the values that Go's decoder would produce.
     Result<void, ErrorText> decode(const json::RawValue& envelope) {
         if (envelope.kind == json::Kind::null) return {};
         if (envelope.kind != json::Kind::object) {
@@ -112,7 +111,7 @@ private:
         return which.form == Form::data ? read_fixed(value, place, out) : read_quantity(value, place, out);
     }
 
-    // Measured as it stands, of whatever kind it is, before anything else is looked at.
+    // As in op-conductor, the length of the raw token is checked before its type.
     static Result<void, ErrorText> extra_data(const json::RawValue& value, const Place& place, Draft& draft) {
         constexpr std::size_t longest_token = 2 * layout::max_extra_data + 4;
         if (value.raw.size() > longest_token) {
@@ -166,7 +165,7 @@ private:
     std::optional<ErrorText> first_soft_;
 };
 
-// What Go's encoder says, and where it crashes: of these the text is ours, unless Go's is asked for.
+// The errors of op-conductor's SSZ encoder. Where that encoder crashes, strict mode names the cause instead.
 std::optional<CommitRefusal> encoder_refusal(const Payload& payload, Strictness strictness) {
     const auto& present = payload.draft.present;
     const auto version = payload.draft.version();
@@ -180,7 +179,7 @@ std::optional<CommitRefusal> encoder_refusal(const Payload& payload, Strictness 
     return std::nullopt;
 }
 
-// payload.md §9 rows 5 and 10: what no conforming node sends.
+// Rejects payloads that op-conductor would silently change. No conforming node sends them.
 std::optional<CommitRefusal> strict_refusal(const Payload& payload) {
     for (std::size_t i = 0; i < key::withdrawals_root; ++i) {
         const bool missing = i < key::withdrawals ? !payload.given[i] : !payload.draft.present[i];
@@ -249,7 +248,7 @@ Result<Envelope, CommitRefusal> envelope_from_json(std::string_view param, Stric
         if (auto refusal = strict_refusal(*payload)) return *std::move(refusal);
     }
 
-    // Go replicates first and lets every follower find out (payload.md §3.4); here its verdict comes before.
+    // op-conductor replicates such a payload and fails when applying it. Here it is rejected first.
     auto envelope = envelope_from_ssz(encode(*payload));
     if (!envelope) return refuse_argument(payload->withdrawals.true_count(envelope.error().text));
     return *std::move(envelope);

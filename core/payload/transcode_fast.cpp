@@ -1,9 +1,9 @@
-// The fast way: one pass of RapidJSON, in place, over the whole body, each string decoded as it is met. It
-// knows only yes: whatever is not exactly what an op-node sends ends it, and the exact way decides. Therefore
-// it needs no error texts, no key folding, no withdrawals, and cannot disagree about what it does not accept.
+// The fast decoder: one in-place pass of RapidJSON over the request body. It gives up on anything that op-node
+// would not send, and the exact decoder takes over. It therefore needs no error texts, no case-insensitive keys
+// and no withdrawals.
 //
-// In-situ parsing writes a zero over each closing quote; every event puts the quote back, so the body is
-// pristine when the exact way reads it. Bodies with a backslash are not touched at all.
+// In-place parsing overwrites each closing quote with a zero. Every handler restores the quote, so the exact
+// decoder sees the original body. A body with a backslash is not parsed at all.
 #include <rapidjson/reader.h>
 
 #include <algorithm>
@@ -21,8 +21,8 @@
 namespace conductor::payload {
 namespace {
 
-// Where the transactions' bodies begin in the buffer. In front of them is room for the largest header, which
-// is written last, when all that it holds is known: nothing moves, whatever the order of the keys.
+// The offset of the transaction data in the buffer. The largest possible header fits before it and is written
+// last, so no data moves, in any order of keys.
 constexpr std::size_t headroom =
     layout::withdrawals_root + 32 + layout::max_extra_data + 4 * layout::max_transactions;
 
@@ -31,7 +31,7 @@ constexpr std::size_t small_payload = 64U << 10U;
 
 constexpr std::string_view commit_method = "conductor_commitUnsafePayload";
 
-/// The events of RapidJSON's reader, judged by where in the call they come. False ends the parse.
+/// Handles RapidJSON's events according to the position in the call. Returning false ends the parse.
 class CallHandler {
 public:
     explicit CallHandler(std::uint8_t* bodies) noexcept : bodies_{bodies} {}
@@ -99,7 +99,7 @@ public:
                 return false;
         }
     }
-    // The id alone may be a number. The reader's own view of it is useless in place, so it is found by its key.
+    // Only the id may be a number. RapidJSON's text for it is unusable in place, so id_token() finds it later.
     bool RawNumber(const char*, rapidjson::SizeType, bool) {
         return where_ == Where::frame && frame_key_ == FrameKey::id;
     }
@@ -111,13 +111,13 @@ public:
     bool Uint64(std::uint64_t) { return false; }
     bool Double(double) { return false; }
 
-    /// All that was seen is one regular call.
+    /// Whether the input was exactly one regular call.
     [[nodiscard]] bool complete() const noexcept;
     [[nodiscard]] const char* id_key_end() const noexcept { return id_key_end_; }
     [[nodiscard]] Draft& draft() noexcept { return draft_; }
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
     [[nodiscard]] std::size_t count() const noexcept { return count_; }
-    /// Completes the bytes: header in front, offsets turned round. Where they begin; they end with the bodies.
+    /// Writes the header and the offset table before the transactions. Returns the start of the SSZ.
     std::uint8_t* finish() noexcept;
 
 private:
@@ -240,7 +240,7 @@ private:
     std::size_t payload_key_{0};
     std::size_t next_key_{0};
     Draft draft_;
-    std::uint8_t* bodies_;  ///< in front of them lie the starts of the transactions, the first one nearest
+    std::uint8_t* bodies_;  ///< the transaction offsets grow downwards from here
     std::size_t bytes_{0};
     std::size_t count_{0};
 };
@@ -252,8 +252,8 @@ bool CallHandler::complete() const noexcept {
            without_root.all() && !root_dropped;
 }
 
-// The starts were written backwards, because how many there are was not known; the table wants them forwards,
-// counted from its own beginning.
+// The offsets were written backwards, because their number was unknown. SSZ needs them in order and relative to
+// the start of the table.
 std::uint8_t* CallHandler::finish() noexcept {
     std::uint8_t* const table = bodies_ - 4 * count_;
     const auto size = static_cast<std::uint32_t>(4 * count_);
@@ -272,7 +272,7 @@ std::uint8_t* CallHandler::finish() noexcept {
     return begin;
 }
 
-// The token behind the key. RapidJSON lets some control characters pass in strings; the scanner does not.
+// The token after the key. The scanner also rejects control characters that RapidJSON accepts in strings.
 std::optional<std::string_view> id_token(const char* key_end, std::string_view body) {
     auto rest = body.substr(static_cast<std::size_t>(key_end - body.data()));
     rest.remove_prefix(rest.find(':') + 1);

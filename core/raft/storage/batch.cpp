@@ -16,7 +16,7 @@ struct Checksums {
     std::uint32_t body{0};
 };
 
-// Both in one pass: the prefix is where the body's checksum passes prefix_bytes.
+// One pass computes both: the prefix checksum is the running value after prefix_bytes.
 Checksums checksums_of(const std::vector<ByteSpan>& body) {
     Checksums sums;
     std::size_t done = 0;

@@ -1,5 +1,4 @@
-// Records put together for one write: headers that name what came before them, bodies by reference, checksums.
-// Pure; owned by the disk thread.
+// Assembles the records of one write: headers with checksums, and bodies by reference. Pure.
 #pragma once
 
 #include <deque>
@@ -11,7 +10,7 @@
 
 namespace conductor::storage {
 
-/// A record before it has a place. The bytes live as long as the write that asked for it.
+/// A record that has no place in a segment yet. `body` points into the StoreWrite.
 struct Draft {
     RecordKind kind{};
     consensus::Position position;
@@ -32,11 +31,11 @@ struct Draft {
 
 class Batch {
 public:
-    /// Everything up to `durable_bytes` of `segment`, and the log up to `durable`, has been flushed.
+    /// The segment is flushed up to `durable_bytes`, and the log up to `durable`.
     Batch(SegmentId segment, std::uint64_t durable_bytes, LogIndex durable)
         : segment_{segment}, start_{durable_bytes}, durable_{durable} {}
 
-    /// Adds the record behind those that are here, as the log has it now.
+    /// Appends a record. `log` must already include the earlier records of this batch.
     LocatedRecord add(const Draft& draft, const LogView& log);
     [[nodiscard]] bool empty() const noexcept { return pieces_.empty(); }
     [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }

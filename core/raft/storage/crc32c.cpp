@@ -22,9 +22,9 @@ constexpr std::array<std::uint32_t, 256> byte_table = [] {
     return table;
 }();
 
-// Three streams are checked side by side, because the instruction takes three cycles and one can start in
-// each. To join them, the first two are moved on over the bytes that followed: feeding N zero bytes is a
-// linear map of the 32 bits, tabulated per byte of the checksum.
+// The CRC instruction has a latency of three cycles and can start every cycle, so three streams run in
+// parallel. To combine them, a checksum is advanced over N zero bytes. That is a linear map of its 32 bits,
+// stored as one table for each byte.
 struct Shift {
     std::array<std::array<std::uint32_t, 256>, 4> part{};
     [[nodiscard]] constexpr std::uint32_t operator()(std::uint32_t crc) const noexcept {

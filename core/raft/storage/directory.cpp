@@ -16,15 +16,15 @@ constexpr std::size_t max_signature = 32;
 constexpr std::array<const char*, 7> stores_of_go{"raft-log.db", "raft-stable.db", "raft-wal", "mdb",
                                                   "pebble",      "badger",         "leveldb"};
 
-// Where Go's term and vote stand. The other stores of the fork are not looked into.
+// The files in which op-conductor keeps term and vote. The fork's other backends are not inspected.
 constexpr std::array<const char*, 2> promises_of_go{"raft-stable.db", "raft-wal/wal-meta.db"};
 
-// Go's library writes this key at each start, before it hears anybody. A file without it is of a process that
-// ended sooner: its port was taken.
+// hashicorp/raft writes this key at every start, before it handles a message. If the key is missing, the
+// process exited earlier, for example because its port was in use.
 constexpr std::string_view key_of_go{"CurrentTerm"};
-constexpr std::size_t most_of_go = 1 << 20;  // three keys are in that file
+constexpr std::size_t most_of_go = 1 << 20;  // the file holds only three keys
 
-// The pid in a lock file; empty if nothing sensible is there yet.
+// The process id in the lock file, or empty if it has none yet.
 std::string holder_in(File& lock) {
     std::array<std::uint8_t, max_signature> bytes{};
     const auto got = read_all(lock, 0, bytes);
@@ -34,8 +34,8 @@ std::string holder_in(File& lock) {
     return std::string{digits};
 }
 
-// A store of ours is never made beside Go's files, so where both are Go came later. Under this id it has voted
-// and acknowledged since, and of that ours knows nothing.
+// conductord never creates a store next to op-conductor's files. If both exist, op-conductor ran later, and may
+// have voted and acknowledged entries that conductord's store does not record.
 Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& path) {
     const auto stable = files.open(path, OpenMode::read);
     if (!stable) {
@@ -49,8 +49,8 @@ Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& p
     return StoreError{
         StoreErrc::foreign, path,
         path +
-            ": op-conductor (Go) has run here after conductord, whose log beside it lacks what was "
-            "promised since; nothing was changed. Replace the member: remove it from the cluster, "
+            ": op-conductor (Go) has run here after conductord, so conductord's log lacks later votes and "
+            "entries; nothing was changed. Replace the member: remove it from the cluster, "
             "wipe this directory, add it as non-voter, and promote it once it has caught up"};
 }
 
@@ -74,9 +74,9 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
             const auto path = directory + "/" + theirs;
             return StoreError{StoreErrc::foreign, path,
                               path +
-                                  ": this is op-conductor's (Go) Raft log, and there is no store of ours "
-                                  "beside it; nothing was changed. Two ways on: take it over in place, "
-                                  "which this version cannot do yet; or replace the member: remove it from "
+                                  ": this is op-conductor's (Go) Raft log, and there is no conductord store "
+                                  "beside it; nothing was changed. This version cannot take it over in place, "
+ "so replace the member: remove it from "
                                   "the cluster, wipe this directory, add it as non-voter, and promote it "
                                   "once it has caught up"};
         }

@@ -1,4 +1,4 @@
-// The directory of one member: whose it is, and that only this process uses it. Disk thread.
+// Checks that a member's data directory belongs to conductord, and locks it against other processes.
 #pragma once
 
 #include <memory>
@@ -9,17 +9,16 @@
 
 namespace conductor::storage {
 
-/// Looks before it touches: a directory with a Go conductor's files and no store of ours is left as it is, and
-/// so is one in which Go has run after us.
-///   errors  foreign, not_permitted, io
+/// Fails with `foreign` if the directory has only op-conductor's files, or if op-conductor ran there after
+/// conductord. Changes nothing.
 [[nodiscard]] Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& directory);
 
-/// Makes the directory, opens its lock file and takes it; held for as long as the File lives.
-///   errors  locked: the text names the holder; not_permitted, no_space, io
+/// Creates the directory and locks it for the lifetime of the returned file. The error `locked` names the
+/// process that holds the lock.
 [[nodiscard]] Result<std::unique_ptr<File>, StoreError> take_directory(FileSystem& files,
                                                                        const std::string& directory);
 
-/// Writes our process id into the lock file, for whoever meets it.
+/// Writes the process id into the lock file, for the error message of a second process.
 [[nodiscard]] Result<void, StoreError> sign(File& lock, std::uint64_t owner);
 
 }  // namespace conductor::storage

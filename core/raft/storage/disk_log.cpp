@@ -12,7 +12,7 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr std::uint32_t most_before_payload = 64;  // in the data of an entry
+constexpr std::uint32_t most_before_payload = 64;  // longest prefix of a command that is not part of the state
 
 }  // namespace
 
@@ -37,8 +37,8 @@ Result<void, StoreError> DiskLog::settle() {
     const auto is_covered = [&](const LogSlot& slot) {
         return recovered_.snapshot && slot.position.index <= recovered_.snapshot->last.index;
     };
-    // Nobody puts back what the snapshot covers. A guessed term there would vouch, as the predecessor of what a
-    // leader sends, for another entry in that place: the log begins behind it.
+    // Entries that the snapshot covers are never refetched. A guessed term among them could pass a leader's
+    // log-matching check by mistake, so the log starts after the last such entry.
     auto first = view_.first();
     for (const auto& slot : view_.slots())
         if (slot.term_guessed && is_covered(slot)) first = slot.position.index.next();
@@ -78,8 +78,8 @@ StoreError DiskLog::final(StoreError error) {
 Result<void, StoreError> DiskLog::write(std::span<const StoreWrite> batch) {
     if (const auto why = why_not()) return *why;
 
-    // The last one stands for all: a higher term, or a vote, without the entries of the writes before it is
-    // what a crash between the two would leave, and legal.
+    // Only the last hard state is written, before all entries. A crash can then leave a newer term or vote
+    // without the entries of earlier writes, which Raft allows.
     const StoreWrite* voted = nullptr;
     std::vector<Bytes> heads;  // of snapshots; the drafts point into them
     std::vector<Draft> drafts;
@@ -116,7 +116,7 @@ Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts)
         const auto needed = record_bytes(body_bytes(draft));
         const auto pending = batch ? batch->bytes() : 0;
         if (!tail_ || aligned(pending + needed, block_bytes) > tail_->room()) {
-            // What is pending must be durable before a later segment exists: its successor says that it was.
+            // Flush first: recovery treats a segment as durable once a later one exists.
             if (batch)
                 if (const auto done = flush(*batch, *tail_); !done) return done.error();
             batch.reset();
@@ -139,8 +139,8 @@ Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
     return {};
 }
 
-// The record counts in memory from here on. If its write fails nothing is answered any more, so nobody sees
-// that it does.
+// The view includes the record before it is flushed. That is safe: if the write fails, the store is not used
+// again.
 void DiskLog::note(const LocatedRecord& record) {
     if (view_.apply(record))
         for (auto& segment : segments_) segment.max_index = LogIndex{};
@@ -150,11 +150,12 @@ void DiskLog::note(const LocatedRecord& record) {
     tail_table_.push_back(record);
 }
 
-// A file that counts as a spare, and goes on doing so if the process dies.
+// Returns the path of a spare. After a crash the file is still a spare.
 Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t capacity) {
     if (capacity == options_.segment_bytes)
         if (auto spare = housekeeper_->take_spare()) return std::move(*spare);
-    // Slower to write into than a spare, faster than waiting for one. The first batch's flush covers it.
+    // A new file is slower to write than a prepared spare, but faster than waiting for one. The flush of the
+    // first batch makes the allocation durable.
     auto path = segment_directory() + "/" + spare_file_name(id);
     const auto file = files_.open(path, OpenMode::create_new);
     if (!file) return store_error(file.error());
@@ -163,9 +164,9 @@ Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t c
     return path;
 }
 
-// Order matters. A seal is in the file before its name counts: should the process die next, and the newest
-// batch of the segment before rot, nothing else tells what that batch had replaced. The name is durable before
-// more is written: a crash must not leave that in a file that counts as a spare and will get that id again.
+// The order matters. A seal is written before the rename: if the process then crashes and the previous
+// segment's last batch is corrupted, only the seal records how the log ended. The rename is flushed before any
+// entry is written: otherwise a crash could leave entries in a spare that gets the same id again.
 Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     const auto front = tail_ ? 2 * block_bytes : block_bytes;
     const auto capacity = std::max(aligned(bytes, block_bytes) + front, options_.segment_bytes);
@@ -201,7 +202,7 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     return {};
 }
 
-// Whole segments, oldest first, of which no entry is kept and in which the newest snapshot does not stand.
+// Retires the oldest segments that hold neither a retained entry nor the newest snapshot.
 void DiskLog::let_go() {
     const auto& snapshot = view_.snapshot();
     if (!snapshot) return;
@@ -216,7 +217,7 @@ void DiskLog::let_go() {
 }
 
 Result<Bytes, StoreError> DiskLog::snapshot_payload() {
-    const auto snapshot = view_.snapshot();  // a copy: it may be written anew
+    const auto snapshot = view_.snapshot();  // a copy, because the snapshot may be rewritten below
     if (!snapshot || snapshot->header.data_bytes == 0) return Bytes{};
     const RecordPlace place{name_of(snapshot->segment), snapshot->offset, RecordKind::snapshot,
                             snapshot->header.position, snapshot->header.body_bytes};
@@ -233,8 +234,8 @@ Result<Bytes, StoreError> DiskLog::snapshot_payload() {
     return *payload;
 }
 
-// The payload came into the snapshot out of an entry, whole or behind the mark of a reset, and as a rule that
-// entry is kept. Which one it is, the checksum of the snapshot tells.
+// A snapshot's state is the end of one command's data, and that entry is usually still in the log. The
+// snapshot's checksum identifies it.
 std::optional<Bytes> DiskLog::payload_in_log(const SnapshotSlot& snapshot, const RecordPlace& place) {
     const auto& header = snapshot.header;
     const auto front = reader_.read_prefix(place);
@@ -320,7 +321,7 @@ Result<void, StoreError> DiskLog::probe() {
         ++stats_.flushes;
         return {};
     }
-    // Nothing was ever written into a segment: the vote, as it is, serves as well.
+    // There is no segment yet, so rewrite the vote file instead.
     if (const auto done = vote_.write(vote_.state()); !done) return final(done.error());
     stats_.flushes += 2;
     return {};

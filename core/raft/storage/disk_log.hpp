@@ -1,4 +1,5 @@
-// LogStore over segments: what the header of log_store promises, put together from its parts. Disk thread.
+// The implementation of LogStore: appends to segment files, reads records back, and retires old segments. Disk
+// thread.
 #pragma once
 
 #include <memory>
@@ -19,7 +20,7 @@ namespace conductor::storage {
 
 class DiskLog final : public LogStore {
 public:
-    /// Everything that open() found and made.
+    /// The results of LogStore::open().
     struct Parts {
         std::unique_ptr<File> lock;
         VoteFile vote;
@@ -30,7 +31,7 @@ public:
 
     DiskLog(FileSystem& files, StoreOptions options, Parts parts);
 
-    /// The last step of opening: reads the configurations in the log, and lets go of what no longer counts.
+    /// The last step of opening: reads the configuration entries and retires obsolete segments.
     [[nodiscard]] Result<void, StoreError> settle();
 
     [[nodiscard]] const consensus::StoredState& recovered() const override { return recovered_; }
@@ -60,7 +61,7 @@ private:
 
     FileSystem& files_;
     const StoreOptions options_;
-    std::unique_ptr<File> lock_;  // outlives all that writes
+    std::unique_ptr<File> lock_;  // declared first, so that it outlives all writers
     VoteFile vote_;
     LogView view_;
     std::vector<SegmentState> segments_;

@@ -18,7 +18,7 @@ FileResult<void> write_all(File& file, std::uint64_t offset, std::span<const Byt
         if (whole == pieces.size()) return {};
         if (*put == 0) return FileError{EIO, "write", file.path()};
 
-        // A short write is rare (a signal, more pieces than one call takes): go on behind it.
+        // Continue after a short write, caused by a signal or by more than IOV_MAX pieces.
         std::vector<ByteSpan> next{pieces.begin() + static_cast<std::ptrdiff_t>(whole), pieces.end()};
         next.front() = next.front().subspan(done);
         rest = std::move(next);

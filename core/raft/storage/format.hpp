@@ -1,5 +1,5 @@
-// How every file of ours begins, in every version there will ever be: magic, version, and a checksum of the
-// two, so that a flipped bit is not mistaken for a newer program's work. Pure.
+// The first 16 bytes of segments and vote slots, in all format versions: magic, version and their checksum. The
+// checksum keeps a flipped bit from being mistaken for a newer format. Pure.
 #pragma once
 
 #include <array>

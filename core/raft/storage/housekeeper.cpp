@@ -12,11 +12,10 @@ namespace conductor::storage {
 namespace {
 
 constexpr std::size_t ready_spares = 2;
-/// Tables that wait longer than this are not written: the next start scans their segments instead.
+/// Further tables are dropped; the next start scans their segments instead.
 constexpr std::size_t max_waiting_tables = 8;
 constexpr std::size_t zero_bytes = 256UL << 10U;
-/// A fresh spare is flushed in pieces, each while the log itself writes nothing, so that a commit waits for one
-/// of them at most.
+/// A new spare is flushed in pieces of this size between log writes, so a commit waits for at most one piece.
 constexpr std::uint64_t flush_every = 1ULL << 20U;
 constexpr std::chrono::seconds longest_wait{1};
 
@@ -152,7 +151,7 @@ void Housekeeper::write_table(const Sealed& job) {
     if (const auto done = index_->put(job.segment, job.table); !done) index_failed(done.error());
 }
 
-// A log that lives on its spares needs no room, and what the index lacks the next start reads in the segments.
+// A full disk is not fatal here: the log can reuse its spares, and the next start can scan the segments.
 void Housekeeper::index_failed(const StoreError& error) {
     if (error.code != StoreErrc::no_space) return fail(error);
     index_.reset();
@@ -160,8 +159,7 @@ void Housekeeper::index_failed(const StoreError& error) {
     ++spare_failures_;
 }
 
-// The new name is durable before anyone writes into the file: otherwise a crash could leave the old name on
-// new bytes.
+// The rename is flushed before the file is reused. Otherwise a crash could leave new data under the old name.
 void Housekeeper::recycle(const Retired& segment) {
     const auto from = path_of(to_file_name(segment.name));
     const auto fits = segment.bytes == settings_.segment_bytes;
@@ -205,7 +203,7 @@ void Housekeeper::log_writes(bool now) {
     if (!now) due_.notify_one();
 }
 
-// False: no spare is to be made any more. A segment that the log has let go becomes one for nothing.
+// Returns false if the new spare is no longer needed: the store is closing, or a retired segment can be reused.
 bool Housekeeper::await_quiet_disk() {
     std::unique_lock lock{mutex_};
     const auto over = [&] { return stopping_ || !retired_.empty(); };
@@ -241,10 +239,10 @@ void Housekeeper::make_spare() {
 
     const auto made = fill();
     if (!made) {
-        // What is left of it is removed at the latest by the next start.
+        // If this fails too, the next start removes the file.
         static_cast<void>(files_.unlink(unfinished));
         if (made.error().code == ECANCELED) return;
-        // The log goes on without it, as long as nothing is wrong with the disk.
+        // The log works without spares, so only a disk fault is fatal.
         if (!full(made.error()) && !is_passing(made.error())) fail(store_error(made.error()));
         const std::lock_guard lock{mutex_};
         ++spare_failures_;

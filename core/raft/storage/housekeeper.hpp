@@ -1,8 +1,6 @@
-// What must be done and must not stand on the commit path: spare segments made or recycled before they are
-// needed, tables of complete segments given to the index, files beyond the byte bound removed. In the
-// background on one thread of its own, or, for tests and the simulator, whenever tend() is called.
-//
-// Called by the disk thread; the mutex guards what its own thread shares with it.
+// Maintenance that must not delay commits: prepares and recycles spare segments, indexes complete segments, and
+// removes surplus spares. It runs on its own thread or, in tests and the simulator, inside tend(). The disk
+// thread calls the public methods.
 #pragma once
 
 #include <chrono>
@@ -35,13 +33,13 @@ public:
         std::uint64_t spares{0};
         std::uint64_t spare_failures{0};
     };
-    /// A file that leaves the log.
+    /// A segment that the log no longer needs.
     struct Retired {
         SegmentName name;
         std::uint64_t bytes{0};
     };
 
-    /// `spares` are those found at start; `next_ordinal` is above that of every file there.
+    /// `spares` were found at the start. `next_ordinal` exceeds the ordinal of every existing file.
     Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<LeveldbIndex> index,
                 std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal);
     ~Housekeeper();
@@ -49,18 +47,17 @@ public:
     Housekeeper& operator=(const Housekeeper&) = delete;
 
     [[nodiscard]] SegmentId draw_id();
-    /// The path of a file of segment_bytes that holds nothing that counts; the caller renames it.
+    /// The path of an unused file of segment_bytes, if one is ready. The caller renames it.
     [[nodiscard]] std::optional<std::string> take_spare();
-    void made_segment(std::uint64_t bytes);  ///< a segment that was not a spare
-    /// The disk is the log's alone until it says false: nothing new is begun meanwhile, for a second at most.
+    void made_segment(std::uint64_t bytes);  ///< the caller created a file because no spare fitted
+    /// While `now` is true, filling a spare pauses, for at most one second a piece.
     void log_writes(bool now);
     void sealed(SegmentId segment, SegmentTable table);
     void retire(std::vector<Retired> segments);
-    /// Does all that is due, now, unless a thread does it in the background.
+    /// Does all pending work, unless the background thread does it.
     void tend();
 
-    /// An error that is final for this process. A full disk that refuses a spare or the index is none, nor is a
-    /// spare that found no descriptor or memory; they are only counted.
+    /// The first fatal error. A full disk, or a lack of descriptors or memory for a spare, is only counted.
     [[nodiscard]] std::optional<StoreError> failure() const;
     [[nodiscard]] Stats stats() const;
 
@@ -86,7 +83,7 @@ private:
 
     FileSystem& files_;
     const Settings settings_;
-    // After construction used by whoever runs work_once() alone. None: the disk was full.
+    // Used only by work_once(). Null after the disk was full.
     std::unique_ptr<LeveldbIndex> index_;
 
     mutable std::mutex mutex_;
@@ -97,7 +94,7 @@ private:
     std::uint64_t bytes_on_disk_;
     std::uint64_t next_ordinal_;
     std::uint64_t spare_failures_{0};
-    bool spare_wanted_{true};  // false after a failure, until something changes
+    bool spare_wanted_{true};  // false from a failure until the next segment starts
     bool log_writes_{false};
     bool stopping_{false};
     std::optional<StoreError> failure_;

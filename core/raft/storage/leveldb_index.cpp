@@ -37,7 +37,7 @@ std::optional<SegmentId> segment_of(const leveldb::Slice& key) {
 
 struct LeveldbIndex::Database {
     explicit Database(FileSystem& files) : env{files} {}
-    // LevelDB waits in its destructor for work that only we can do.
+    // LevelDB's destructor would wait for ever for scheduled work.
     ~Database() { env.run_background(); }
 
     leveldb::Status open(const std::string& directory) {
@@ -45,7 +45,7 @@ struct LeveldbIndex::Database {
         options.env = &env;
         options.create_if_missing = true;
         options.compression = leveldb::kNoCompression;
-        // Without it a rotten block is taken at its word, and LevelDB's assertions end the process.
+        // Otherwise LevelDB trusts a corrupt block, and its assertions abort the process.
         options.paranoid_checks = true;
         options.write_buffer_size = 4UL << 20U;
         leveldb::DB* opened = nullptr;
@@ -120,8 +120,8 @@ Result<void, StoreError> LeveldbIndex::put(SegmentId segment, const SegmentTable
     return outcome(database_->db->Put(options, key_of(segment), encode_table(table)));
 }
 
-// What has rotted here can be read in the segments again. LevelDB refuses every write from then on, in this
-// life and in the next.
+// After corruption LevelDB rejects all writes, even after a restart. The index is then recreated, because the
+// segments hold the same information.
 Result<void, StoreError> LeveldbIndex::outcome(const leveldb::Status& status) {
     database_->env.run_background();
     if (status.ok()) return {};

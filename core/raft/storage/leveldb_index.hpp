@@ -1,7 +1,6 @@
-// For each segment that is complete, the table of its records, so that a start reads tables instead of
-// gigabytes (docs/formats/index.md). Nothing rests on it: a table that is missing or damaged, or a LevelDB that
-// does not open, costs the time to scan the segments again. A table never changes and belongs to an id that is
-// never used twice, so that one that can be read is right. Used by one thread at a time.
+// The record table of each complete segment, so that a start need not scan the whole log
+// (docs/formats/index.md). The index is only a cache: if a table is missing or damaged, the segment is scanned.
+// Tables never change and segment ids are never reused, so a readable table is never stale. Not thread-safe.
 #pragma once
 
 #include <memory>
@@ -24,7 +23,7 @@ using SegmentTable = std::vector<LocatedRecord>;
 
 class LeveldbIndex {
 public:
-    /// Deletes what does not open, and begins anew.
+    /// Recreates the index if LevelDB cannot open it.
     [[nodiscard]] static Result<std::unique_ptr<LeveldbIndex>, StoreError> open(FileSystem& files,
                                                                                 std::string directory);
     ~LeveldbIndex();
@@ -33,12 +32,12 @@ public:
 
     [[nodiscard]] std::optional<SegmentTable> find(SegmentId segment);
     [[nodiscard]] Result<void, StoreError> put(SegmentId segment, const SegmentTable& table);
-    /// The newest segment that has a table which can be read; nothing: none has.
+    /// The newest segment that has a readable table.
     [[nodiscard]] std::optional<SegmentId> newest() const;
     [[nodiscard]] Result<void, StoreError> forget(const std::vector<SegmentId>& segments);
     /// Forgets every table of a segment that is not in `present`.
     [[nodiscard]] Result<void, StoreError> keep_only(const std::vector<SegmentId>& present);
-    /// Deletes everything and begins anew.
+    /// Deletes all files and creates an empty index.
     [[nodiscard]] Result<void, StoreError> reset();
 
 private:
@@ -52,7 +51,7 @@ private:
 };
 
 [[nodiscard]] std::string encode_table(const SegmentTable& table);
-/// nullopt: damaged, or another segment's.
+/// Empty if the table is damaged or belongs to another segment.
 [[nodiscard]] std::optional<SegmentTable> decode_table(ByteSpan bytes, SegmentId segment);
 
 }  // namespace conductor::storage

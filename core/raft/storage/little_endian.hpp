@@ -1,4 +1,4 @@
-// Numbers in our files are little-endian, whatever the machine. Pure.
+// Reads and writes the little-endian numbers of the store's files. Pure.
 #pragma once
 
 #include <concepts>

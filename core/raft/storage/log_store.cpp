@@ -17,17 +17,17 @@ StoreError vote_missing(const std::string& directory) {
     const auto path = directory + "/vote";
     return {StoreErrc::vote_lost, path,
             path +
-                ": missing beside a log, so this member may have voted and does not know for whom; replace "
+                ": missing beside a log, so this member may have lost a vote that it gave; replace "
                 "the member: remove it from the cluster, wipe its directory, add it again"};
 }
 
-// A voter whose log is gone and who votes on has forgotten what it acknowledged. That there was one is told by
-// the vote file (the directory is older than any vote; the newest segment is named in it), and by the index,
-// which gets the table of a segment once its successor has a name.
+// A member that has lost acknowledged entries must not vote. Two things reveal the loss. The vote file names
+// the newest segment, and `segments/` is created before the first vote. The index gets a segment's table only
+// after the next segment exists.
 StoreError log_missing(const std::string& segments, const std::string& what) {
     return {StoreErrc::log_lost, segments,
             segments + ": " + what +
-                ", so this member has forgotten what it acknowledged; replace the member: remove it from the "
+                ", so this member has lost entries that it acknowledged; replace the member: remove it from the "
                 "cluster, wipe its directory, add it again"};
 }
 
@@ -46,7 +46,7 @@ Result<void, StoreError> refuse_lost_log(FileSystem& files, const std::string& s
     return {};
 }
 
-// Spares of another size, and those that were never finished, are no use.
+// Deletes unfinished spares and spares of another size, and returns the rest.
 Result<std::vector<Housekeeper::Retired>, StoreError> sort_out_spares(FileSystem& files,
                                                                       const std::string& directory,
                                                                       const Inventory& inventory,
@@ -78,7 +78,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     CONDUCTOR_CHECK(options.segment_bytes % block_bytes == 0);
     CONDUCTOR_CHECK(options.segment_bytes >= 2 * block_bytes);
 
-    // First only look: what is not ours, or not ours to read, stays as it is.
+    // Check before writing: a foreign or newer directory must stay unchanged.
     if (const auto ours = refuse_foreign(files, directory); !ours) return ours.error();
     auto lock = take_directory(files, directory);
     if (!lock) return lock.error();
@@ -95,7 +95,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     auto vote = VoteFile::open(files, directory, std::move(*vote_found));
     if (!vote) return vote.error();
     if (const auto made = files.make_directory(segments); !made) return store_error(made.error());
-    // The process before may have died between the new name of a segment and its flush.
+    // The previous process may have crashed between renaming a segment and flushing the directory.
     for (const auto& names : {directory, segments})
         if (const auto done = files.sync_directory(names); !done) return store_error(done.error());
 
@@ -104,14 +104,14 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     const auto newest_table = (*index)->newest();
     if (newest_table && ordinal_of(*newest_table) >= newest_ordinal(*inventory))
         return log_missing(
-            segments, "the segment behind number " + std::to_string(ordinal_of(*newest_table)) + " is gone");
+            segments, "the segment after number " + std::to_string(ordinal_of(*newest_table)) + " is gone");
     auto log = recover(files, segments, *inventory, **index, options.segment_bytes);
     if (!log) return log.error();
     std::vector<SegmentId> present;
     for (const auto& segment : log->segments) present.push_back(segment.name.id);
     if (const auto done = (*index)->keep_only(present); !done) return done.error();
 
-    // A store of an earlier version, or one that a crash has left between a segment's name and this.
+    // The vote file may not name a segment yet: it has an earlier format, or a crash followed the first rename.
     if (const auto told = vote->saw_segment(newest_ordinal(*inventory)); !told) return told.error();
 
     std::optional<SegmentFile> tail;

@@ -1,9 +1,9 @@
-// The durable log: every entry, the vote, and the newest snapshot of one member, in one directory that only
-// this process uses. It never loses what write() has returned for, and never shows what was not written.
-// Segments hold entries and snapshots, a two-slot file the vote, LevelDB an index that can be rebuilt
-// (docs/formats). Every file operation passes a FileSystem, so that tests and the simulator own the disk.
+// The durable state of one member, in one locked directory: log entries, term and vote, and the newest
+// snapshot. Data survives a crash once write() has returned, and reads return only data that was written.
+// Segment files hold entries and snapshots, a two-slot file holds the vote, and LevelDB holds an index that can
+// be rebuilt (docs/design/storage.md).
 //
-// Owned by the disk thread: no member may run beside another one.
+// Not thread-safe; the disk thread owns it.
 #pragma once
 
 #include <cstdint>
@@ -24,19 +24,19 @@ namespace conductor::storage {
 class FileSystem;
 
 struct StoreOptions {
-    std::string directory;  ///< `<raft.storage.dir>/<server id>`; made if absent, mode 0755
+    std::string directory;  ///< `<raft.storage.dir>/<server id>`; created if missing
     std::uint64_t segment_bytes{64ULL << 20U};
-    std::uint64_t retain_bytes{1ULL << 30U};  ///< spare files beyond this are unlinked
-    bool background_spares{true};             ///< false: tests and simulator; spares are made inline
+    std::uint64_t retain_bytes{1ULL << 30U};  ///< spares are deleted while the files clearly exceed this
+    bool background_spares{true};             ///< false in tests and the simulator: no thread
 };
 
-/// What consensus::Write asks for, with its entries encoded and its snapshot's payload in place.
+/// A consensus::Write with encoded entries and the snapshot's state.
 struct StoreWrite {
     std::optional<consensus::HardState> hard_state;
     std::optional<consensus::SnapshotMark> snapshot;
     Bytes snapshot_payload;
     bool discard_log{false};
-    std::optional<LogIndex> truncate;  ///< 1: the log begins anew, and no snapshot counts either
+    std::optional<LogIndex> truncate;  ///< index 1 also discards the snapshot
     std::vector<wire::EncodedEntry> entries;
 };
 
@@ -45,42 +45,38 @@ struct StoreStats {
     std::uint64_t bytes_written{0};
     std::uint64_t bytes_on_disk{0};  ///< of segment files, spares included
     std::uint64_t segments{0};
-    std::uint64_t free_bytes{0};      ///< of the file system, when last looked at
+    std::uint64_t free_bytes{0};      ///< on the volume
     std::uint64_t spares{0};          ///< segment files ready for use
-    std::uint64_t spare_failures{0};  ///< spares, or the index, that a full disk refused: its early warning
+    std::uint64_t spare_failures{0};  ///< failures to create a spare or write the index, as on a full disk
 };
 
 class LogStore {
 public:
-    /// Locks, recovers, and says what is there.
-    ///   errors  as StoreErrc; a foreign or newer directory is left exactly as it was
+    /// Locks the directory and recovers the log. A foreign or newer directory is left unchanged.
     [[nodiscard]] static Result<std::unique_ptr<LogStore>, StoreError> open(FileSystem& files,
                                                                             StoreOptions options);
     virtual ~LogStore() = default;
 
-    /// What a protocol starts from. Valid as of open().
+    /// The state that open() found. Later writes do not update it.
     [[nodiscard]] virtual const consensus::StoredState& recovered() const = 0;
-    /// The payload of the newest snapshot; empty if there is none or it means "no head". Where it cannot be
-    /// read it is taken from the log, and the snapshot is written anew.
-    ///   errors  as read(): the log does not hold it either
+    /// The state in the newest snapshot; empty if there is no snapshot or it has no bytes. A corrupt snapshot
+    /// is repaired from the log if possible. Otherwise the errors are those of read().
     [[nodiscard]] virtual Result<Bytes, StoreError> snapshot_payload() = 0;
 
-    /// Makes the whole batch durable with one flush (a hard state costs two more), in order. After an error
-    /// nothing may be written any more and nothing that depended on the batch may be said: it may or may not
-    /// have happened, and the next start decides.
+    /// Makes the batch durable, in order, with one flush; a hard state adds two. After an error the batch may
+    /// or may not be on disk: the caller must not acknowledge it, and all later writes fail.
     [[nodiscard]] virtual Result<void, StoreError> write(std::span<const StoreWrite> batch) = 0;
 
-    /// The entry at `index`, believed only if its checksums, index and term agree.
-    ///   errors  corrupt_record: also where the disk refuses to read it; not_now: ask again. Asking outside
-    ///           [first, last] is our own bug.
+    /// Reads an entry and verifies checksums, index and term. `index` must be in the log. Fails with
+    /// `corrupt_record`, also for a read error of the disk, or with `not_now`.
     [[nodiscard]] virtual Result<consensus::Entry, StoreError> read(LogIndex index) = 0;
-    /// The first `bytes` of the entry's data, or all of it: enough for a payload's number, hash and parent.
+    /// At most the first `bytes` of the entry's data.
     [[nodiscard]] virtual Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t bytes) = 0;
 
-    /// To be called when no write came for 1 s: gives the last batch a later record that calls it durable,
-    /// and does the housekeeping that must not stand on the commit path.
+    /// Call this after 1 s without a write. It appends a seal that marks the last batch as durable, and does
+    /// the maintenance that must not delay commits.
     [[nodiscard]] virtual Result<void, StoreError> idle() = 0;
-    /// A small synced write that changes nothing; how long it takes tells whether a stall is over.
+    /// A small flushed write that changes no data. Its duration shows whether a stall is over.
     [[nodiscard]] virtual Result<void, StoreError> probe() = 0;
     [[nodiscard]] virtual StoreStats stats() const = 0;
 };

@@ -44,8 +44,8 @@ bool LogView::apply(const LocatedRecord& record) {
     return false;
 }
 
-// An entry below the beginning voided nothing if the log still ends where it did: it was put back in its place,
-// when the log reached down to it.
+// The previous record was an entry below the start of the view. If the log still ends where it did before, that
+// entry was a refetched copy and replaced nothing, so the earlier view is restored.
 void LogView::judge_before(consensus::Position end) {
     auto before = std::exchange(before_, std::nullopt);
     if (!before) return;
@@ -64,8 +64,8 @@ void LogView::reconcile(LogIndex end) {
     }
 }
 
-// Every record names the last entry before it. Where that is not what we have, records between are lost:
-// truncations if we have more, entries if we have fewer or others.
+// Every record names the entry that was last when it was written. If the view ends elsewhere, records were
+// lost: truncations if the view is longer, entries if it is shorter or has another term.
 void LogView::reconcile(consensus::Position previous, std::uint64_t lost_records) {
     judge_before(previous);
     if (last_known() == previous) return;
@@ -78,7 +78,7 @@ void LogView::reconcile(consensus::Position previous, std::uint64_t lost_records
     }
     if (missing == 0 && (last().term == previous.term || previous.term == Term{})) return;
 
-    // As many entries may have been replaced as records are lost.
+    // Each lost record may have replaced one entry.
     auto count = std::min<std::uint64_t>(std::max<std::uint64_t>({lost_records, missing, 1}), slots_.size());
     for (auto slot = slots_.rbegin(); count > 0; ++slot, --count) {
         slot->readable = false;
@@ -90,7 +90,7 @@ void LogView::reconcile(consensus::Position previous, std::uint64_t lost_records
 
 void LogView::add_lost_up_to(consensus::Position position) {
     auto missing = position.index.value() - last().index.value();
-    if (missing > max_lost) {  // what is further down a later snapshot may cover
+    if (missing > max_lost) {  // a later snapshot may cover the older ones
         missing = max_lost;
         restart_behind({last().term, LogIndex{position.index.value() - missing}});
     }
@@ -111,8 +111,8 @@ void LogView::learn_last_term(Term term) {
     slots_.back().term_guessed = false;
 }
 
-// Terms never fall along a log. A guess says nothing of its neighbours: it may be the term of an entry that was
-// replaced before the one that is lost was written.
+// Terms never decrease along a log, so the nearest known terms bound a lost one. Guessed terms are no bound: a
+// guess may be the term of an entry that was replaced.
 bool LogView::may_have_stood(Term term, std::size_t at) const {
     const auto place = slots_.begin() + static_cast<std::ptrdiff_t>(at);
     if (!place->term_guessed) return place->position.term == term;
@@ -139,14 +139,14 @@ void LogView::apply_entry(const LocatedRecord& record) {
     const auto index = header.position.index;
     if (index > base_.index && index <= last().index) {
         const auto at = index.value() - base_.index.value() - 1;
-        if (may_have_stood(header.position.term, at)) {  // fetched again: what follows it still follows
+        if (may_have_stood(header.position.term, at)) {  // refetched: later entries stay valid
             slots_[at] = slot;
             return;
         }
         cut(index);
     } else if (index != last().index.next()) {
-        // Behind a snapshot that covers all we have; or recovery began in the middle, and a later snapshot
-        // will say so. Whether what was there is void, the next record tells.
+        // Either a snapshot covers the whole view, or recovery started in the middle of the log and a later
+        // snapshot covers the gap. The next record shows whether the current view is obsolete.
         if (index <= base_.index) before_ = Before{std::move(slots_), base_};
         const auto covered = snapshot_ && snapshot_->mark.last.index.next() == index;
         restart_behind(covered ? snapshot_->mark.last
@@ -157,7 +157,7 @@ void LogView::apply_entry(const LocatedRecord& record) {
 }
 
 bool LogView::apply_snapshot(const LocatedRecord& record) {
-    if (!record.snapshot) return false;  // unreadable: the one before still stands, if the log reaches it
+    if (!record.snapshot) return false;  // unreadable: the previous snapshot applies if the log reaches it
     const auto& mark = record.snapshot->mark;
     snapshot_ = SnapshotSlot{mark, record.header.segment, record.offset, record.header};
     if (record.snapshot->discard_log || last().index < mark.last.index) {
@@ -168,7 +168,7 @@ bool LogView::apply_snapshot(const LocatedRecord& record) {
     return false;
 }
 
-// What a snapshot stands for is never cut, unless the log begins anew.
+// A truncation reaches into the snapshot only when the whole log is replaced.
 bool LogView::apply_truncation(LogIndex from) {
     cut(from);
     if (!snapshot_ || from > snapshot_->mark.last.index) return false;
@@ -187,7 +187,7 @@ void LogView::cut(LogIndex from) {
 void LogView::drop_below(LogIndex index) {
     while (!slots_.empty() && slots_.front().position.index < index) {
         base_ = slots_.front().position;
-        if (slots_.front().term_guessed) base_.term = Term{};  // or it would speak for a term that was replaced
+        if (slots_.front().term_guessed) base_.term = Term{};  // the guess may be the term of a replaced entry
         slots_.pop_front();
     }
 }

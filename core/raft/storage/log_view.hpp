@@ -1,5 +1,5 @@
-// The log as its records tell it: feed them in the order in which they were written, and this is what counts.
-// The running store and the recovery feed the same machine, so that a second reading equals the first. Pure.
+// The current log, computed by applying records in the order in which they were written. The running store and
+// recovery both use this class, so a restart finds the same log. Pure.
 #pragma once
 
 #include <deque>
@@ -12,12 +12,12 @@
 
 namespace conductor::storage {
 
-/// One entry that counts, and where it is.
+/// An entry of the log and the location of its record.
 struct LogSlot {
     consensus::Position position;
     consensus::EntryType type{};
-    bool readable{true};       ///< false: corruption took it; fetched again it is readable
-    bool term_guessed{false};  ///< only while unreadable: not even its term is known, but its neighbours' are
+    bool readable{true};       ///< false from corruption until the entry is refetched
+    bool term_guessed{false};  ///< the record header is lost too; implies unreadable
     std::uint16_t data_at{0};
     std::uint32_t body_bytes{0};
     std::uint32_t data_bytes{0};
@@ -40,29 +40,29 @@ public:
     [[nodiscard]] consensus::Position last() const noexcept {
         return slots_.empty() ? base_ : slots_.back().position;
     }
-    /// last() as a record tells it: its term is 0 where it is only a guess.
+    /// last(), with term 0 if the term is a guess.
     [[nodiscard]] consensus::Position last_known() const noexcept;
-    /// What the entry before first() was; its term may be a guess where recovery began behind it.
+    /// The entry before first(). Its term may be a guess if recovery started after it.
     [[nodiscard]] consensus::Position base() const noexcept { return base_; }
     [[nodiscard]] const std::deque<LogSlot>& slots() const noexcept { return slots_; }
     [[nodiscard]] const LogSlot& slot(LogIndex index) const;
     [[nodiscard]] const std::optional<SnapshotSlot>& snapshot() const noexcept { return snapshot_; }
     [[nodiscard]] std::uint64_t next_sequence() const noexcept { return next_sequence_; }
 
-    /// The segments before are gone, because nothing in them counts: the log begins behind `before`.
+    /// Starts the view after `before`, because older segments were retired.
     void begin_behind(LogIndex before) { base_ = {Term{}, before}; }
-    /// What the record says, and what it reveals about records before it that are lost. A record may void all
-    /// that came before it: then this returns true, and older segments hold nothing that counts.
+    /// Applies a record, and marks the entries that it shows to be lost. Returns true if the record makes all
+    /// earlier entries obsolete.
     bool apply(const LocatedRecord& record);
-    /// The log was known to end here: entries above are void, entries missing below are lost.
+    /// The log is known to end at `last`: removes later entries and marks missing ones as lost.
     void reconcile(LogIndex last);
     void mark_unreadable(LogIndex index);
-    /// The highest entry that was found to be lost since this was last asked; 0: none.
+    /// The highest index found lost since the previous call, or 0.
     [[nodiscard]] LogIndex take_missed() noexcept { return std::exchange(missed_, LogIndex{}); }
 
 private:
     void reconcile(consensus::Position previous, std::uint64_t lost_records);
-    /// Whether an entry of this term can be the one that slots_[at] is about.
+    /// Whether the entry of slots_[at] can have had this term.
     [[nodiscard]] bool may_have_stood(Term term, std::size_t at) const;
     void apply_entry(const LocatedRecord& record);
     bool apply_snapshot(const LocatedRecord& record);
@@ -74,7 +74,7 @@ private:
     void learn_last_term(Term term);
     void judge_before(consensus::Position end);
 
-    /// The log as it was before an entry came for a place below its beginning.
+    /// The view before a record with an index below first() was applied.
     struct Before {
         std::deque<LogSlot> slots;
         consensus::Position base;

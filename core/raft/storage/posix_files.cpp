@@ -25,7 +25,7 @@ FileError failed(const char* operation, const std::string& path) {
     return {errno, operation, path};
 }
 
-// The first result that is not an interruption by a signal.
+// Retries the call after EINTR.
 template <class Call>
 auto uninterrupted(Call call) {
     for (;;) {
@@ -61,7 +61,7 @@ public:
     }
 
     FileResult<void> sync() override {
-        // Not repeated on any error: the kernel marks the pages clean, a second call would lie.
+        // Never retried: after an error the kernel marks the pages clean, so a second call would succeed.
         if (::fdatasync(descriptor_) != 0) return failed("fdatasync", path_);
         return {};
     }
@@ -88,7 +88,7 @@ public:
         return static_cast<std::uint64_t>(status.st_size);
     }
 
-    // Of the open file, not of the process: closing another descriptor of the file does not release it.
+    // An OFD lock: closing another descriptor of the same file does not release it.
     FileResult<void> lock() override {
         struct flock whole{};
         whole.l_type = F_WRLCK;
@@ -164,7 +164,7 @@ FileResult<void> PosixFiles::make_directory(const std::string& directory) {
     for (std::size_t end = directory.find('/', 1);; end = directory.find('/', end + 1)) {
         const auto part = directory.substr(0, end);
         if (::mkdir(part.c_str(), 0755) != 0 && errno != EEXIST) {
-            struct stat status{};  // a parent on a read-only file system may exist and still say EROFS
+            struct stat status{};  // on a read-only file system an existing parent can give EROFS
             const auto why = errno;
             if (::stat(part.c_str(), &status) != 0 || !S_ISDIR(status.st_mode))
                 return FileError{why, "mkdir", part};
@@ -200,7 +200,7 @@ std::uint64_t PosixFiles::owner() const {
 
 std::uint32_t PosixFiles::entropy() {
     std::uint32_t value = 0;
-    // Never short for so few bytes; before the kernel's pool is ready it waits, which is at boot only.
+    // A read of 4 bytes is never short. It blocks only during boot, until the kernel's pool is ready.
     CONDUCTOR_CHECK(::getrandom(&value, sizeof value, 0) == sizeof value);
     return value;
 }

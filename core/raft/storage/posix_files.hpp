@@ -1,4 +1,4 @@
-// The machine's own files. Stateless; any thread.
+// FileSystem on the operating system's files. Stateless and thread-safe.
 #pragma once
 
 #include "core/raft/storage/file.hpp"

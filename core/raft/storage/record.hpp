@@ -1,5 +1,5 @@
-// One record of a segment (docs/formats/segment.md): a header of 88 bytes that proves itself, and a body that
-// the header proves. What is believed about the log is decided in log_view; here are only bytes. Pure.
+// The encoding of a segment's records (docs/formats/segment.md): a header of 88 bytes, with checksums of itself
+// and of the body that follows. LogView interprets the records. Pure.
 #pragma once
 
 #include <array>
@@ -14,11 +14,11 @@ namespace conductor::storage {
 enum class RecordKind : std::uint8_t {
     entry = 1,       ///< position, type; body: the entry as on the wire
     snapshot = 2,    ///< position of the last entry covered; body: snapshot_body
-    truncation = 3,  ///< position.index and all above are void
-    seal = 4,        ///< says only what every record says: what came before it was durable
+    truncation = 3,  ///< removes position.index and all later entries
+    seal = 4,        ///< no body; like every record, it shows that earlier batches were durable
 };
 
-/// Segment ids are never reused, so that the bytes of a recycled file's former life prove nothing.
+/// Segment ids are never reused, so old records in a recycled file are not valid.
 using SegmentId = Ordinal<struct SegmentTag>;
 
 struct RecordHeader {
@@ -26,11 +26,11 @@ struct RecordHeader {
     consensus::EntryType type{};  ///< of an entry
     std::uint16_t data_at{0};     ///< where in the body the entry's data, or the snapshot's payload, starts
     SegmentId segment;
-    std::uint64_t sequence{0};  ///< of all records of this store, one after the other without a gap
+    std::uint64_t sequence{0};  ///< numbers all records of the store without gaps
     consensus::Position position;
-    consensus::Position previous;    ///< the last of the log, as of just before this record
-    LogIndex durable;                ///< the last of the log, as of the flush before this record's batch
-    std::uint64_t durable_bytes{0};  ///< of this segment, as of that flush; a multiple of 8
+    consensus::Position previous;    ///< last log entry before this record
+    LogIndex durable;                ///< last log index at the flush before this batch
+    std::uint64_t durable_bytes{0};  ///< flushed length of this segment at that time; a multiple of 8
     std::uint32_t body_bytes{0};
     std::uint32_t data_bytes{0};
     std::uint32_t prefix_crc{0};  ///< of the body's first prefix_bytes, or all of it
@@ -40,16 +40,16 @@ struct RecordHeader {
 
 inline constexpr std::size_t record_header_bytes = 88;
 inline constexpr std::uint32_t record_magic = 0x43455243;  ///< "CREC", the first four bytes
-/// Enough of an entry's body for a payload's number, hash and parent to be read, and proved, without the rest.
+/// This much of a body has its own checksum, so the start of a command can be verified without the rest.
 inline constexpr std::size_t prefix_bytes = 1024;
 inline constexpr std::size_t record_alignment = 8;
-/// Longer bodies are our own mistake: what travels is bounded far below.
+/// A longer body is a bug: the limits on messages are far lower.
 inline constexpr std::uint64_t max_body_bytes = 1ULL << 31U;
 
 using RecordHeaderBytes = std::array<std::uint8_t, record_header_bytes>;
 
 [[nodiscard]] RecordHeaderBytes encode(const RecordHeader& header);
-/// nullopt: these bytes are no header of `segment`, or not as they were written.
+/// Empty if the bytes are damaged or are not a header of `segment`.
 [[nodiscard]] std::optional<RecordHeader> decode_header(ByteSpan bytes, SegmentId segment);
 
 [[nodiscard]] constexpr std::uint64_t aligned(std::uint64_t bytes, std::uint64_t to) noexcept {

@@ -17,7 +17,7 @@ StoreError corrupt(const std::string& path, const RecordPlace& place, const std:
                 std::to_string(place.offset) + " is damaged: " + what};
 }
 
-// What the disk does not give back is lost, whatever it says about it: others have the entry.
+// Every permanent read error counts as corruption, so that the entry is refetched from another member.
 StoreError unread(const FileError& error, const std::string& path, const RecordPlace& place) {
     if (is_passing(error)) return {StoreErrc::not_now, path, to_string(error)};
     return corrupt(path, place, to_string(error));
@@ -35,7 +35,7 @@ FileResult<File*> RecordReader::open(const SegmentName& segment) {
     const auto path = path_of(segment);
     auto file = files_.open(path, OpenMode::read);
     if (!file && is_passing(file.error()) && !open_.empty()) {
-        open_.clear();  // our own are the first to spare
+        open_.clear();  // free this reader's descriptors and retry
         file = files_.open(path, OpenMode::read);
     }
     if (!file) return file.error();
@@ -61,10 +61,10 @@ Result<StoredRecord, StoreError> RecordReader::fetch(const RecordPlace& place, s
     if (*got != bytes) return corrupt(path, place, "the file ends before it");
 
     const auto header = decode_header({memory.get(), record_header_bytes}, place.segment.id);
-    if (!header) return corrupt(path, place, "its header does not prove itself");
+    if (!header) return corrupt(path, place, "its header is invalid");
     if (header->kind != place.kind || header->position != place.position ||
         header->body_bytes != place.body_bytes)
-        return corrupt(path, place, "another record stands there");
+        return corrupt(path, place, "a different record is at that offset");
     const ByteSpan body{memory.get() + record_header_bytes, body_bytes};
     return StoredRecord{*header, Bytes{memory, body}};
 }
@@ -73,7 +73,7 @@ Result<StoredRecord, StoreError> RecordReader::read(const RecordPlace& place) {
     auto record = fetch(place, place.body_bytes);
     if (!record) return record;
     if (crc32c(record->body.span()) != record->header.body_crc)
-        return corrupt(path_of(place.segment), place, "its body has another checksum");
+        return corrupt(path_of(place.segment), place, "checksum mismatch in its body");
     return record;
 }
 
@@ -81,7 +81,7 @@ Result<StoredRecord, StoreError> RecordReader::read_prefix(const RecordPlace& pl
     auto record = fetch(place, std::min<std::size_t>(place.body_bytes, prefix_bytes));
     if (!record) return record;
     if (crc32c(record->body.span()) != record->header.prefix_crc)
-        return corrupt(path_of(place.segment), place, "the front of its body has another checksum");
+        return corrupt(path_of(place.segment), place, "checksum mismatch in the start of its body");
     return record;
 }
 

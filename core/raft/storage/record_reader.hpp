@@ -1,5 +1,4 @@
-// Records read back, each believed only if its checksums agree and it is the one that was asked for. Keeps a
-// few files open. Disk thread.
+// Reads records from segments and verifies their checksums and identity. Keeps up to 8 files open. Disk thread.
 #pragma once
 
 #include <memory>
@@ -13,7 +12,7 @@
 
 namespace conductor::storage {
 
-/// Where a record is, and what its header must say.
+/// The location of a record and the header fields to expect there.
 struct RecordPlace {
     SegmentName segment;
     std::uint64_t offset{0};
@@ -24,16 +23,16 @@ struct RecordPlace {
 
 struct StoredRecord {
     RecordHeader header;
-    Bytes body;  ///< of read_prefix(): its first bytes only
+    Bytes body;  ///< only the first bytes after read_prefix()
 };
 
 class RecordReader {
 public:
     RecordReader(FileSystem& files, std::string directory) : files_{files}, directory_{std::move(directory)} {}
 
-    ///   errors  corrupt_record, also where the disk refuses; not_now
+    /// Fails with `corrupt_record`, also for a read error of the disk, or with `not_now`.
     [[nodiscard]] Result<StoredRecord, StoreError> read(const RecordPlace& place);
-    /// At most prefix_bytes of the body, proved without the rest.
+    /// Reads and verifies at most prefix_bytes of the body.
     [[nodiscard]] Result<StoredRecord, StoreError> read_prefix(const RecordPlace& place);
     /// The header at `offset`, whatever it says; corrupt_record, too, if there is none of this segment.
     [[nodiscard]] Result<RecordHeader, StoreError> read_header(const SegmentName& segment,
@@ -53,7 +52,7 @@ private:
 
     FileSystem& files_;
     std::string directory_;
-    std::vector<OpenSegment> open_;  // the one used last at the back
+    std::vector<OpenSegment> open_;  // most recently used last
 };
 
 }  // namespace conductor::storage

@@ -24,14 +24,14 @@ struct FreeAligned {
 struct Contents {
     std::unique_ptr<std::uint8_t[], FreeAligned> memory;
     std::size_t size{0};
-    std::vector<std::uint64_t> refused;  ///< blocks that the disk does not give back; zeros stand for them
+    std::vector<std::uint64_t> refused;  ///< offsets of unreadable disk blocks, which are filled with zeros
     FileError why;
     [[nodiscard]] ByteSpan span() const noexcept { return {memory.get(), size}; }
 };
 
 constexpr std::size_t direct_piece = 4UL << 20U;
 
-// A block that the disk refuses costs none of those beside it.
+// After an error, reads block by block, so that one bad block does not hide its neighbours.
 FileResult<std::size_t> read_piece(File& file, std::uint64_t offset, ByteSpace into, Contents& contents) {
     const auto whole = file.read(offset, into);
     if (whole || whole.error().code == EINVAL || is_passing(whole.error())) return whole;
@@ -63,14 +63,14 @@ FileResult<Contents> read_with(FileSystem& files, const std::string& path, OpenM
         if (!got) return got.error();
         if (*got == 0) break;
         contents.size += *got;
-        // A piece that is short in the middle would leave the next one askew.
+        // After a short direct read the next offset would be unaligned.
         if (mode == OpenMode::read_direct && *got % direct_alignment != 0) break;
     }
     contents.size = std::min<std::size_t>(contents.size, *size);
     return contents;
 }
 
-// Past the page cache where that is possible: what never reached the disk must not be believed.
+// Bypasses the page cache if possible: it may hold data that never reached the disk.
 FileResult<Contents> read_contents(FileSystem& files, const std::string& path) {
     auto contents = read_with(files, path, OpenMode::read_direct);
     if (!contents && contents.error().code == EINVAL) return read_with(files, path, OpenMode::read);
@@ -88,7 +88,7 @@ public:
         if (recovered_.segments.empty()) return std::move(recovered_);
         auto tables = load(Source::index);
         if (tables && from_index_ > 0 && !one_sequence(*tables)) {
-            // Tables that do not join are not these segments' tables, or a segment is gone: ask the segments.
+            // A gap in the sequence means a wrong table or a missing segment. Scan the segments instead.
             if (const auto begun = index_.reset(); !begun) return begun.error();
             tables = load(Source::segments);
         }
@@ -132,7 +132,7 @@ private:
         return tables;
     }
 
-    // A table is believed if its last record is where it says.
+    // A table is accepted if the segment has its last record at the stated offset.
     [[nodiscard]] bool is_of(const SegmentTable& table, const SegmentName& name) {
         if (table.empty()) return true;
         const auto header = reader_.read_header(name, table.back().offset);
@@ -158,8 +158,8 @@ private:
         return scan;
     }
 
-    // What cannot be read behind the last flush that a record tells of may be an acknowledged batch, and not a
-    // torn one: it must not be cut.
+    // An unreadable block after the last known flush may hold an acknowledged batch, so it must not be
+    // discarded as a torn write.
     [[nodiscard]] static bool hides_end(const SegmentScan& scan, const std::vector<std::uint64_t>& refused) {
         return std::ranges::any_of(refused, [&](std::uint64_t block) {
             return block == scan.end || (block > scan.end && !scan.leftovers.empty());
@@ -171,7 +171,7 @@ private:
         view.begin_behind(last_before(recovered_.segments.front().name));
         for (std::size_t i = 0; i < tables.size(); ++i) {
             auto& segment = recovered_.segments[i];
-            // The name says how far the log had come when the segment was begun.
+            // The name records the end of the log when the segment was created.
             if (tables[i].empty()) view.reconcile(last_before(segment.name));
             keep_for_missed(i);
             for (auto& record : tables[i]) {
@@ -196,8 +196,8 @@ private:
         return {};
     }
 
-    // An entry that is missed was in one of the segments up to here. Let go too early, nothing would tell the
-    // next start of its place, and put back it would seem to void what follows it.
+    // A lost entry was in one of the segments up to `newest`, so all of them are kept as long as its index is.
+    // Otherwise the next start would take the refetched copy for a replacement of all later entries.
     void keep_for_missed(std::size_t newest) {
         const auto missed = recovered_.view.take_missed();
         if (missed == LogIndex{}) return;
@@ -209,8 +209,8 @@ private:
         return LogIndex{std::max<std::uint64_t>(name.first.value(), 1) - 1};
     }
 
-    // Tables hold no marks; a segment has few snapshots, and the front of their bodies is read from it.
-    //   errors  not_now: the mark may be well, and a log without it would pass for one that is lost
+    // Reads a snapshot's metadata, which the index does not store. A transient error fails the start, because
+    // the log would look lost without its snapshot.
     Result<void, StoreError> complete(LocatedRecord& record, const SegmentState& segment) {
         const RecordPlace place{segment.name, record.offset, RecordKind::snapshot, record.header.position,
                                 record.header.body_bytes};
@@ -233,7 +233,7 @@ private:
                     "cluster, wipe its directory, add it again"};
     }
 
-    // Makes the tail fit to be appended to: what was cut can never come back, what counts is durable.
+    // Prepares the last segment for appends: erases the headers of a torn batch and flushes the rest.
     Result<void, StoreError> settle_tail(std::uint64_t segment_bytes) {
         auto& state = recovered_.segments.back();
         auto file = files_.open(path_of(state.name), OpenMode::update);
@@ -251,7 +251,7 @@ private:
         place.capacity = std::max(state.bytes, segment_bytes);
         place.header_due = !tail_.header_good;
         if (place.header_due && place.end != block_bytes) {
-            // A header that was damaged later; nothing depends on it but a newer program's care.
+            // Rewrite a damaged segment header. Only the check of the format version depends on it.
             SegmentFile damaged{state.name, std::move(*file), place};
             if (const auto done = damaged.touch(); !done) return store_error(done.error());
             place.header_due = false;
@@ -260,8 +260,8 @@ private:
         return {};
     }
 
-    // Of what is missed at the end only the torn batch tells, which is wiped next: a seal in its place does so
-    // first. It is one header, which no crash tears.
+    // Only the torn batch shows that entries before it were lost, and it is about to be erased. A seal replaces
+    // it first. A seal is a single header, which a crash cannot tear.
     FileResult<void> tell_of_lost(File& file) {
         Batch batch{recovered_.segments.back().name.id, tail_.end, *tail_.lost_up_to};
         const auto seal = batch.add(draft_seal(), recovered_.view);
@@ -309,7 +309,7 @@ Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& 
             const auto file = files.open(path, OpenMode::read);
             if (!file) return store_error(file.error());
             std::array<std::uint8_t, preamble_bytes> bytes{};
-            const auto got = read_all(**file, 0, bytes);  // refused, it is a damaged one, which costs nothing
+            const auto got = read_all(**file, 0, bytes);  // an unreadable header is harmless
             if (!got && is_passing(got.error())) return store_error(got.error());
             if (got && segment_preamble(ByteSpan{bytes}.first(*got)) == Preamble::newer)
                 return newer_format(path);

@@ -1,5 +1,5 @@
-// From a directory as a crash left it to a log that counts. look_around() only reads, so that a directory
-// which is not ours to open stays as it is; recover() repairs what a crash may have torn. Disk thread.
+// Recovers the log after a crash (docs/design/storage.md#recovery). look_around() only reads, so that a
+// rejected directory stays unchanged. recover() repairs torn writes.
 #pragma once
 
 #include <cstdint>
@@ -21,10 +21,10 @@ namespace conductor::storage {
 struct SegmentState {
     SegmentName name;
     std::uint64_t bytes{0};  ///< of the file
-    LogIndex max_index;      ///< the highest entry in it that may have counted; 0: none
+    LogIndex max_index;      ///< highest index in it that may be part of the log; 0 if none
 };
 
-/// The directory of segments, as the names in it tell.
+/// The files in `segments/`, classified by name.
 struct Inventory {
     std::vector<SegmentState> segments;  ///< oldest first
     std::vector<SegmentId> spares;
@@ -40,11 +40,11 @@ struct Recovered {
     std::uint64_t scanned{0};                ///< segments whose bytes were read
 };
 
-/// Lists, and refuses a newer format; changes nothing. An absent directory is an empty one.
+/// Lists the files and rejects a newer format. A missing directory counts as empty.
 [[nodiscard]] Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& directory);
 
-/// Reads tables and scans what has none; wipes a torn end; makes durable what it found.
-///   errors  corrupt_record: the log does not reach down to its snapshot; io
+/// Loads or scans each segment's table, erases a torn batch, and flushes the result. Fails with
+/// `corrupt_record` if there is a gap between the snapshot and the log.
 [[nodiscard]] Result<Recovered, StoreError> recover(FileSystem& files, const std::string& directory,
                                                     const Inventory& inventory, LeveldbIndex& index,
                                                     std::uint64_t segment_bytes);

@@ -38,7 +38,7 @@ FileResult<std::uint64_t> SegmentFile::append(std::vector<ByteSpan> records) {
     std::uint64_t bytes = 0;
     for (const auto piece : records) bytes += piece.size();
     const auto padded = aligned(bytes, block_bytes);
-    // Whole blocks: the page behind the batch need not be read to be completed.
+    // Pad to whole blocks, so that the kernel need not read the last page before writing it.
     if (padded > bytes) records.push_back(ByteSpan{block_zeros}.first(padded - bytes));
 
     auto offset = place_.end;

@@ -1,6 +1,5 @@
-// A segment as it is written: a header block, then batches, each on 4 KiB of its own and flushed before the
-// next begins, so that no acknowledged sector is ever written again (docs/formats/segment.md). Reading it
-// after a crash is segment_scan. Owned by the disk thread.
+// Writes a segment: a header block, then batches. Each batch starts on a 4 KiB boundary and is flushed before
+// the next, so no acknowledged sector is written twice (docs/formats/segment.md). Disk thread.
 #pragma once
 
 #include <memory>
@@ -12,12 +11,12 @@
 
 namespace conductor::storage {
 
-/// Batches start at multiples of this, and the header takes as much.
+/// The alignment of batches and the size of the header.
 inline constexpr std::uint64_t block_bytes = 4096;
 
 using HeaderBlock = std::array<std::uint8_t, block_bytes>;
 [[nodiscard]] HeaderBlock encode_segment_header(const SegmentName& name);
-/// Whether these bytes, the file's first ones, are the header of `name` as we write it.
+/// Whether `bytes` start with the intact header of `name`.
 [[nodiscard]] bool is_segment_header(ByteSpan bytes, const SegmentName& name);
 [[nodiscard]] Preamble segment_preamble(ByteSpan bytes);
 
@@ -25,8 +24,8 @@ class SegmentFile {
 public:
     struct Place {
         std::uint64_t end{block_bytes};  ///< where the next batch goes
-        std::uint64_t capacity{0};       ///< of the file; a batch that does not fit goes elsewhere
-        bool header_due{true};           ///< it goes out with the first batch
+        std::uint64_t capacity{0};       ///< file size
+        bool header_due{true};           ///< the header is written with the first batch
     };
 
     SegmentFile(const SegmentName& name, std::unique_ptr<File> file, Place place)
@@ -41,7 +40,7 @@ public:
 
     /// Writes `records` as one batch with one call and one flush. Returns the bytes written.
     [[nodiscard]] FileResult<std::uint64_t> append(std::vector<ByteSpan> records);
-    /// Writes the header again, as it is, and flushes: changes nothing, and shows whether the disk works.
+    /// Rewrites and flushes the header. Also serves as a probe of the disk.
     [[nodiscard]] FileResult<void> touch();
 
 private:

@@ -1,5 +1,5 @@
-// What the files under `segments/` are called. A segment's name alone says which records may stand in it and
-// how far the log had come when it was begun, so that a damaged header costs nothing. Pure.
+// The file names in `segments/`. A segment's name has its id and the log index at its creation, so recovery
+// does not depend on the segment's header. Pure.
 #pragma once
 
 #include <optional>
@@ -11,8 +11,8 @@
 
 namespace conductor::storage {
 
-/// The id counts in its upper half, which gives the order; the lower half is drawn, so that nobody can put
-/// bytes into a payload that look like a record of the segment that will hold it.
+/// The upper 32 bits count the segments. The lower 32 are random, so that a command cannot contain bytes that
+/// pass as a record of the segment that stores it.
 [[nodiscard]] inline SegmentId next_segment_id(std::uint64_t ordinal, std::uint32_t drawn) noexcept {
     return SegmentId{(ordinal << 32U) | drawn};
 }
@@ -22,13 +22,13 @@ namespace conductor::storage {
 
 struct SegmentName {
     SegmentId id;
-    LogIndex first;  ///< one behind the last of the log when the segment was begun
+    LogIndex first;  ///< the next log index when the segment was created
     friend auto operator<=>(const SegmentName&, const SegmentName&) = default;
 };
 
 [[nodiscard]] std::string to_file_name(const SegmentName& name);
 [[nodiscard]] std::optional<SegmentName> parse_segment_name(std::string_view file);
-/// A spare keeps the id of its former life, so that ids stay used.
+/// A recycled spare keeps its old id, so that the id is not reused.
 [[nodiscard]] std::string spare_file_name(SegmentId id);
 [[nodiscard]] std::optional<SegmentId> parse_spare_name(std::string_view file);
 [[nodiscard]] std::string unfinished_file_name(SegmentId id);  ///< a spare that is not full of zeros yet

@@ -73,7 +73,7 @@ private:
         at_ = offset + record_bytes(header.body_bytes);
     }
 
-    // Between the end of a batch and the block where the next one starts lie zeros.
+    // A batch is padded with zeros up to the next block.
     bool skip_padding() {
         const auto next = aligned(at_, block_bytes);
         if (next == at_) return false;
@@ -87,7 +87,7 @@ private:
     bool step_over_damage() {
         if (!candidates_) collect_candidates();
         const Candidate* next = nullptr;
-        const Candidate* witness = nullptr;  // the one that calls most bytes durable
+        const Candidate* witness = nullptr;  // the header with the highest durable_bytes
         for (const auto& candidate : *candidates_) {
             if (candidate.offset < at_ || !comes_later(candidate.header)) continue;
             if (next == nullptr) next = &candidate;
@@ -96,19 +96,19 @@ private:
         }
         if (next == nullptr) return false;
         const auto durable = witness->header.durable_bytes;
-        // Not where we are: records that have become zeros were taken for padding.
+        // Do not compare with at_: zeroed records may have been skipped as padding.
         if (role_ == SegmentRole::tail && durable <= end_of_records()) return false;
 
         const auto body = body_of(next->offset, next->header);
         const auto good = body && crc32c(*body) == next->header.body_crc;
         const auto begins_batch = next->header.durable_bytes == next->offset;
         if (role_ == SegmentRole::tail && next->offset >= durable && !(good && begins_batch)) {
-            // Corruption up to the last flush, and behind it a torn batch, which does not count.
+            // The corruption extends to the last flush. The batch after it is torn and is discarded.
             scan_.lost_up_to = witness->header.durable;
             scan_.end = durable;
             return false;
         }
-        // A header that is whole over a body that is not: its place in the log is known, the entry is not.
+        // If only the body is damaged, the entry keeps its position and is marked unreadable.
         take(next->offset, next->header, body ? *body : ByteSpan{}, good);
         return true;
     }
@@ -117,7 +117,7 @@ private:
         return scan_.records.empty() || header.sequence > scan_.records.back().header.sequence;
     }
 
-    // Every header of this segment behind here, whether or not it stands where one is expected.
+    // Finds every valid header in the rest of the segment, at any aligned offset.
     void collect_candidates() {
         candidates_.emplace();
         for (auto offset = at_; offset + record_header_bytes <= bytes_.size(); offset += record_alignment) {
@@ -142,8 +142,7 @@ SegmentScan scan_segment(ByteSpan bytes, const SegmentName& name, SegmentRole ro
 
 std::optional<SnapshotBody> snapshot_of(const RecordHeader& header, ByteSpan body) {
     if (header.kind != RecordKind::snapshot || body.size() != header.body_bytes) return std::nullopt;
-    // The mark stands in front of the payload: mostly the prefix alone proves it, and a payload that cannot be
-    // read does not cost the mark.
+    // The metadata precedes the state, so the prefix checksum usually verifies it even if the state is damaged.
     const auto prefix = body.first(std::min<std::size_t>(body.size(), prefix_bytes));
     const auto proved = header.data_at <= prefix.size() && crc32c(prefix) == header.prefix_crc;
     if (!proved && crc32c(body) != header.body_crc) return std::nullopt;

@@ -1,6 +1,5 @@
-// Which records stand in a segment, told from its bytes alone. A bad record at the very end is a torn write
-// and does not count; a bad one that a later record calls durable is corruption and is reported, never cut.
-// Pure.
+// Finds the records in the bytes of a segment. A bad record at the end is a torn write and is discarded. If a
+// later record shows that it was durable, it is reported as corruption instead. Pure.
 #pragma once
 
 #include <cstdint>
@@ -20,21 +19,21 @@ struct LocatedRecord {
     std::optional<SnapshotBody> snapshot{};  ///< of a snapshot record whose head could be read
 };
 
-/// Whether something was written behind this segment, so that all of it was once durable.
+/// A sealed segment has a successor, so all of it was durable.
 enum class SegmentRole : std::uint8_t { sealed, tail };
 
 struct SegmentScan {
     bool header_good{false};
-    std::vector<LocatedRecord> records;  ///< in order; their headers are good, their bodies as marked
+    std::vector<LocatedRecord> records;  ///< in order, all with intact headers
     std::uint64_t end{0};                ///< where the next batch goes
-    /// Set if corruption reaches to the end of what is durable: the log went at least up to here.
+    /// Set if corruption extends to the last flush: the log reached at least this index.
     std::optional<LogIndex> lost_up_to;
-    std::vector<std::uint64_t> leftovers;  ///< of a torn batch: must be wiped before anything is appended
+    std::vector<std::uint64_t> leftovers;  ///< headers of a torn batch; erase them before the next append
 };
 
 [[nodiscard]] SegmentScan scan_segment(ByteSpan bytes, const SegmentName& name, SegmentRole role);
 
-/// The mark in a snapshot record's body, if what proves it is whole.
+/// The metadata in a snapshot record, if its checksum is valid.
 [[nodiscard]] std::optional<SnapshotBody> snapshot_of(const RecordHeader& header, ByteSpan body);
 
 }  // namespace conductor::storage

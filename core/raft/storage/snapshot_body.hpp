@@ -1,4 +1,4 @@
-// The body of a snapshot record: what a snapshot stands for, and its payload (docs/formats/segment.md). Pure.
+// The body of a snapshot record: metadata, followed by the state (docs/formats/segment.md). Pure.
 #pragma once
 
 #include <optional>
@@ -13,9 +13,9 @@ struct SnapshotBody {
     bool discard_log{false};
 };
 
-/// All but the payload, which follows; its length is where the payload starts.
+/// Encodes the metadata.
 [[nodiscard]] Bytes encode_snapshot_head(const consensus::SnapshotMark& mark, bool discard_log);
-/// nullopt: not as we write it.
+/// Empty if the bytes are malformed.
 [[nodiscard]] std::optional<SnapshotBody> decode_snapshot_head(ByteSpan head, consensus::Position last);
 
 }  // namespace conductor::storage

@@ -1,4 +1,4 @@
-// Why the store could not do its work. `place` names the file; the text is for the operator.
+// The errors of the store, and their translation from failed file operations. Pure.
 #pragma once
 
 #include <cstdint>
@@ -7,22 +7,22 @@
 namespace conductor::storage {
 
 enum class StoreErrc : std::uint8_t {
-    corrupt_record = 1,  ///< a checksum or an index disagrees: fetch it again, until then never campaign
-    not_now,             ///< a read found no descriptor or no memory: the record may be well, ask again
-    no_space,            ///< ENOSPC or EDQUOT; nothing of the batch counts
-    io,                  ///< any other error of a file operation or of LevelDB; final for this process
+    corrupt_record = 1,  ///< wrong checksum or index; refetch the entry before campaigning
+    not_now,             ///< a read lacked a descriptor or memory; retry
+    no_space,            ///< ENOSPC or EDQUOT; the batch must not be acknowledged
+    io,                  ///< any other error of a file operation or of LevelDB; fatal
     locked,              ///< another process holds the directory
-    foreign,             ///< a Go conductor's directory, or one in which Go has run after us
+    foreign,             ///< op-conductor's directory, or op-conductor ran there after conductord
     newer_format,        ///< written by a later version of this program; nothing was changed
-    log_lost,            ///< segments that were there are gone: it has forgotten what it acknowledged
-    vote_lost,           ///< both vote slots are bad, or there is no vote file beside segments: never vote
+    log_lost,            ///< segments with acknowledged entries are missing
+    vote_lost,           ///< both vote slots are damaged, or there are segments without a vote file
     not_permitted,       ///< the directory cannot be made, read or written
 };
 
 struct StoreError {
     StoreErrc code{StoreErrc::io};
     std::string place;  ///< path of the file or directory
-    std::string text;  ///< one sentence, complete: names the file, the cause, and the way on where there is one
+    std::string text;  ///< for the operator: the file, the cause and, if known, the remedy
 };
 
 }  // namespace conductor::storage

@@ -80,7 +80,7 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
         return store_error(file.error());
     }
     std::array<std::uint8_t, 2 * slot_bytes> bytes{};
-    std::optional<FileError> refused;  // a slot that the disk does not give back is a bad one
+    std::optional<FileError> refused;  // an unreadable slot counts as damaged
     for (std::size_t at = 0; at < bytes.size(); at += slot_bytes) {
         const auto got = read_all(**file, at, ByteSpace{bytes}.subspan(at, slot_bytes));
         if (!got) refused = got.error();
@@ -97,8 +97,8 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
     if (!a && !b)
         return StoreError{StoreErrc::vote_lost, path,
                           path +
-                              ": both copies of term and vote are damaged, so this member may have voted "
-                              "and does not know for whom; replace the member: remove it from the cluster, "
+                              ": both copies of term and vote are damaged, so this member may have lost "
+ "a vote that it gave; replace the member: remove it from the cluster, "
                               "wipe its directory, add it again"};
 
     const bool first_counts = a && (!b || a->sequence >= b->sequence);
@@ -113,7 +113,7 @@ Result<VoteFile, StoreError> VoteFile::open(FileSystem& files, const std::string
                                             std::optional<Found> found) {
     const auto path = path_in(directory);
     if (!found) {
-        // Made beside and renamed: a file called `vote` has always had two good slots.
+        // Create under another name and rename, so that `vote` never exists without two valid slots.
         const auto fresh = path + ".new";
         auto made = files.open(fresh, OpenMode::create_new);
         if (!made) return store_error(made.error());
@@ -128,7 +128,7 @@ Result<VoteFile, StoreError> VoteFile::open(FileSystem& files, const std::string
     auto file = files.open(path, OpenMode::update);
     if (!file) return store_error(file.error());
     VoteFile vote{std::move(*file), *found};
-    // What was found may stand in the page cache alone, and would be in flight together with the other slot.
+    // The newer slot may be only in the page cache. Flush it first, or a crash could tear both slots.
     if (const auto done = vote.file_->sync(); !done) return store_error(done.error());
     if (found->stale_slot)
         if (const auto written = vote.write_slot(*found->stale_slot); !written)

@@ -1,5 +1,5 @@
-// Term and vote, and which segments must stand beside them, in two slots that are never both in flight:
-// whatever moment a crash picks, one of them is whole (docs/formats/vote.md). Owned by the disk thread.
+// Stores term, vote and the number of the newest segment in two slots. The slots are written and flushed one
+// after the other, so a crash leaves at least one intact (docs/formats/vote.md). Disk thread.
 #pragma once
 
 #include <memory>
@@ -14,29 +14,28 @@ namespace conductor::storage {
 
 class VoteFile {
 public:
-    /// What is in the file, without changing it.
+    /// The contents of the file.
     struct Found {
         consensus::HardState state;
         std::uint64_t sequence{0};
-        std::uint64_t segment{0};  ///< ordinal of the newest segment when this was written; 0: none, unknown
-        std::optional<int> stale_slot;  ///< bad or older than the other: to be written again
+        std::uint64_t segment{0};  ///< ordinal of the newest segment at the last write; 0 if none or unknown
+        std::optional<int> stale_slot;  ///< damaged or older than the other; must be rewritten
     };
-    /// nullopt: there is no file.
-    ///   errors  vote_lost: both slots are bad; newer_format; io; not_permitted
+    /// Reads the file without changing it; empty if it does not exist. Fails with `vote_lost` if both slots are
+    /// damaged.
     [[nodiscard]] static Result<std::optional<Found>, StoreError> look(FileSystem& files,
                                                                        const std::string& directory);
 
-    /// Goes on with what look() found, both slots good again; nothing found: makes the file, so that it is
-    /// either absent or whole.
+    /// Repairs the stale slot that look() found, or creates the file atomically.
     [[nodiscard]] static Result<VoteFile, StoreError> open(FileSystem& files, const std::string& directory,
                                                            std::optional<Found> found);
 
     [[nodiscard]] const consensus::HardState& state() const noexcept { return state_; }
-    /// Durable when it returns; two flushes. After an error it may or may not have happened.
+    /// Writes durably, with two flushes. After an error the file has either the old or the new state.
     [[nodiscard]] Result<void, StoreError> write(const consensus::HardState& state);
-    /// That the log has a segment: called once its name is durable, before anything in it counts. The first one
-    /// costs a write of its own, so that a log which is gone can be told from one that was never begun; later
-    /// ones go with the next hard state. True: it was written.
+    /// Call once a segment's name is durable, before it gets entries. The first segment is recorded at once, so
+    /// that a lost log differs from an empty one. Later ones are recorded with the next hard state. Returns
+    /// whether the file was written.
     [[nodiscard]] Result<bool, StoreError> saw_segment(std::uint64_t ordinal);
 
 private:
