@@ -38,37 +38,34 @@ std::uint16_t small(std::size_t bytes) {
 }  // namespace
 
 Draft draft_entry(const wire::EncodedEntry& entry) {
-    Draft draft;
-    draft.kind = RecordKind::entry;
-    draft.position = entry.facts.position;
-    draft.type = entry.facts.type;
-    draft.data_at = small(entry.head.size());
-    draft.data_bytes = static_cast<std::uint32_t>(entry.data.size());
-    draft.body = {entry.head.span(), entry.data.span(), entry.tail.span()};
-    return draft;
+    RecordHeader header;
+    header.kind = RecordKind::entry;
+    header.position = entry.facts.position;
+    header.type = entry.facts.type;
+    header.data_at = small(entry.head.size());
+    header.data_bytes = static_cast<std::uint32_t>(entry.data.size());
+    return {header, {entry.head.span(), entry.data.span(), entry.tail.span()}};
 }
 
 Draft draft_snapshot(const consensus::SnapshotMark& mark, bool discard_log, ByteSpan head, ByteSpan payload) {
-    Draft draft;
-    draft.kind = RecordKind::snapshot;
-    draft.position = mark.last;
-    draft.data_at = small(head.size());
-    draft.data_bytes = static_cast<std::uint32_t>(payload.size());
-    draft.body = {head, payload};
-    draft.snapshot = SnapshotBody{mark, discard_log};
-    return draft;
+    RecordHeader header;
+    header.kind = RecordKind::snapshot;
+    header.position = mark.last;
+    header.data_at = small(head.size());
+    header.data_bytes = static_cast<std::uint32_t>(payload.size());
+    return {header, {head, payload}, SnapshotBody{mark, discard_log}};
 }
 
 Draft draft_truncation(LogIndex from) {
     Draft draft;
-    draft.kind = RecordKind::truncation;
-    draft.position.index = from;
+    draft.header.kind = RecordKind::truncation;
+    draft.header.position.index = from;
     return draft;
 }
 
 Draft draft_seal() {
     Draft draft;
-    draft.kind = RecordKind::seal;
+    draft.header.kind = RecordKind::seal;
     return draft;
 }
 
@@ -83,18 +80,13 @@ LocatedRecord Batch::add(const Draft& draft, const LogView& log) {
     CONDUCTOR_CHECK(body <= max_body_bytes);
     const auto sums = checksums_of(draft.body);
 
-    RecordHeader header;
-    header.kind = draft.kind;
-    header.type = draft.type;
-    header.data_at = draft.data_at;
+    auto header = draft.header;
     header.segment = segment_;
     header.sequence = log.next_sequence();
-    header.position = draft.position;
     header.previous = log.last_known();
     header.durable = durable_;
     header.durable_bytes = start_;
     header.body_bytes = static_cast<std::uint32_t>(body);
-    header.data_bytes = draft.data_bytes;
     header.prefix_crc = sums.prefix;
     header.body_crc = sums.body;
 

@@ -12,11 +12,7 @@ namespace conductor::storage {
 
 /// A record that has no place in a segment yet. `body` points into the StoreWrite.
 struct Draft {
-    RecordKind kind{};
-    consensus::Position position;
-    consensus::EntryType type{};
-    std::uint32_t data_bytes{0};
-    std::uint16_t data_at{0};
+    RecordHeader header;  ///< Batch::add() sets the location, the sequence and the checksums
     std::vector<ByteSpan> body;
     std::optional<SnapshotBody> snapshot{};
 };

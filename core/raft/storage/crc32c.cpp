@@ -12,16 +12,6 @@ namespace {
 
 constexpr std::uint32_t polynomial = 0x82f63b78;  // reflected
 
-constexpr std::array<std::uint32_t, 256> byte_table = [] {
-    std::array<std::uint32_t, 256> table{};
-    for (std::uint32_t i = 0; i < 256; ++i) {
-        auto value = i;
-        for (int bit = 0; bit < 8; ++bit) value = (value >> 1U) ^ ((value & 1U) != 0 ? polynomial : 0U);
-        table[i] = value;
-    }
-    return table;
-}();
-
 // The CRC instruction has a latency of three cycles and can start every cycle, so three streams run in
 // parallel. To combine them, a checksum is advanced over N zero bytes. That is a linear map of its 32 bits,
 // stored as one table for each byte.
@@ -101,12 +91,6 @@ __attribute__((target("sse4.2"))) std::uint32_t crc32c(ByteSpan bytes, std::uint
     auto low = static_cast<std::uint32_t>(crc);
     for (; left > 0; ++at, --left) low = _mm_crc32_u8(low, *at);
     return ~low;
-}
-
-std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t before) noexcept {
-    auto crc = ~before;
-    for (const auto byte : bytes) crc = (crc >> 8U) ^ byte_table[(crc ^ byte) & 0xffU];
-    return ~crc;
 }
 
 }  // namespace conductor::storage

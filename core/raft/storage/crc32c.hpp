@@ -9,7 +9,5 @@ namespace conductor::storage {
 
 /// Continues the checksum `before` over `bytes`. Uses SSE4.2, which the program requires.
 [[nodiscard]] std::uint32_t crc32c(ByteSpan bytes, std::uint32_t before = 0) noexcept;
-/// The same from the definition, for tests and as the reference.
-[[nodiscard]] std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t before = 0) noexcept;
 
 }  // namespace conductor::storage

@@ -4,8 +4,6 @@
 #include <array>
 #include <cerrno>
 
-#include "core/raft/storage/errors.hpp"
-
 namespace conductor::storage {
 
 namespace {
@@ -17,12 +15,12 @@ constexpr std::array<const char*, 7> stores_of_go{"raft-log.db", "raft-stable.db
                                                   "pebble",      "badger",         "leveldb"};
 
 // The files in which op-conductor keeps term and vote. The fork's other backends are not inspected.
-constexpr std::array<const char*, 2> promises_of_go{"raft-stable.db", "raft-wal/wal-meta.db"};
+constexpr std::array<const char*, 2> go_vote_files{"raft-stable.db", "raft-wal/wal-meta.db"};
 
 // hashicorp/raft writes this key at every start, before it handles a message. If the key is missing, the
 // process exited earlier, for example because its port was in use.
 constexpr std::string_view key_of_go{"CurrentTerm"};
-constexpr std::size_t most_of_go = 1 << 20;  // the file holds only three keys
+constexpr std::size_t go_vote_file_limit = 1 << 20;  // the file holds only three keys
 
 // The process id in the lock file, or empty if it has none yet.
 std::string holder_in(File& lock) {
@@ -42,7 +40,7 @@ Result<void, StoreError> refuse_outdated(FileSystem& files, const std::string& p
         if (stable.error().code == ENOENT) return {};
         return store_error(stable.error());
     }
-    std::vector<std::uint8_t> bytes(most_of_go);
+    std::vector<std::uint8_t> bytes(go_vote_file_limit);
     const auto got = read_all(**stable, 0, bytes);
     if (!got) return store_error(got.error());
     if (as_text(ByteSpan{bytes}.first(*got)).find(key_of_go) == std::string_view::npos) return {};
@@ -65,8 +63,8 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
     const auto has = [&](const char* name) { return std::ranges::binary_search(*names, std::string{name}); };
     const bool ours = has("vote") || has("segments");
     if (ours) {
-        for (const auto* const promises : promises_of_go)
-            if (auto current = refuse_outdated(files, directory + "/" + promises); !current) return current;
+        for (const auto* const vote_file : go_vote_files)
+            if (auto current = refuse_outdated(files, directory + "/" + vote_file); !current) return current;
         return {};
     }
     for (const auto* const theirs : stores_of_go)
@@ -76,7 +74,7 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
                               path +
                                   ": this is op-conductor's (Go) Raft log, and there is no conductord store "
                                   "beside it; nothing was changed. This version cannot take it over in place, "
- "so replace the member: remove it from "
+                                  "so replace the member: remove it from "
                                   "the cluster, wipe this directory, add it as non-voter, and promote it "
                                   "once it has caught up"};
         }

@@ -5,7 +5,6 @@
 
 #include "core/base/check.hpp"
 #include "core/raft/storage/crc32c.hpp"
-#include "core/raft/storage/errors.hpp"
 #include "core/raft/storage/snapshot_body.hpp"
 
 namespace conductor::storage {
@@ -13,6 +12,11 @@ namespace conductor::storage {
 namespace {
 
 constexpr std::uint32_t most_before_payload = 64;  // longest prefix of a command that is not part of the state
+
+StoreError unreadable(const std::string& directory, LogIndex index) {
+    return {StoreErrc::corrupt_record, directory,
+            directory + ": the entry at index " + std::to_string(index.value()) + " was lost to corruption"};
+}
 
 }  // namespace
 
@@ -60,23 +64,23 @@ Result<void, StoreError> DiskLog::settle() {
         if (slot.term_guessed) recovered_.guessed.push_back(slot.position.index);
     }
     for (const auto index : recovered_.corrupt) view_.mark_unreadable(index);
-    let_go();
+    retire_segments();
     housekeeper_->tend();
     look_at_space();
     return {};
 }
 
-std::optional<StoreError> DiskLog::why_not() const {
+std::optional<StoreError> DiskLog::fatal_error() const {
     return failure_ ? failure_ : housekeeper_->failure();
 }
 
-StoreError DiskLog::final(StoreError error) {
+StoreError DiskLog::fail(StoreError error) {
     failure_ = error;
     return error;
 }
 
 Result<void, StoreError> DiskLog::write(std::span<const StoreWrite> batch) {
-    if (const auto why = why_not()) return *why;
+    if (const auto why = fatal_error()) return *why;
 
     // Only the last hard state is written, before all entries. A crash can then leave a newer term or vote
     // without the entries of earlier writes, which Raft allows.
@@ -94,20 +98,21 @@ Result<void, StoreError> DiskLog::write(std::span<const StoreWrite> batch) {
         for (const auto& entry : one.entries) drafts.push_back(draft_entry(entry));
     }
     if (voted != nullptr) {
-        if (const auto done = vote_.write(*voted->hard_state); !done) return final(done.error());
+        if (const auto done = vote_.write(*voted->hard_state); !done) return fail(done.error());
         stats_.flushes += 2;
     }
     if (const auto done = write_drafts(drafts); !done) return done.error();
-    let_go();
+    retire_segments();
     return {};
 }
 
 Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts) {
     std::optional<Batch> batch;
     for (const auto& draft : drafts) {
-        if (draft.kind == RecordKind::truncation && draft.position.index > view_.last().index) continue;
-        if (draft.kind == RecordKind::entry) {
-            const auto index = draft.position.index;
+        if (draft.header.kind == RecordKind::truncation && draft.header.position.index > view_.last().index)
+            continue;
+        if (draft.header.kind == RecordKind::entry) {
+            const auto index = draft.header.position.index;
             const auto& snapshot = view_.snapshot();
             const auto behind_snapshot = snapshot && index == snapshot->mark.last.index.next();
             CONDUCTOR_CHECK(behind_snapshot || index <= view_.last().index.next());
@@ -121,7 +126,7 @@ Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts)
                 if (const auto done = flush(*batch, *tail_); !done) return done.error();
             batch.reset();
             if (!tail_ || aligned(needed, block_bytes) > tail_->room())
-                if (const auto begun = begin_segment(needed); !begun) return final(begun.error());
+                if (const auto begun = begin_segment(needed); !begun) return fail(begun.error());
         }
         if (!batch) batch.emplace(tail_->name().id, tail_->end(), view_.last().index);
         note(batch->add(draft, view_));
@@ -133,7 +138,7 @@ Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
     housekeeper_->log_writes(true);
     const auto written = segment.append(batch.take_pieces());
     housekeeper_->log_writes(false);
-    if (!written) return final(store_error(written.error()));
+    if (!written) return fail(store_error(written.error()));
     stats_.bytes_written += *written;
     ++stats_.flushes;
     return {};
@@ -190,9 +195,9 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     auto file = files_.open(path, OpenMode::update);
     if (!file) return store_error(file.error());
     if (const auto done = files_.sync_directory(segment_directory()); !done) return store_error(done.error());
-    const auto told = vote_.saw_segment(ordinal_of(name.id));
-    if (!told) return told.error();
-    if (*told) stats_.flushes += 2;
+    const auto recorded = vote_.saw_segment(ordinal_of(name.id));
+    if (!recorded) return recorded.error();
+    if (*recorded) stats_.flushes += 2;
     if (tail_) housekeeper_->sealed(tail_->name().id, std::move(tail_table_));
     tail_table_.clear();
     segments_.push_back({name, capacity, LogIndex{}});
@@ -203,7 +208,7 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
 }
 
 // Retires the oldest segments that hold neither a retained entry nor the newest snapshot.
-void DiskLog::let_go() {
+void DiskLog::retire_segments() {
     const auto& snapshot = view_.snapshot();
     if (!snapshot) return;
     std::vector<Housekeeper::Retired> gone;
@@ -227,7 +232,7 @@ Result<Bytes, StoreError> DiskLog::snapshot_payload() {
 
     const auto payload = payload_in_log(*snapshot, place);
     if (!payload) return record.error();
-    if (why_not()) return *payload;
+    if (fatal_error()) return *payload;
     const auto head = encode_snapshot_head(snapshot->mark, false);
     const auto anew = draft_snapshot(snapshot->mark, false, head.span(), payload->span());
     if (const auto done = write_drafts({anew}); !done) return done.error();
@@ -265,15 +270,6 @@ RecordPlace DiskLog::place_of(const LogSlot& slot) const {
     return {name_of(slot.segment), slot.offset, RecordKind::entry, slot.position, slot.body_bytes};
 }
 
-namespace {
-
-StoreError unreadable(const std::string& directory, LogIndex index) {
-    return {StoreErrc::corrupt_record, directory,
-            directory + ": the entry at index " + std::to_string(index.value()) + " was lost to corruption"};
-}
-
-}  // namespace
-
 Result<consensus::Entry, StoreError> DiskLog::read(LogIndex index) {
     const auto& slot = view_.slot(index);
     if (!slot.readable) return unreadable(segment_directory(), index);
@@ -304,25 +300,25 @@ Result<Bytes, StoreError> DiskLog::read_data_prefix(LogIndex index, std::size_t 
 }
 
 Result<void, StoreError> DiskLog::idle() {
-    if (const auto why = why_not()) return *why;
+    if (const auto why = fatal_error()) return *why;
     if (!tail_table_.empty() && tail_table_.back().header.kind != RecordKind::seal)
         if (const auto done = write_drafts({draft_seal()}); !done) return done.error();
     housekeeper_->tend();
     look_at_space();
-    if (const auto why = why_not()) return *why;
+    if (const auto why = fatal_error()) return *why;
     return {};
 }
 
 Result<void, StoreError> DiskLog::probe() {
-    if (const auto why = why_not()) return *why;
+    if (const auto why = fatal_error()) return *why;
     if (tail_) {
-        if (const auto done = tail_->touch(); !done) return final(store_error(done.error()));
+        if (const auto done = tail_->touch(); !done) return fail(store_error(done.error()));
         stats_.bytes_written += block_bytes;
         ++stats_.flushes;
         return {};
     }
     // There is no segment yet, so rewrite the vote file instead.
-    if (const auto done = vote_.write(vote_.state()); !done) return final(done.error());
+    if (const auto done = vote_.write(vote_.state()); !done) return fail(done.error());
     stats_.flushes += 2;
     return {};
 }
@@ -333,11 +329,8 @@ void DiskLog::look_at_space() {
 
 StoreStats DiskLog::stats() const {
     auto stats = stats_;
-    const auto keeper = housekeeper_->stats();
-    stats.bytes_on_disk = keeper.bytes_on_disk;
+    housekeeper_->add_to(stats);
     stats.segments = segments_.size();
-    stats.spares = keeper.spares;
-    stats.spare_failures = keeper.spare_failures;
     return stats;
 }
 

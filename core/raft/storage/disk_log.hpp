@@ -44,14 +44,14 @@ public:
     [[nodiscard]] StoreStats stats() const override;
 
 private:
-    [[nodiscard]] std::optional<StoreError> why_not() const;
-    StoreError final(StoreError error);
+    [[nodiscard]] std::optional<StoreError> fatal_error() const;
+    StoreError fail(StoreError error);
     [[nodiscard]] Result<void, StoreError> write_drafts(const std::vector<Draft>& drafts);
     [[nodiscard]] Result<void, StoreError> flush(Batch& batch, SegmentFile& segment);
     [[nodiscard]] Result<std::string, StoreError> take_file(SegmentId id, std::uint64_t capacity);
     [[nodiscard]] Result<void, StoreError> begin_segment(std::uint64_t bytes);
     void note(const LocatedRecord& record);
-    void let_go();
+    void retire_segments();
     void look_at_space();
     [[nodiscard]] std::optional<Bytes> payload_in_log(const SnapshotSlot& snapshot, const RecordPlace& place);
     [[nodiscard]] const SegmentName& name_of(SegmentId segment) const;

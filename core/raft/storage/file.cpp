@@ -1,7 +1,7 @@
 #include "core/raft/storage/file.hpp"
 
 #include <cerrno>
-#include <cstring>
+#include <system_error>
 #include <utility>
 
 namespace conductor::storage {
@@ -42,13 +42,8 @@ FileResult<std::size_t> read_all(File& file, std::uint64_t offset, ByteSpace int
     return done;
 }
 
-std::string errno_text(int code) {
-    const char* const text = ::strerrordesc_np(code);
-    return text != nullptr ? text : "errno " + std::to_string(code);
-}
-
 std::string to_string(const FileError& error) {
-    return error.operation + " " + error.path + ": " + errno_text(error.code);
+    return error.operation + " " + error.path + ": " + std::generic_category().message(error.code);
 }
 
 }  // namespace conductor::storage

@@ -90,8 +90,6 @@ public:
 /// Reads until `into` is full or the file ends. Returns the number of bytes read.
 [[nodiscard]] FileResult<std::size_t> read_all(File& file, std::uint64_t offset, ByteSpace into);
 
-/// `No such file or directory`, without the locale.
-[[nodiscard]] std::string errno_text(int code);
 /// `open /data/vote: Permission denied`
 [[nodiscard]] std::string to_string(const FileError& error);
 

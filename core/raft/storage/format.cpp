@@ -15,7 +15,7 @@ void put_preamble(ByteSpace at, const FileMagic& magic) {
     put(at.data() + 12, crc32c(at.first(12)));
 }
 
-Preamble look_at_preamble(ByteSpan bytes, const FileMagic& magic) {
+Preamble check_preamble(ByteSpan bytes, const FileMagic& magic) {
     if (bytes.size() < preamble_bytes) return Preamble::bad;
     if (std::memcmp(bytes.data(), magic.data(), magic.size()) != 0) return Preamble::bad;
     if (get<std::uint32_t>(bytes.data() + 12) != crc32c(bytes.first(12))) return Preamble::bad;

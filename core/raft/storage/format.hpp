@@ -18,6 +18,6 @@ inline constexpr std::size_t preamble_bytes = 16;
 enum class Preamble : std::uint8_t { ours, newer, bad };
 
 void put_preamble(ByteSpace at, const FileMagic& magic);
-[[nodiscard]] Preamble look_at_preamble(ByteSpan bytes, const FileMagic& magic);
+[[nodiscard]] Preamble check_preamble(ByteSpan bytes, const FileMagic& magic);
 
 }  // namespace conductor::storage

@@ -5,8 +5,6 @@
 #include <cerrno>
 #include <utility>
 
-#include "core/raft/storage/errors.hpp"
-
 namespace conductor::storage {
 
 namespace {
@@ -21,13 +19,9 @@ constexpr std::chrono::seconds longest_wait{1};
 
 constexpr std::array<std::uint8_t, zero_bytes> spare_zeros{};
 
-bool full(const FileError& error) {
-    return error.code == ENOSPC || error.code == EDQUOT;
-}
-
 }  // namespace
 
-Housekeeper::Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<LeveldbIndex> index,
+Housekeeper::Housekeeper(FileSystem& files, StoreOptions settings, std::unique_ptr<LeveldbIndex> index,
                          std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal)
     : files_{files},
       settings_{std::move(settings)},
@@ -35,7 +29,7 @@ Housekeeper::Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<L
       spares_{spares.begin(), spares.end()},
       bytes_on_disk_{bytes_on_disk},
       next_ordinal_{next_ordinal} {
-    if (settings_.background) thread_ = std::thread{[this] { run(); }};
+    if (settings_.background_spares) thread_ = std::thread{[this] { run(); }};
 }
 
 Housekeeper::~Housekeeper() {
@@ -54,46 +48,37 @@ SegmentId Housekeeper::draw_id() {
 }
 
 std::optional<std::string> Housekeeper::take_spare() {
-    std::optional<std::string> path;
-    {
-        const std::lock_guard lock{mutex_};
-        spare_wanted_ = true;
-        if (spares_.empty()) return std::nullopt;
-        path = path_of(spare_file_name(spares_.front().name.id));
-        spares_.pop_front();
-    }
+    const std::lock_guard lock{mutex_};
+    spare_wanted_ = true;
+    if (spares_.empty()) return std::nullopt;
+    auto path = path_of(spare_file_name(spares_.front().name.id));
+    spares_.pop_front();
     due_.notify_one();
     return path;
 }
 
 void Housekeeper::made_segment(std::uint64_t bytes) {
-    {
-        const std::lock_guard lock{mutex_};
-        bytes_on_disk_ += bytes;
-        spare_wanted_ = true;
-    }
+    const std::lock_guard lock{mutex_};
+    bytes_on_disk_ += bytes;
+    spare_wanted_ = true;
     due_.notify_one();
 }
 
 void Housekeeper::sealed(SegmentId segment, SegmentTable table) {
-    {
-        const std::lock_guard lock{mutex_};
-        if (sealed_.size() >= max_waiting_tables) return;
-        sealed_.push_back({segment, std::move(table)});
-    }
+    const std::lock_guard lock{mutex_};
+    if (sealed_.size() >= max_waiting_tables) return;
+    sealed_.push_back({segment, std::move(table)});
     due_.notify_one();
 }
 
 void Housekeeper::retire(std::vector<Retired> segments) {
-    {
-        const std::lock_guard lock{mutex_};
-        retired_.insert(retired_.end(), segments.begin(), segments.end());
-    }
+    const std::lock_guard lock{mutex_};
+    retired_.insert(retired_.end(), segments.begin(), segments.end());
     due_.notify_one();
 }
 
 void Housekeeper::tend() {
-    if (settings_.background) return;
+    if (settings_.background_spares) return;
     while (work_once()) {
     }
 }
@@ -103,9 +88,11 @@ std::optional<StoreError> Housekeeper::failure() const {
     return failure_;
 }
 
-Housekeeper::Stats Housekeeper::stats() const {
+void Housekeeper::add_to(StoreStats& stats) const {
     const std::lock_guard lock{mutex_};
-    return {bytes_on_disk_, spares_.size(), spare_failures_};
+    stats.bytes_on_disk = bytes_on_disk_;
+    stats.spares = spares_.size();
+    stats.spare_failures = spare_failures_;
 }
 
 void Housekeeper::run() {
@@ -120,27 +107,22 @@ void Housekeeper::run() {
 }
 
 bool Housekeeper::work_once() {
-    std::optional<Sealed> table;
-    std::optional<Retired> gone;
-    {
-        const std::lock_guard lock{mutex_};
-        if (stopping_ || failure_) return false;
-        if (!sealed_.empty()) {
-            table = std::move(sealed_.front());
-            sealed_.pop_front();
-        } else if (!retired_.empty()) {
-            gone = retired_.front();
-            retired_.pop_front();
-        } else if (!spare_due()) {
-            return false;
-        }
-    }
-    if (table) {
-        write_table(*table);
-    } else if (gone) {
-        recycle(*gone);
+    std::unique_lock lock{mutex_};
+    if (stopping_ || failure_) return false;
+    if (!sealed_.empty()) {
+        const auto table = std::move(sealed_.front());
+        sealed_.pop_front();
+        lock.unlock();
+        write_table(table);
+    } else if (!retired_.empty()) {
+        const auto gone = retired_.front();
+        retired_.pop_front();
+        lock.unlock();
+        recycle(gone);
         remove_surplus();
     } else {
+        if (!spare_due()) return false;
+        lock.unlock();
         make_spare();
     }
     return true;
@@ -166,8 +148,7 @@ void Housekeeper::recycle(const Retired& segment) {
     const auto to = path_of(spare_file_name(segment.name.id));
     const auto moved = fits ? files_.rename(from, to) : files_.unlink(from);
     if (!moved) return fail(store_error(moved.error()));
-    if (const auto done = files_.sync_directory(settings_.directory); !done)
-        return fail(store_error(done.error()));
+    if (const auto done = files_.sync_directory(directory_); !done) return fail(store_error(done.error()));
     if (index_)
         if (const auto done = index_->forget({segment.name.id}); !done) index_failed(done.error());
 
@@ -207,7 +188,7 @@ void Housekeeper::log_writes(bool now) {
 bool Housekeeper::await_quiet_disk() {
     std::unique_lock lock{mutex_};
     const auto over = [&] { return stopping_ || !retired_.empty(); };
-    if (settings_.background) due_.wait_for(lock, longest_wait, [&] { return over() || !log_writes_; });
+    if (settings_.background_spares) due_.wait_for(lock, longest_wait, [&] { return over() || !log_writes_; });
     return !over();
 }
 
@@ -234,7 +215,7 @@ void Housekeeper::make_spare() {
         }
         if (const auto done = files_.rename(unfinished, path_of(spare_file_name(id))); !done)
             return done.error();
-        return files_.sync_directory(settings_.directory);
+        return files_.sync_directory(directory_);
     };
 
     const auto made = fill();
@@ -243,7 +224,8 @@ void Housekeeper::make_spare() {
         static_cast<void>(files_.unlink(unfinished));
         if (made.error().code == ECANCELED) return;
         // The log works without spares, so only a disk fault is fatal.
-        if (!full(made.error()) && !is_passing(made.error())) fail(store_error(made.error()));
+        const auto error = store_error(made.error());
+        if (error.code != StoreErrc::no_space && !is_transient(made.error())) fail(error);
         const std::lock_guard lock{mutex_};
         ++spare_failures_;
         spare_wanted_ = false;

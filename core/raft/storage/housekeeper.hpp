@@ -16,23 +16,13 @@
 
 #include "core/raft/storage/file.hpp"
 #include "core/raft/storage/leveldb_index.hpp"
+#include "core/raft/storage/log_store.hpp"
 #include "core/raft/storage/segment_name.hpp"
 
 namespace conductor::storage {
 
 class Housekeeper {
 public:
-    struct Settings {
-        std::string directory;  ///< of the segments
-        std::uint64_t segment_bytes{0};
-        std::uint64_t retain_bytes{0};
-        bool background{true};
-    };
-    struct Stats {
-        std::uint64_t bytes_on_disk{0};
-        std::uint64_t spares{0};
-        std::uint64_t spare_failures{0};
-    };
     /// A segment that the log no longer needs.
     struct Retired {
         SegmentName name;
@@ -40,7 +30,7 @@ public:
     };
 
     /// `spares` were found at the start. `next_ordinal` exceeds the ordinal of every existing file.
-    Housekeeper(FileSystem& files, Settings settings, std::unique_ptr<LeveldbIndex> index,
+    Housekeeper(FileSystem& files, StoreOptions settings, std::unique_ptr<LeveldbIndex> index,
                 std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal);
     ~Housekeeper();
     Housekeeper(const Housekeeper&) = delete;
@@ -59,7 +49,7 @@ public:
 
     /// The first fatal error. A full disk, or a lack of descriptors or memory for a spare, is only counted.
     [[nodiscard]] std::optional<StoreError> failure() const;
-    [[nodiscard]] Stats stats() const;
+    void add_to(StoreStats& stats) const;
 
 private:
     struct Sealed {
@@ -77,12 +67,11 @@ private:
     [[nodiscard]] bool spare_due() const;  // with mutex_ held
     void make_spare();
     void fail(StoreError error);
-    [[nodiscard]] std::string path_of(const std::string& name) const {
-        return settings_.directory + "/" + name;
-    }
+    [[nodiscard]] std::string path_of(const std::string& name) const { return directory_ + "/" + name; }
 
     FileSystem& files_;
-    const Settings settings_;
+    const StoreOptions settings_;
+    const std::string directory_{settings_.directory + "/segments"};
     // Used only by work_once(). Null after the disk was full.
     std::unique_ptr<LeveldbIndex> index_;
 

@@ -6,7 +6,6 @@
 #include <algorithm>
 
 #include "core/raft/storage/crc32c.hpp"
-#include "core/raft/storage/errors.hpp"
 #include "core/raft/storage/leveldb_env.hpp"
 #include "core/raft/storage/little_endian.hpp"
 

@@ -7,7 +7,6 @@
 #include "core/base/check.hpp"
 #include "core/raft/storage/directory.hpp"
 #include "core/raft/storage/disk_log.hpp"
-#include "core/raft/storage/errors.hpp"
 
 namespace conductor::storage {
 
@@ -25,10 +24,11 @@ StoreError vote_missing(const std::string& directory) {
 // the newest segment, and `segments/` is created before the first vote. The index gets a segment's table only
 // after the next segment exists.
 StoreError log_missing(const std::string& segments, const std::string& what) {
-    return {StoreErrc::log_lost, segments,
-            segments + ": " + what +
-                ", so this member has lost entries that it acknowledged; replace the member: remove it from the "
-                "cluster, wipe its directory, add it again"};
+    return {
+        StoreErrc::log_lost, segments,
+        segments + ": " + what +
+            ", so this member has lost entries that it acknowledged; replace the member: remove it from the "
+            "cluster, wipe its directory, add it again"};
 }
 
 std::uint64_t newest_ordinal(const Inventory& inventory) {
@@ -84,7 +84,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (!lock) return lock.error();
     auto vote_found = VoteFile::look(files, directory);
     if (!vote_found) return vote_found.error();
-    const auto inventory = look_around(files, segments);
+    const auto inventory = list_segments(files, segments);
     if (!inventory) return inventory.error();
     if (!*vote_found && !inventory->segments.empty()) return vote_missing(directory);
     if (*vote_found)
@@ -112,7 +112,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (const auto done = (*index)->keep_only(present); !done) return done.error();
 
     // The vote file may not name a segment yet: it has an earlier format, or a crash followed the first rename.
-    if (const auto told = vote->saw_segment(newest_ordinal(*inventory)); !told) return told.error();
+    if (const auto recorded = vote->saw_segment(newest_ordinal(*inventory)); !recorded) return recorded.error();
 
     std::optional<SegmentFile> tail;
     if (log->tail) {
@@ -126,10 +126,8 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (!spares) return spares.error();
     std::uint64_t on_disk = spares->size() * options.segment_bytes;
     for (const auto& segment : log->segments) on_disk += segment.bytes;
-    auto housekeeper = std::make_unique<Housekeeper>(
-        files,
-        Housekeeper::Settings{segments, options.segment_bytes, options.retain_bytes, options.background_spares},
-        std::move(*index), std::move(*spares), on_disk, inventory->next_ordinal);
+    auto housekeeper = std::make_unique<Housekeeper>(files, options, std::move(*index), std::move(*spares),
+                                                     on_disk, inventory->next_ordinal);
 
     auto store = std::make_unique<DiskLog>(files, std::move(options),
                                            DiskLog::Parts{std::move(*lock), std::move(*vote), std::move(*log),

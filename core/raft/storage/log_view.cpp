@@ -46,7 +46,7 @@ bool LogView::apply(const LocatedRecord& record) {
 
 // The previous record was an entry below the start of the view. If the log still ends where it did before, that
 // entry was a refetched copy and replaced nothing, so the earlier view is restored.
-void LogView::judge_before(consensus::Position end) {
+void LogView::resolve_earlier_view(consensus::Position end) {
     auto before = std::exchange(before_, std::nullopt);
     if (!before) return;
     const auto last = before->slots.empty() ? before->base : before->slots.back().position;
@@ -56,7 +56,7 @@ void LogView::judge_before(consensus::Position end) {
 }
 
 void LogView::reconcile(LogIndex end) {
-    judge_before({Term{}, end});
+    resolve_earlier_view({Term{}, end});
     if (last().index > end) {
         cut(end.next());
     } else if (last().index < end) {
@@ -67,7 +67,7 @@ void LogView::reconcile(LogIndex end) {
 // Every record names the entry that was last when it was written. If the view ends elsewhere, records were
 // lost: truncations if the view is longer, entries if it is shorter or has another term.
 void LogView::reconcile(consensus::Position previous, std::uint64_t lost_records) {
-    judge_before(previous);
+    resolve_earlier_view(previous);
     if (last_known() == previous) return;
     if (last().index > previous.index) cut(previous.index.next());
     const auto missing = previous.index.value() - last().index.value();
@@ -113,7 +113,7 @@ void LogView::learn_last_term(Term term) {
 
 // Terms never decrease along a log, so the nearest known terms bound a lost one. Guessed terms are no bound: a
 // guess may be the term of an entry that was replaced.
-bool LogView::may_have_stood(Term term, std::size_t at) const {
+bool LogView::term_fits(Term term, std::size_t at) const {
     const auto place = slots_.begin() + static_cast<std::ptrdiff_t>(at);
     if (!place->term_guessed) return place->position.term == term;
     const auto is_known = [](const LogSlot& slot) { return !slot.term_guessed; };
@@ -139,7 +139,7 @@ void LogView::apply_entry(const LocatedRecord& record) {
     const auto index = header.position.index;
     if (index > base_.index && index <= last().index) {
         const auto at = index.value() - base_.index.value() - 1;
-        if (may_have_stood(header.position.term, at)) {  // refetched: later entries stay valid
+        if (term_fits(header.position.term, at)) {  // refetched: later entries stay valid
             slots_[at] = slot;
             return;
         }

@@ -63,7 +63,7 @@ public:
 private:
     void reconcile(consensus::Position previous, std::uint64_t lost_records);
     /// Whether the entry of slots_[at] can have had this term.
-    [[nodiscard]] bool may_have_stood(Term term, std::size_t at) const;
+    [[nodiscard]] bool term_fits(Term term, std::size_t at) const;
     void apply_entry(const LocatedRecord& record);
     bool apply_snapshot(const LocatedRecord& record);
     bool apply_truncation(LogIndex from);
@@ -72,7 +72,7 @@ private:
     void restart_behind(consensus::Position position);
     void add_lost_up_to(consensus::Position position);
     void learn_last_term(Term term);
-    void judge_before(consensus::Position end);
+    void resolve_earlier_view(consensus::Position end);
 
     /// The view before a record with an index below first() was applied.
     struct Before {

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/raft/storage/crc32c.hpp"
-#include "core/raft/storage/errors.hpp"
 
 namespace conductor::storage {
 
@@ -19,7 +18,7 @@ StoreError corrupt(const std::string& path, const RecordPlace& place, const std:
 
 // Every permanent read error counts as corruption, so that the entry is refetched from another member.
 StoreError unread(const FileError& error, const std::string& path, const RecordPlace& place) {
-    if (is_passing(error)) return {StoreErrc::not_now, path, to_string(error)};
+    if (is_transient(error)) return {StoreErrc::not_now, path, to_string(error)};
     return corrupt(path, place, to_string(error));
 }
 
@@ -34,7 +33,7 @@ FileResult<File*> RecordReader::open(const SegmentName& segment) {
     }
     const auto path = path_of(segment);
     auto file = files_.open(path, OpenMode::read);
-    if (!file && is_passing(file.error()) && !open_.empty()) {
+    if (!file && is_transient(file.error()) && !open_.empty()) {
         open_.clear();  // free this reader's descriptors and retry
         file = files_.open(path, OpenMode::read);
     }
@@ -83,19 +82,6 @@ Result<StoredRecord, StoreError> RecordReader::read_prefix(const RecordPlace& pl
     if (crc32c(record->body.span()) != record->header.prefix_crc)
         return corrupt(path_of(place.segment), place, "checksum mismatch in the start of its body");
     return record;
-}
-
-Result<RecordHeader, StoreError> RecordReader::read_header(const SegmentName& segment, std::uint64_t offset) {
-    const auto path = path_of(segment);
-    const RecordPlace place{segment, offset, {}, {}, 0};
-    const auto file = open(segment);
-    if (!file) return unread(file.error(), path, place);
-    RecordHeaderBytes bytes{};
-    const auto got = read_all(**file, offset, bytes);
-    if (!got) return unread(got.error(), path, place);
-    const auto header = decode_header(ByteSpan{bytes}.first(*got), segment.id);
-    if (!header) return corrupt(path, place, "no header stands there");
-    return *header;
 }
 
 }  // namespace conductor::storage

@@ -34,9 +34,8 @@ public:
     [[nodiscard]] Result<StoredRecord, StoreError> read(const RecordPlace& place);
     /// Reads and verifies at most prefix_bytes of the body.
     [[nodiscard]] Result<StoredRecord, StoreError> read_prefix(const RecordPlace& place);
-    /// The header at `offset`, whatever it says; corrupt_record, too, if there is none of this segment.
-    [[nodiscard]] Result<RecordHeader, StoreError> read_header(const SegmentName& segment,
-                                                               std::uint64_t offset);
+    /// Reads `body_bytes` of the body and verifies only the header.
+    [[nodiscard]] Result<StoredRecord, StoreError> fetch(const RecordPlace& place, std::size_t body_bytes);
     void forget(SegmentId segment);
 
 private:
@@ -48,7 +47,6 @@ private:
         return directory_ + "/" + to_file_name(segment);
     }
     [[nodiscard]] FileResult<File*> open(const SegmentName& segment);
-    [[nodiscard]] Result<StoredRecord, StoreError> fetch(const RecordPlace& place, std::size_t body_bytes);
 
     FileSystem& files_;
     std::string directory_;

@@ -7,7 +7,6 @@
 
 #include "core/base/check.hpp"
 #include "core/raft/storage/batch.hpp"
-#include "core/raft/storage/errors.hpp"
 #include "core/raft/storage/record_reader.hpp"
 #include "core/raft/storage/segment_scan.hpp"
 
@@ -34,7 +33,7 @@ constexpr std::size_t direct_piece = 4UL << 20U;
 // After an error, reads block by block, so that one bad block does not hide its neighbours.
 FileResult<std::size_t> read_piece(File& file, std::uint64_t offset, ByteSpace into, Contents& contents) {
     const auto whole = file.read(offset, into);
-    if (whole || whole.error().code == EINVAL || is_passing(whole.error())) return whole;
+    if (whole || whole.error().code == EINVAL || is_transient(whole.error())) return whole;
     for (std::size_t at = 0; at < into.size(); at += direct_alignment) {
         const auto block = into.subspan(at, std::min(direct_alignment, into.size() - at));
         const auto got = file.read(offset + at, block);
@@ -135,8 +134,10 @@ private:
     // A table is accepted if the segment has its last record at the stated offset.
     [[nodiscard]] bool is_of(const SegmentTable& table, const SegmentName& name) {
         if (table.empty()) return true;
-        const auto header = reader_.read_header(name, table.back().offset);
-        return header && *header == table.back().header;
+        const auto& last = table.back().header;
+        const auto found =
+            reader_.fetch({name, table.back().offset, last.kind, last.position, last.body_bytes}, 0);
+        return found && found->header == last;
     }
 
     [[nodiscard]] static bool one_sequence(const Tables& tables) {
@@ -152,7 +153,6 @@ private:
     Result<SegmentScan, StoreError> scan_of(const SegmentName& name, SegmentRole role) {
         const auto contents = read_contents(files_, path_of(name));
         if (!contents) return store_error(contents.error());
-        ++recovered_.scanned;
         auto scan = scan_segment(contents->span(), name, role);
         if (role == SegmentRole::tail && hides_end(scan, contents->refused)) return store_error(contents->why);
         return scan;
@@ -239,7 +239,8 @@ private:
         auto file = files_.open(path_of(state.name), OpenMode::update);
         if (!file) return store_error(file.error());
         if (tail_.lost_up_to)
-            if (const auto told = tell_of_lost(**file); !told) return store_error(told.error());
+            if (const auto recorded = seal_lost_entries(**file); !recorded)
+                return store_error(recorded.error());
         static constexpr RecordHeaderBytes nothing{};
         for (const auto offset : tail_.leftovers)
             if (const auto put = write_all(**file, offset, ByteSpan{nothing}); !put)
@@ -262,7 +263,7 @@ private:
 
     // Only the torn batch shows that entries before it were lost, and it is about to be erased. A seal replaces
     // it first. A seal is a single header, which a crash cannot tear.
-    FileResult<void> tell_of_lost(File& file) {
+    FileResult<void> seal_lost_entries(File& file) {
         Batch batch{recovered_.segments.back().name.id, tail_.end, *tail_.lost_up_to};
         const auto seal = batch.add(draft_seal(), recovered_.view);
         if (const auto put = write_all(file, tail_.end, batch.take_pieces()); !put) return put.error();
@@ -287,7 +288,7 @@ private:
 
 }  // namespace
 
-Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& directory) {
+Result<Inventory, StoreError> list_segments(FileSystem& files, const std::string& directory) {
     Inventory inventory;
     const auto names = files.list(directory);
     if (!names) {
@@ -310,7 +311,7 @@ Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& 
             if (!file) return store_error(file.error());
             std::array<std::uint8_t, preamble_bytes> bytes{};
             const auto got = read_all(**file, 0, bytes);  // an unreadable header is harmless
-            if (!got && is_passing(got.error())) return store_error(got.error());
+            if (!got && is_transient(got.error())) return store_error(got.error());
             if (got && segment_preamble(ByteSpan{bytes}.first(*got)) == Preamble::newer)
                 return newer_format(path);
             const auto size = (*file)->size();

@@ -1,4 +1,4 @@
-// Recovers the log after a crash (docs/design/storage.md#recovery). look_around() only reads, so that a
+// Recovers the log after a crash (docs/design/storage.md#recovery). list_segments() only reads, so that a
 // rejected directory stays unchanged. recover() repairs torn writes.
 #pragma once
 
@@ -37,11 +37,10 @@ struct Recovered {
     std::vector<SegmentState> segments;
     SegmentTable tail_table;
     std::optional<SegmentFile::Place> tail;  ///< of the last segment, if there is one
-    std::uint64_t scanned{0};                ///< segments whose bytes were read
 };
 
 /// Lists the files and rejects a newer format. A missing directory counts as empty.
-[[nodiscard]] Result<Inventory, StoreError> look_around(FileSystem& files, const std::string& directory);
+[[nodiscard]] Result<Inventory, StoreError> list_segments(FileSystem& files, const std::string& directory);
 
 /// Loads or scans each segment's table, erases a torn batch, and flushes the result. Fails with
 /// `corrupt_record` if there is a gap between the snapshot and the log.

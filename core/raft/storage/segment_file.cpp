@@ -24,14 +24,12 @@ HeaderBlock encode_segment_header(const SegmentName& name) {
 }
 
 bool is_segment_header(ByteSpan bytes, const SegmentName& name) {
-    if (bytes.size() < preamble_crc_at + 4 || segment_preamble(bytes) != Preamble::ours) return false;
-    return get<std::uint64_t>(bytes.data() + 16) == name.id.value() &&
-           get<std::uint64_t>(bytes.data() + 24) == name.first.value() &&
-           get<std::uint32_t>(bytes.data() + preamble_crc_at) == crc32c(bytes.first(preamble_crc_at));
+    const auto expected = encode_segment_header(name);
+    return as_text(bytes).starts_with(as_text(ByteSpan{expected}.first(preamble_crc_at + 4)));
 }
 
 Preamble segment_preamble(ByteSpan bytes) {
-    return look_at_preamble(bytes, segment_magic);
+    return check_preamble(bytes, segment_magic);
 }
 
 FileResult<std::uint64_t> SegmentFile::append(std::vector<ByteSpan> records) {

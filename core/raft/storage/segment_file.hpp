@@ -36,7 +36,6 @@ public:
     [[nodiscard]] std::uint64_t room() const noexcept {
         return place_.capacity > place_.end ? place_.capacity - place_.end : 0;
     }
-    [[nodiscard]] const std::string& path() const { return file_->path(); }
 
     /// Writes `records` as one batch with one call and one flush. Returns the bytes written.
     [[nodiscard]] FileResult<std::uint64_t> append(std::vector<ByteSpan> records);

@@ -4,6 +4,8 @@
 #include <cstdint>
 #include <string>
 
+#include "core/raft/storage/file.hpp"
+
 namespace conductor::storage {
 
 enum class StoreErrc : std::uint8_t {
@@ -22,7 +24,13 @@ enum class StoreErrc : std::uint8_t {
 struct StoreError {
     StoreErrc code{StoreErrc::io};
     std::string place;  ///< path of the file or directory
-    std::string text;  ///< for the operator: the file, the cause and, if known, the remedy
+    std::string text;   ///< for the operator: the file, the cause and, if known, the remedy
 };
+
+/// no_space, not_permitted or io, by errno.
+[[nodiscard]] StoreError store_error(const FileError& error);
+/// Whether the process lacked descriptors or memory, so that a retry may succeed.
+[[nodiscard]] bool is_transient(const FileError& error);
+[[nodiscard]] StoreError newer_format(const std::string& path);
 
 }  // namespace conductor::storage

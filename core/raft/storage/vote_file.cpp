@@ -6,7 +6,6 @@
 #include <cstring>
 
 #include "core/raft/storage/crc32c.hpp"
-#include "core/raft/storage/errors.hpp"
 #include "core/raft/storage/format.hpp"
 #include "core/raft/storage/little_endian.hpp"
 
@@ -25,12 +24,6 @@ constexpr std::size_t max_candidate = acked_end_term_at - candidate_at;
 
 using Slot = std::array<std::uint8_t, slot_bytes>;
 
-struct Decoded {
-    consensus::HardState state;
-    std::uint64_t sequence{0};
-    std::uint64_t segment{0};
-};
-
 Slot encode_slot(const consensus::HardState& state, std::uint64_t sequence, std::uint64_t segment) {
     Slot slot{};
     auto* const at = slot.data();
@@ -47,14 +40,14 @@ Slot encode_slot(const consensus::HardState& state, std::uint64_t sequence, std:
     return slot;
 }
 
-std::optional<Decoded> decode_slot(ByteSpan slot) {
+std::optional<VoteFile::Found> decode_slot(ByteSpan slot) {
     const auto* const at = slot.data();
-    if (look_at_preamble(slot, vote_magic) != Preamble::ours) return std::nullopt;
+    if (check_preamble(slot, vote_magic) != Preamble::ours) return std::nullopt;
     if (get<std::uint32_t>(at + slot_crc_at) != crc32c(slot.first(slot_crc_at))) return std::nullopt;
     const auto bytes = get<std::uint32_t>(at + 40);
     if (bytes > max_candidate) return std::nullopt;
 
-    Decoded decoded;
+    VoteFile::Found decoded;
     decoded.sequence = get<std::uint64_t>(at + 16);
     decoded.state.term = Term{get<std::uint64_t>(at + 24)};
     decoded.state.vote_term = Term{get<std::uint64_t>(at + 32)};
@@ -89,7 +82,7 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
     const ByteSpan first = ByteSpan{bytes}.first(slot_bytes);
     const ByteSpan second = ByteSpan{bytes}.subspan(slot_bytes);
     for (const auto slot : {first, second})
-        if (look_at_preamble(slot, vote_magic) == Preamble::newer) return newer_format(path);
+        if (check_preamble(slot, vote_magic) == Preamble::newer) return newer_format(path);
 
     const auto a = decode_slot(first);
     const auto b = decode_slot(second);
@@ -98,14 +91,12 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
         return StoreError{StoreErrc::vote_lost, path,
                           path +
                               ": both copies of term and vote are damaged, so this member may have lost "
- "a vote that it gave; replace the member: remove it from the cluster, "
+                              "a vote that it gave; replace the member: remove it from the cluster, "
                               "wipe its directory, add it again"};
 
-    const bool first_counts = a && (!b || a->sequence >= b->sequence);
-    const auto& counts = first_counts ? *a : *b;
-    Found found{counts.state, counts.sequence, counts.segment, std::nullopt};
-    if (!a || a->sequence < counts.sequence) found.stale_slot = 0;
-    if (!b || b->sequence < counts.sequence) found.stale_slot = 1;
+    auto found = a && (!b || a->sequence >= b->sequence) ? *a : *b;
+    if (!a || a->sequence < found.sequence) found.stale_slot = 0;
+    if (!b || b->sequence < found.sequence) found.stale_slot = 1;
     return std::optional<Found>{found};
 }
 

@@ -5,7 +5,20 @@
 
 using namespace conductor;
 using storage::crc32c;
-using storage::crc32c_portable;
+
+namespace {
+
+/// The definition, bit by bit.
+std::uint32_t crc32c_portable(ByteSpan bytes, std::uint32_t before = 0) {
+    auto crc = ~before;
+    for (const auto byte : bytes) {
+        crc ^= byte;
+        for (int bit = 0; bit < 8; ++bit) crc = (crc >> 1U) ^ ((crc & 1U) != 0 ? 0x82f63b78U : 0U);
+    }
+    return ~crc;
+}
+
+}  // namespace
 
 TEST_CASE("CRC-32C gives the values of RFC 3720", "[storage][crc]") {
     CHECK(crc32c(byte_view("123456789")) == 0xe3069283);

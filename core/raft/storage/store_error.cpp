@@ -1,4 +1,4 @@
-#include "core/raft/storage/errors.hpp"
+#include "core/raft/storage/store_error.hpp"
 
 #include <cerrno>
 
@@ -20,7 +20,7 @@ StoreError store_error(const FileError& error) {
     }
 }
 
-bool is_passing(const FileError& error) {
+bool is_transient(const FileError& error) {
     return error.code == EMFILE || error.code == ENFILE || error.code == ENOMEM;
 }
 
