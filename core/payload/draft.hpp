@@ -72,6 +72,14 @@ constexpr std::array<Key, key::count> payload_keys{{
     {"withdrawalsRoot", Form::data, layout::withdrawals_root, 32, "common.Hash"},
 }};
 
+/// The offsets count from the start of the withdrawal.
+constexpr std::array<Key, 4> withdrawal_keys{{
+    {"index", Form::quantity, 0, 8, "hexutil.Uint64"},
+    {"validatorIndex", Form::quantity, 8, 8, "hexutil.Uint64"},
+    {"address", Form::data, 16, 20, "common.Address"},
+    {"amount", Form::quantity, 36, 8, "hexutil.Uint64"},
+}};
+
 struct Draft {
     std::array<std::uint8_t, layout::withdrawals_root + 32> fixed{};  ///< root and fixed part, as in V4
     std::array<std::uint8_t, layout::max_extra_data> extra{};

@@ -157,23 +157,4 @@ Withdrawal withdrawal_at(const Fields& fields, std::size_t index) noexcept {
     return {u64_at(one.data()), u64_at(one.data() + 8), one.subspan(16, 20), u64_at(one.data() + 36)};
 }
 
-Oddities oddities_of(const Envelope& envelope, const Envelope* head) noexcept {
-    constexpr std::uint8_t deposit = 0x7e;
-    const auto fields = fields_of(envelope);
-    const auto extra = fields.extra_data.size();
-    const auto first = fields.transactions.size() > 0 ? fields.transactions[0] : ByteSpan{};
-
-    Oddities odd;
-    odd.withdrawals_present = !fields.withdrawals.empty();
-    odd.excess_blob_gas_set = fields.excess_blob_gas != 0;
-    odd.extra_data_size = extra != 0 && extra != 9 && extra != 17;
-    odd.first_transaction_type = first.empty() || first[0] != deposit;
-    odd.block_number_huge = fields.block_number >> 63U != 0;
-    if (head != nullptr) {
-        odd.not_newer = envelope.number <= head->number;
-        odd.parent_not_head = envelope.parent != head->hash;
-    }
-    return odd;
-}
-
 }  // namespace conductor::payload

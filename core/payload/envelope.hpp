@@ -68,19 +68,4 @@ struct Fields {
 [[nodiscard]] Fields fields_of(const Envelope& envelope) noexcept;
 [[nodiscard]] Withdrawal withdrawal_at(const Fields& fields, std::size_t index) noexcept;
 
-/// What a sane OP payload has (payload.md §9 rows 8 and 9): true where this one has it not. Nothing here
-/// refuses a payload; the caller counts.
-struct Oddities {
-    bool withdrawals_present{false};
-    bool excess_blob_gas_set{false};
-    bool extra_data_size{false};         ///< not 0, 9 or 17 bytes
-    bool first_transaction_type{false};  ///< no transaction, or the first is no deposit (type 0x7e)
-    bool block_number_huge{false};       ///< 2^63 and above
-    bool not_newer{false};               ///< number not above the head's
-    bool parent_not_head{false};         ///< parentHash is not the head's hash
-    friend bool operator==(const Oddities&, const Oddities&) = default;
-};
-/// `head` null: none yet, nothing to compare with.
-[[nodiscard]] Oddities oddities_of(const Envelope& envelope, const Envelope* head) noexcept;
-
 }  // namespace conductor::payload

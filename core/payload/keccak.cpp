@@ -4,8 +4,6 @@
 #include <bit>
 #include <cstring>
 
-#include "core/base/check.hpp"
-
 namespace conductor::payload {
 namespace {
 

@@ -40,8 +40,8 @@ public:
         : small_{std::min<std::size_t>(count, 128)}, item_{item} {}
 
     [[nodiscard]] Digest root(std::size_t count) const {
-        if (count == 1) return leaf_digest(0, 0);
-        return keccak256(node(0, count, 0));
+        if (count > 1) return keccak256(node(0, count, 0));
+        return leaf(0, 0).digest();
     }
 
 private:
@@ -70,6 +70,7 @@ private:
         ByteVector bytes;  // list prefix, path, prefix of the value
         ByteSpan value;
         [[nodiscard]] std::size_t size() const { return bytes.size() + value.size(); }
+        [[nodiscard]] Digest digest() const { return Keccak256{}.update(bytes).update(value).finish(); }
     };
     [[nodiscard]] LeafHead leaf(std::size_t position, std::size_t depth) const {
         const auto path = path_at(position);
@@ -83,10 +84,6 @@ private:
         rlp::append(head.bytes, value_prefix.span());
         head.value = value;
         return head;
-    }
-    [[nodiscard]] Digest leaf_digest(std::size_t position, std::size_t depth) const {
-        const auto head = leaf(position, depth);
-        return Keccak256{}.update(head.bytes).update(head.value).finish();
     }
 
     // The node over two or more positions, encoded.
@@ -136,7 +133,7 @@ private:
             rlp::append(body, head.bytes);
             rlp::append(body, head.value);
         } else {
-            rlp::append_string(body, Keccak256{}.update(head.bytes).update(head.value).finish());
+            rlp::append_string(body, head.digest());
         }
     }
     // A parent embeds a node of less than 32 bytes, and refers to a larger one by its hash.

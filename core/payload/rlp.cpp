@@ -1,6 +1,6 @@
 #include "core/payload/rlp.hpp"
 
-#include <algorithm>
+#include "core/payload/layout.hpp"
 
 namespace conductor::payload::rlp {
 
@@ -35,10 +35,7 @@ void append_string(ByteVector& out, ByteSpan text) {
 
 void append_integer(ByteVector& out, std::uint64_t value) {
     std::array<std::uint8_t, 8> little_endian{};
-    for (auto& byte : little_endian) {
-        byte = static_cast<std::uint8_t>(value & 0xffU);
-        value >>= 8U;
-    }
+    layout::put_u64(little_endian.data(), value);
     append_integer_le(out, little_endian);
 }
 

@@ -33,19 +33,14 @@ Result<void, ErrorText> decode(std::string_view digits, const Place& place, std:
 }  // namespace
 
 ErrorText cannot_unmarshal(std::string_view what, const Place& place) {
-    std::string text = "json: cannot unmarshal ";
-    text += what;
-    if (place.key.empty()) {
-        text += " into Go value";
-    } else {
-        text += place.parent.empty() ? " into Go struct field ExecutionPayloadEnvelope."
-                                     : " into Go struct field ExecutionPayload.";
-        text += place.parent;
-        text += place.key;
+    std::string target = "value";
+    if (!place.key.empty()) {
+        target =
+            place.parent.empty() ? "struct field ExecutionPayloadEnvelope." : "struct field ExecutionPayload.";
+        target.append(place.parent).append(place.key);
     }
-    text += " of type ";
-    text += place.type;
-    return {text};
+    return {"json: cannot unmarshal " + std::string{what} + " into Go " + target + " of type " +
+            std::string{place.type}};
 }
 
 Result<void, ErrorText> read_fixed(const json::RawValue& value, const Place& place,

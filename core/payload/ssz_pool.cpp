@@ -8,8 +8,8 @@
 namespace conductor::payload {
 
 // Shared by the pool and by all buffers in use.
-struct SszPool::Shelf {
-    explicit Shelf(Limits allowed) : limits{allowed} { idle.reserve(limits.idle_buffers); }
+struct SszPool::FreeList {
+    explicit FreeList(Limits allowed) : limits{allowed} { idle.reserve(limits.idle_buffers); }
 
     Buffer take(std::size_t bytes) {
         const std::scoped_lock lock{mutex};
@@ -39,31 +39,31 @@ struct SszPool::Shelf {
 };
 
 SszPool::SszPool() : SszPool(Limits{}) {}
-SszPool::SszPool(Limits limits) : shelf_{std::make_shared<Shelf>(limits)} {}
+SszPool::SszPool(Limits limits) : free_list_{std::make_shared<FreeList>(limits)} {}
 
 std::shared_ptr<SszPool::Buffer> SszPool::take(std::size_t bytes) {
-    auto buffer = shelf_->take(bytes);
+    auto buffer = free_list_->take(bytes);
     if (!buffer.bytes) {
         // Whole mebibytes, so that blocks of similar size share buffers.
         constexpr std::size_t grain = 1U << 20U;
         buffer.capacity = (bytes + grain - 1) / grain * grain;
         buffer.bytes = std::make_unique_for_overwrite<std::uint8_t[]>(buffer.capacity);
     }
-    const auto give_back = [shelf = shelf_](Buffer* lent) {
-        shelf->put(std::move(*lent));
+    const auto give_back = [free_list = free_list_](Buffer* lent) {
+        free_list->put(std::move(*lent));
         delete lent;
     };
     return {new Buffer{std::move(buffer)}, give_back};
 }
 
 std::size_t SszPool::idle_buffers() const {
-    const std::scoped_lock lock{shelf_->mutex};
-    return shelf_->idle.size();
+    const std::scoped_lock lock{free_list_->mutex};
+    return free_list_->idle.size();
 }
 
 std::size_t SszPool::idle_bytes() const {
-    const std::scoped_lock lock{shelf_->mutex};
-    return shelf_->held;
+    const std::scoped_lock lock{free_list_->mutex};
+    return free_list_->held;
 }
 
 }  // namespace conductor::payload

@@ -31,8 +31,8 @@ public:
     [[nodiscard]] std::size_t idle_bytes() const;
 
 private:
-    struct Shelf;
-    std::shared_ptr<Shelf> shelf_;
+    struct FreeList;
+    std::shared_ptr<FreeList> free_list_;
 };
 
 }  // namespace conductor::payload

@@ -11,7 +11,6 @@
 #include "core/payload/draft.hpp"
 #include "core/payload/scalar.hpp"
 #include "core/payload/transcode.hpp"
-#include "core/payload/withdrawal_list.hpp"
 
 namespace conductor::payload {
 namespace {
@@ -19,6 +18,8 @@ namespace {
 constexpr std::size_t depth_around = 2;  // the request object and the params array
 
 constexpr Place payload_place{"", "executionPayload", "eth.ExecutionPayload"};
+
+using WithdrawalBytes = std::array<std::uint8_t, layout::withdrawal_size>;
 
 CommitRefusal refuse_argument(const std::string& why) {
     return {-32602, "invalid argument 0: " + why};
@@ -32,7 +33,11 @@ struct Payload {
     Draft draft;
     std::vector<std::uint8_t> bodies;
     std::vector<std::uint32_t> ends;  // of each transaction in `bodies`
-    WithdrawalList withdrawals;
+    // As in Go, a repeated list is merged into the earlier one by position. Elements beyond the limit are only
+    // checked and counted, and share the last slot.
+    std::array<WithdrawalBytes, layout::max_withdrawals + 1> withdrawals{};
+    std::size_t withdrawal_count{0};
+    bool null_withdrawal{false};
     std::bitset<key::count> given;  // the key was present, even if null
 };
 
@@ -93,16 +98,13 @@ private:
         const Key& which = payload_keys[index];
         const Place place{"executionPayload.", which.name, which.type};
         payload.given.set(index);
-        switch (which.form) {
-            case Form::extra_data:
-                return extra_data(value, place, payload.draft);
-            case Form::transactions:
-                return transactions(value, place, payload);
-            case Form::withdrawals:
-                return withdrawals(value, place, payload);
-            case Form::data:
-            case Form::quantity:
-                break;
+        if (which.form == Form::extra_data) return extra_data(value, place, payload.draft);
+        if (which.form == Form::transactions || which.form == Form::withdrawals) {
+            if (value.kind == json::Kind::array || value.kind == json::Kind::null)
+                return which.form == Form::transactions ? transactions(value, place, payload)
+                                                        : withdrawals(value, payload);
+            remember(cannot_unmarshal(json::kind_name(value.kind), place));
+            return {};
         }
         const bool pointer = index > key::withdrawals;
         payload.draft.present.set(index, !(pointer && value.kind == json::Kind::null));
@@ -126,11 +128,8 @@ private:
         return {};
     }
 
-    Result<void, ErrorText> transactions(const json::RawValue& value, const Place& place, Payload& payload) {
-        if (value.kind != json::Kind::array && value.kind != json::Kind::null) {
-            remember(cannot_unmarshal(json::kind_name(value.kind), place));
-            return {};
-        }
+    static Result<void, ErrorText> transactions(const json::RawValue& value, const Place& place,
+                                                Payload& payload) {
         payload.bodies.clear();
         payload.ends.clear();
         if (value.kind == json::Kind::null) return {};
@@ -145,19 +144,47 @@ private:
         return {};
     }
 
-    Result<void, ErrorText> withdrawals(const json::RawValue& value, const Place& place, Payload& payload) {
-        if (value.kind != json::Kind::array && value.kind != json::Kind::null) {
-            remember(cannot_unmarshal(json::kind_name(value.kind), place));
-            return {};
-        }
+    static Result<void, ErrorText> withdrawals(const json::RawValue& value, Payload& payload) {
         payload.draft.present.set(key::withdrawals, value.kind == json::Kind::array);
-        if (value.kind == json::Kind::array) return payload.withdrawals.read(value);
-        payload.withdrawals.clear();
+        if (std::exchange(payload.withdrawal_count, 0) == 0) payload.withdrawals = {};
+        payload.null_withdrawal = false;
+        if (value.kind == json::Kind::null) return {};
+        json::ElementCursor elements{value};
+        while (const auto element = elements.next()) {
+            auto& slot = payload.withdrawals[std::min(payload.withdrawal_count++, layout::max_withdrawals)];
+            if (element->kind == json::Kind::null) {
+                slot = {};
+                payload.null_withdrawal = true;
+            } else if (auto done = withdrawal(*element, slot); !done) {
+                return done;
+            }
+        }
         return {};
     }
 
-    void remember(ErrorText complaint) {
-        if (!first_soft_) first_soft_ = std::move(complaint);
+    // Of repeated keys the last one applies. If it is null, the field keeps its value from an earlier list.
+    static Result<void, ErrorText> withdrawal(const json::RawValue& object, WithdrawalBytes& bytes) {
+        if (object.kind != json::Kind::object)
+            return cannot_unmarshal(json::kind_name(object.kind),
+                                    {"executionPayload.", "withdrawals", "types.Withdrawal"});
+        const auto earlier = bytes;
+        json::MemberCursor members{object};
+        while (const auto member = members.next()) {
+            for (const auto& which : withdrawal_keys) {
+                if (!json::key_matches(member->key, which.name)) continue;
+                const auto out = std::span{bytes}.subspan(which.offset, which.size);
+                std::copy_n(&earlier[which.offset], which.size, out.begin());
+                if (member->value.kind == json::Kind::null) continue;
+                const Place place{"executionPayload.withdrawals.", which.name, which.type};
+                const auto reader = which.form == Form::data ? read_fixed : read_quantity;
+                if (auto done = reader(member->value, place, out); !done) return done;
+            }
+        }
+        return {};
+    }
+
+    void remember(ErrorText error) {
+        if (!first_soft_) first_soft_ = std::move(error);
     }
 
     std::optional<std::array<std::uint8_t, 32>> root_;
@@ -175,7 +202,7 @@ std::optional<CommitRefusal> encoder_refusal(const Payload& payload, Strictness 
     if (version == 4 && !(present[key::blob_gas_used] && present[key::excess_blob_gas])) {
         return refuse_encoding("cannot encode ecotone payload without dencun header attributes");
     }
-    if (version >= 2 && payload.withdrawals.has_null()) return crash;
+    if (version >= 2 && payload.null_withdrawal) return crash;
     return std::nullopt;
 }
 
@@ -195,11 +222,11 @@ Bytes encode(Payload& payload) {
     auto& draft = payload.draft;
     draft.set_offsets(payload.ends.size(), payload.bodies.size());
     const auto fixed = draft.fixed_size();
-    const auto withdrawals = payload.withdrawals.encoded();
+    const auto withdrawals = std::min(payload.withdrawal_count, payload.withdrawals.size());
 
     std::vector<std::uint8_t> ssz;
     ssz.reserve(fixed + draft.extra_size + 4 * payload.ends.size() + payload.bodies.size() +
-                withdrawals.size());
+                withdrawals * layout::withdrawal_size);
     const auto append = [&ssz](ByteSpan bytes) { ssz.insert(ssz.end(), bytes.begin(), bytes.end()); };
     append(ByteSpan{draft.fixed}.first(fixed));
     append(ByteSpan{draft.extra}.first(draft.extra_size));
@@ -212,7 +239,7 @@ Bytes encode(Payload& payload) {
         offset = table + end;
     }
     append(payload.bodies);
-    append(withdrawals);
+    for (std::size_t i = 0; i < withdrawals; ++i) append(payload.withdrawals[i]);
     return Bytes::adopt(std::move(ssz));
 }
 
@@ -250,8 +277,11 @@ Result<Envelope, CommitRefusal> envelope_from_json(std::string_view param, Stric
 
     // op-conductor replicates such a payload and fails when applying it. Here it is rejected first.
     auto envelope = envelope_from_ssz(encode(*payload));
-    if (!envelope) return refuse_argument(payload->withdrawals.true_count(envelope.error().text));
-    return *std::move(envelope);
+    if (envelope) return *std::move(envelope);
+    auto text = envelope.error().text;
+    if (text.ends_with("too many withdrawals: 17 > 16"))  // encode() stops at 17
+        text.replace(text.size() - 7, 2, std::to_string(payload->withdrawal_count));
+    return refuse_argument(text);
 }
 
 }  // namespace conductor::payload

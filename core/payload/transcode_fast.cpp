@@ -16,6 +16,7 @@
 #include "core/base/json_scan.hpp"
 #include "core/payload/draft.hpp"
 #include "core/payload/hex_kernel.hpp"
+#include "core/payload/scalar.hpp"
 #include "core/payload/transcode.hpp"
 
 namespace conductor::payload {
@@ -32,7 +33,7 @@ constexpr std::size_t small_payload = 64U << 10U;
 constexpr std::string_view commit_method = "conductor_commitUnsafePayload";
 
 /// Handles RapidJSON's events according to the position in the call. Returning false ends the parse.
-class CallHandler {
+class CallHandler : public rapidjson::BaseReaderHandler<rapidjson::UTF8<>, CallHandler> {
 public:
     explicit CallHandler(std::uint8_t* bodies) noexcept : bodies_{bodies} {}
 
@@ -103,20 +104,12 @@ public:
     bool RawNumber(const char*, rapidjson::SizeType, bool) {
         return where_ == Where::frame && frame_key_ == FrameKey::id;
     }
-    bool Null() { return false; }
-    bool Bool(bool) { return false; }
-    bool Int(int) { return false; }
-    bool Uint(unsigned) { return false; }
-    bool Int64(std::int64_t) { return false; }
-    bool Uint64(std::uint64_t) { return false; }
-    bool Double(double) { return false; }
+    bool Default() { return false; }  // all other events
 
     /// Whether the input was exactly one regular call.
     [[nodiscard]] bool complete() const noexcept;
     [[nodiscard]] const char* id_key_end() const noexcept { return id_key_end_; }
-    [[nodiscard]] Draft& draft() noexcept { return draft_; }
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
-    [[nodiscard]] std::size_t count() const noexcept { return count_; }
     /// Writes the header and the offset table before the transactions. Returns the start of the SSZ.
     std::uint8_t* finish() noexcept;
 
@@ -193,17 +186,8 @@ private:
                decode_hex(text + 2, size - 2, out.data());
     }
     static bool quantity(const char* text, std::size_t size, std::span<std::uint8_t> out) noexcept {
-        if (!has_prefix(text, size) || size < 3 || size > 2 + 2 * out.size()) return false;
-        if (text[2] == '0' && size > 3) return false;
-        const char* last = text + size;
-        for (auto& byte : out) {
-            if (last == text + 2) break;
-            const char low = *--last;
-            const char high = last == text + 2 ? '0' : *--last;
-            const char pair[2]{high, low};
-            if (!decode_hex(pair, 2, &byte)) return false;
-        }
-        return true;
+        const json::RawValue token{.kind = json::Kind::string, .raw = {text - 1, size + 2}};  // with its quotes
+        return has_prefix(text, size) && read_quantity(token, {}, out).has_value();
     }
     bool scalar(const char* text, std::size_t size) noexcept {
         const auto& which = payload_keys[payload_key_];

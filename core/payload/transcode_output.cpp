@@ -1,6 +1,5 @@
-// SSZ to the JSON that Go prints (payload.md §1.7). Wanted at a failover only; its length is known in advance.
+// Converts SSZ to the JSON that op-conductor prints. Needed only to post payloads to a lagging sequencer.
 #include <array>
-#include <utility>
 
 #include "core/payload/draft.hpp"
 #include "core/payload/transcode.hpp"
@@ -15,66 +14,47 @@ constexpr auto pairs = [] {
     return table;
 }();
 
-class Writer {
-public:
-    explicit Writer(std::size_t expected) { text_.reserve(expected); }
-
-    void raw(std::string_view text) { text_ += text; }
-    void key(std::string_view name) {
-        comma();
-        text_ += '"';
-        text_ += name;
-        text_ += "\":";
-    }
-    void comma() {
-        if (text_.back() != '{' && text_.back() != '[') text_ += ',';
-    }
-    void data(ByteSpan bytes) {
-        text_ += "\"0x";
-        for (const auto byte : bytes) text_.append(pairs[byte].data(), 2);
-        text_ += '"';
-    }
-    // Shortest digits of a little-endian number.
-    void quantity(ByteSpan bytes) {
-        while (!bytes.empty() && bytes.back() == 0) bytes = bytes.first(bytes.size() - 1);
-        text_ += "\"0x";
-        const auto first = text_.size();
-        for (auto it = bytes.rbegin(); it != bytes.rend(); ++it) text_.append(pairs[*it].data(), 2);
-        if (bytes.empty()) text_ += '0';
-        if (!bytes.empty() && text_[first] == '0') text_.erase(first, 1);
-        text_ += '"';
-    }
-    std::string take() { return std::move(text_); }
-
-private:
-    std::string text_;
-};
-
-void put_transactions(Writer& out, const Transactions& transactions) {
-    out.raw("[");
-    for (std::size_t i = 0; i < transactions.size(); ++i) {
-        out.comma();
-        out.data(transactions[i]);
-    }
-    out.raw("]");
+/// Starts an array element or, with a name, an object member.
+void begin_value(std::string& out, std::string_view name = {}) {
+    if (out.back() != '{' && out.back() != '[') out += ',';
+    if (!name.empty()) out.append("\"").append(name).append("\":");
 }
 
-void put_withdrawals(Writer& out, ByteSpan withdrawals) {
-    out.raw("[");
-    for (; !withdrawals.empty(); withdrawals = withdrawals.subspan(layout::withdrawal_size)) {
-        out.comma();
-        out.raw("{");
-        out.key("index");
-        out.quantity(withdrawals.first(8));
-        out.key("validatorIndex");
-        out.quantity(withdrawals.subspan(8, 8));
-        out.key("address");
-        out.data(withdrawals.subspan(16, 20));
-        out.key("amount");
-        out.quantity(withdrawals.subspan(36, 8));
-        out.raw("}");
+void put_data(std::string& out, ByteSpan bytes) {
+    out += "\"0x";
+    for (const auto byte : bytes) out.append(pairs[byte].data(), 2);
+    out += '"';
+}
+
+void put_scalar(std::string& out, const Key& which, ByteSpan object) {
+    const auto bytes = object.subspan(which.offset, which.size);
+    if (which.form == Form::data) return put_data(out, bytes);
+    std::string digits;
+    for (auto byte = bytes.rbegin(); byte != bytes.rend(); ++byte) digits.append(pairs[*byte].data(), 2);
+    out += "\"0x" + digits.substr(std::min(digits.find_first_not_of('0'), digits.size() - 1)) + '"';
+}
+
+void put_transactions(std::string& out, const Transactions& transactions) {
+    out += '[';
+    for (std::size_t i = 0; i < transactions.size(); ++i) {
+        begin_value(out);
+        put_data(out, transactions[i]);
     }
-    out.raw("]");
+    out += ']';
+}
+
+void put_withdrawals(std::string& out, ByteSpan withdrawals) {
+    out += '[';
+    for (; !withdrawals.empty(); withdrawals = withdrawals.subspan(layout::withdrawal_size)) {
+        begin_value(out);
+        out += '{';
+        for (const auto& which : withdrawal_keys) {
+            begin_value(out, which.name);
+            put_scalar(out, which, withdrawals);
+        }
+        out += '}';
+    }
+    out += ']';
 }
 
 }  // namespace
@@ -82,24 +62,20 @@ void put_withdrawals(Writer& out, ByteSpan withdrawals) {
 std::string envelope_to_json(const Envelope& envelope) {
     const auto ssz = envelope.ssz.span();
     const auto fields = fields_of(envelope);
-    Writer out{2 * ssz.size() + fields.withdrawals.size() + 1024};
-    out.raw("{");
-    out.key(root_key.name);
-    out.data(fields.parent_beacon_block_root);
-    out.key("executionPayload");
-    out.raw("{");
+    std::string out = R"({"parentBeaconBlockRoot":)";
+    out.reserve(2 * ssz.size() + fields.withdrawals.size() + 1024);
+    put_data(out, fields.parent_beacon_block_root);
+    out += R"(,"executionPayload":{)";
     for (const auto& which : payload_keys) {
         if (which.offset == layout::withdrawals_root && envelope.version != Version::v4) continue;
-        out.key(which.name);
+        begin_value(out, which.name);
         switch (which.form) {
             case Form::data:
-                out.data(ssz.subspan(which.offset, which.size));
-                break;
             case Form::quantity:
-                out.quantity(ssz.subspan(which.offset, which.size));
+                put_scalar(out, which, ssz);
                 break;
             case Form::extra_data:
-                out.data(fields.extra_data);
+                put_data(out, fields.extra_data);
                 break;
             case Form::transactions:
                 put_transactions(out, fields.transactions);
@@ -109,8 +85,8 @@ std::string envelope_to_json(const Envelope& envelope) {
                 break;
         }
     }
-    out.raw("}}");
-    return out.take();
+    out += "}}";
+    return out;
 }
 
 }  // namespace conductor::payload

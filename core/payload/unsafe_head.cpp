@@ -28,24 +28,10 @@ Result<Envelope, SszError> payload_of_entry(Bytes data) {
 ApplyResult UnsafeHead::apply(Bytes data) {
     const bool reset = is_reset_entry(data.span());
     auto envelope = payload_of_entry(std::move(data));
-    ApplyResult verdict;
-    if (!envelope) {
-        verdict.error = std::move(envelope.error().text);
-        verdict.precise = std::move(envelope.error().precise);
-        return verdict;
-    }
-    if (reset) {
-        verdict.effect = Effect::reset;
-    } else if (head_ && envelope->number <= head_->number) {
-        verdict.effect = Effect::not_newer;
-        return verdict;
-    } else {
-        verdict.effect = Effect::moved;
-        verdict.parent_mismatch =
-            head_ && envelope->number == head_->number.next() && envelope->parent != head_->hash;
-    }
+    if (!envelope) return {Effect::refused, envelope.error().text};
+    if (!reset && head_ && envelope->number <= head_->number) return {Effect::not_newer, {}};
     head_ = *std::move(envelope);
-    return verdict;
+    return {reset ? Effect::reset : Effect::moved, {}};
 }
 
 Result<void, SszError> UnsafeHead::restore(Bytes snapshot) {

@@ -24,9 +24,7 @@ enum class Effect : std::uint8_t {
 
 struct ApplyResult {
     Effect effect{Effect::refused};
-    std::string error;            ///< op-conductor's text, for the client; empty unless refused
-    std::string precise;          ///< what is really wrong with it, for the log
-    bool parent_mismatch{false};  ///< the next number, but on another parent than the head: to be counted
+    std::string error;  ///< op-conductor's text, for the client; empty unless refused
     [[nodiscard]] bool accepted() const noexcept { return effect != Effect::refused; }
 };
 

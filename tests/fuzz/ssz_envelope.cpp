@@ -32,7 +32,6 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     CONDUCTOR_CHECK(head.snapshot() == ssz);
     CONDUCTOR_CHECK(head.apply(reset_entry(*envelope)).effect == Effect::reset);
     CONDUCTOR_CHECK(head.restore(ssz));
-    (void)oddities_of(*envelope, &*head.head());
     (void)block_hash(*envelope);
 
     const auto fields = fields_of(*envelope);

@@ -163,25 +163,3 @@ TEST_CASE("an envelope's transactions and withdrawals are views of its bytes", "
     CHECK(hex(withdrawal.address) == "0808080808080808080808080808080808080808");
     CHECK(fields.blob_gas_used == 0x1e240);
 }
-
-TEST_CASE("oddities are told one by one and refuse nothing", "[payload][sanity]") {
-    const auto head = *envelope_from_ssz(Bytes::adopt(example()));
-    auto odd = oddities_of(head, nullptr);
-    CHECK(odd.withdrawals_present);
-    CHECK(odd.extra_data_size);
-    CHECK_FALSE(odd.first_transaction_type);
-    CHECK_FALSE(odd.not_newer);
-    CHECK_FALSE(odd.parent_not_head);
-
-    auto next = example();
-    layout::put_u64(next.data() + layout::block_number, 1ULL << 63U);
-    layout::put_u64(next.data() + layout::excess_blob_gas, 1);
-    next[602] = 0x02;
-    odd = oddities_of(*envelope_from_ssz(Bytes::adopt(next)), &head);
-    CHECK(odd.block_number_huge);
-    CHECK(odd.excess_blob_gas_set);
-    CHECK(odd.first_transaction_type);
-    CHECK(odd.parent_not_head);
-    CHECK_FALSE(odd.not_newer);
-    CHECK(oddities_of(head, &head).not_newer);
-}

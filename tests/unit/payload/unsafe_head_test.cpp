@@ -97,14 +97,10 @@ TEST_CASE("only a greater number moves the head", "[payload][head]") {
     CHECK(number_of(state) == 1ULL << 63U);
 }
 
-TEST_CASE("the next number on another parent is accepted and told", "[payload][head]") {
+TEST_CASE("the next number moves the head even if its parent is another block", "[payload][head]") {
     UnsafeHead state;
-    CHECK_FALSE(state.apply(payload_of(5, 1, 9)).parent_mismatch);
-    CHECK_FALSE(state.apply(payload_of(6, 2, 1)).parent_mismatch);
-    const auto verdict = state.apply(payload_of(7, 3, 1));
-    CHECK(verdict.parent_mismatch);
-    CHECK(verdict.effect == Effect::moved);
-    CHECK_FALSE(state.apply(payload_of(9, 4, 1)).parent_mismatch);  // a gap says nothing about the parent
+    REQUIRE(state.apply(payload_of(6, 2, 1)).accepted());
+    CHECK(state.apply(payload_of(7, 3, 1)).effect == Effect::moved);
 }
 
 TEST_CASE("a reset entry replaces the head whatever its number, and a broken one nothing", "[payload][head]") {
