@@ -20,7 +20,7 @@ DiskImage survivor(Term vote_term = Term{3}) {
                            command(3, 3, small_block(11)), command(3, 4, small_block(12))});
     write.hard_state = consensus::HardState{Term{3}, vote_term, "b:50050"};
     must_write(*store, write);
-    REQUIRE(store->idle());
+    REQUIRE(store->idle().has_value());
     return files.disk();
 }
 
@@ -35,7 +35,8 @@ chain_log::DirectoryContents contents_of(CrashFiles& files) {
 TEST_CASE("a recovered member campaigns alone and has all its blocks", "[chain_log][recover]") {
     CrashFiles files{survivor()};
     CHECK(contents_of(files).configuration.servers.size() == 3);
-    REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "new:50050"));
+    REQUIRE(
+        DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "new:50050").has_value());
     const auto after = contents_of(files);
     CHECK(after.configuration == consensus::Configuration{{{ServerId{"a"}, "new:50050"}}});
     CHECK(after.head.value().number == BlockNumber{12});
@@ -55,14 +56,16 @@ TEST_CASE("a crash during recovery loses no block and frees no held vote in the 
           "[chain_log][recover]") {
     const auto start = survivor(consensus::HardState::held);
     CrashFiles files{start};
-    REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050"));
+    REQUIRE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050").has_value());
     std::mt19937_64 random{GENERATE(1U, 2U, 3U)};
     for (std::size_t count = 0; count <= files.history().size(); ++count) {
         CrashFiles crashed{CrashedDisk{files.history(), start}.image(count, random)};
         const auto found = contents_of(crashed);
         CHECK(found.head.value().number == BlockNumber{12});
         CHECK((found.configuration.servers.size() == 1 || !found.damage.empty()));
-        REQUIRE(DataDirectory::open(crashed, store_options())->make_sole_voter(ServerId{"a"}, "a:50050"));
+        REQUIRE(DataDirectory::open(crashed, store_options())
+                    ->make_sole_voter(ServerId{"a"}, "a:50050")
+                    .has_value());
         CHECK(contents_of(crashed).damage.empty());
     }
 }
@@ -78,10 +81,11 @@ TEST_CASE("an unreadable block is reported as damage", "[chain_log][recover]") {
 
 TEST_CASE("a missing, locked or empty directory cannot be recovered", "[chain_log][recover]") {
     CrashFiles files;
-    CHECK_FALSE(DataDirectory::open(files, store_options()));
+    CHECK_FALSE(DataDirectory::open(files, store_options()).has_value());
     CHECK(files.history().empty());
     auto running = must_open(files);
     CHECK_THAT(DataDirectory::open(files, store_options()).error().text, Catch::Contains("another process"));
     running.reset();
-    CHECK_FALSE(DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050"));
+    CHECK_FALSE(
+        DataDirectory::open(files, store_options())->make_sole_voter(ServerId{"a"}, "a:50050").has_value());
 }

@@ -27,7 +27,7 @@ HeadState state_with(const std::vector<Bytes>& commands) {
 TEST_CASE("the first entry with the greatest number becomes the head", "[chain_log]") {
     auto state = state_with({small_block(7), small_block(9), small_block(9, 1), small_block(8)});
     CHECK(state.last_effective({}, LogIndex{4}) == LogIndex{2});
-    REQUIRE(state.apply(LogIndex{2}, small_block(9)));
+    REQUIRE(state.apply(LogIndex{2}, small_block(9)).has_value());
     CHECK_FALSE(state.last_effective(LogIndex{2}, LogIndex{4}));
 }
 
@@ -43,9 +43,9 @@ TEST_CASE("short, ignored and truncated entries do not become the head", "[chain
 
 TEST_CASE("a replay that skips a reset entry does not keep the head from before the reset", "[chain_log]") {
     auto state = state_with({small_block(100), reset_to(50), small_block(51)});
-    REQUIRE(state.restore(LogIndex{1}, small_block(100)));
+    REQUIRE(state.restore(LogIndex{1}, small_block(100)).has_value());
     REQUIRE(state.last_effective(LogIndex{1}, LogIndex{3}) == LogIndex{3});
-    REQUIRE(state.apply(LogIndex{3}, small_block(51)));
+    REQUIRE(state.apply(LogIndex{3}, small_block(51)).has_value());
     CHECK(state.snapshot() == small_block(51));
     CHECK(state.oldest_ancestor() == BlockNumber{50});
 }
@@ -63,9 +63,9 @@ TEST_CASE("applying only the last effective entry gives the same head as applyin
         if (random() % 4 != 0) continue;
         if (random() % 4 == 0) {
             state.log_compacted(LogIndex{random() % index.value()});
-            REQUIRE(state.restore(index, expected.snapshot()));
+            REQUIRE(state.restore(index, expected.snapshot()).has_value());
         } else if (const auto last = state.last_effective(applied, index)) {
-            REQUIRE(state.apply(*last, log[last->value() - 1]));
+            REQUIRE(state.apply(*last, log[last->value() - 1]).has_value());
         }
         applied = index;
         REQUIRE(state.snapshot() == expected.snapshot());
@@ -77,14 +77,14 @@ TEST_CASE("the ancestors of the head end at a gap, at the start of the log, or a
     auto state =
         state_with({small_block(1), small_block(2, 1), small_block(3), small_block(4), small_block(5)});
     CHECK_FALSE(state.former_head(BlockNumber{4}));
-    REQUIRE(state.restore(LogIndex{5}, small_block(5)));
+    REQUIRE(state.restore(LogIndex{5}, small_block(5)).has_value());
     CHECK(state.former_head(BlockNumber{4}).value().index == LogIndex{4});
     CHECK(state.oldest_ancestor() == BlockNumber{3});
     state.log_compacted(LogIndex{4});
     CHECK(state.oldest_ancestor() == BlockNumber{4});
-    REQUIRE(state.restore(LogIndex{5}, small_block(5, 1)));
+    REQUIRE(state.restore(LogIndex{5}, small_block(5, 1)).has_value());
     CHECK(state.oldest_ancestor() == BlockNumber{5});
-    REQUIRE(state.restore(LogIndex{6}, {}));
+    REQUIRE(state.restore(LogIndex{6}, {}).has_value());
     CHECK_FALSE(state.oldest_ancestor());
 }
 
@@ -92,6 +92,6 @@ TEST_CASE("at most history_limit ancestors are offered", "[chain_log]") {
     std::vector<Bytes> log;
     for (std::uint64_t i = 1; i <= HeadState::history_limit + 9; ++i) log.push_back(small_block(i));
     auto state = state_with(log);
-    REQUIRE(state.apply(LogIndex{log.size()}, log.back()));
+    REQUIRE(state.apply(LogIndex{log.size()}, log.back()).has_value());
     CHECK(state.oldest_ancestor() == BlockNumber{10});
 }

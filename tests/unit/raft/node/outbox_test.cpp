@@ -169,7 +169,7 @@ TEST_CASE("a snapshot leaves with its own payload, or not at all", "[replica][ou
     post.disk.rot_snapshot();
     post.outbox.post({follower, consensus::Exchange{2}, ask});
     REQUIRE(post.until([&] { return post.lost.size() == 1; }));
-    REQUIRE(post.head.apply(LogIndex{5}, block(7).ssz));
+    REQUIRE(post.head.apply(LogIndex{5}, block(7).ssz).has_value());
     post.outbox.post({follower, consensus::Exchange{3}, ask});
     REQUIRE(post.until([&] { return post.links.posted.size() == 2; }));
     CHECK(post.links.freights.back().payload == block(7).ssz);  // the state in memory serves as well
