@@ -51,8 +51,6 @@ public:
     using HeadState::former_head;
     using HeadState::head;
     using HeadState::head_position;
-    const ChainLog& ring() const { return *this; }   // TEMPORARY
-    auto newest() const { return head_position(); }  // TEMPORARY
 
     [[nodiscard]] bool holds_lease() const override { return NodeLoop::holds_lease(); }
     [[nodiscard]] std::string not_ready() const override { return NodeLoop::not_ready(); }

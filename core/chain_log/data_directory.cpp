@@ -7,6 +7,7 @@
 
 #include "core/raft/consensus/membership.hpp"
 #include "core/raft/storage/posix_files.hpp"
+#include "core/raft/storage/volume.hpp"
 
 namespace conductor::chain_log {
 namespace {
@@ -25,7 +26,7 @@ Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
     static storage::PosixFiles files;
     storage::StoreOptions options;
     options.directory = path;
-    return open(files, options);
+    return open(files, storage::fit_to_volume(files, options).options);
 }
 
 Result<DataDirectory, ErrorText> DataDirectory::open(storage::FileSystem& files,

@@ -130,13 +130,16 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
         log(head);
-        if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->ring().newest())
+        if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
             if (const auto took = outage_.head_moved(loop_.now(), newest->index))
                 deps_.metrics.failed_over(*took);
         conductor_.head_moved({head.number, head.hash});
     };
     events.applied = [this](Duration took) { deps_.metrics.payload_applied(took); };
     events.stored = [this](Duration took) { deps_.metrics.log_stored(took); };
+    events.store_stats = [this](const storage::StoreStats& stats) {
+        deps_.metrics.show(metrics::StorageFigures{stats.free_bytes, stats.bytes_on_disk});
+    };
     events.members_changed = [this] { update_members(); };
     // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
     if (!settings_.commit.go_on_sibling) events.sibling_refused = [this] { conductor_.sibling_refused(); };

@@ -135,6 +135,7 @@ int Daemon::run() {
         stop(exit_failed);
     }
     core_.run();
+    if (!failure_.empty() && opener_ && !runs_on_) opener_->remove_unused_directory();
     // As in op-conductor, the last log line gives the reason.
     if (!failure_.empty()) logging::crit("Application failed", {{"message", failure_}});
     if (runs_on_) {

@@ -1,7 +1,11 @@
 #include "core/daemon/store_opener.hpp"
 
+#include <algorithm>
 #include <boost/asio/post.hpp>
 
+#include "core/raft/storage/directory.hpp"
+#include "core/raft/storage/volume.hpp"
+#include "core/raft/storage/vote_file.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/logging.hpp"
 
@@ -11,8 +15,9 @@ using namespace std::chrono_literals;
 
 StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& files,
                          storage::StoreOptions options, Duration lock_wait, std::function<void(Opened)> done)
-    : thread_{[this, &core, &files, options = std::move(options), lock_wait, done = std::move(done)] {
-          work(core, files, options, lock_wait, done);
+    : files_{files}, options_{std::move(options)}, thread_{[this, &core, lock_wait, done = std::move(done)] {
+          boost::asio::post(
+              core, [opened = std::make_shared<Opened>(open(lock_wait)), done] { done(std::move(*opened)); });
           ended_.set_value();
       }} {}
 
@@ -26,23 +31,64 @@ bool StoreOpener::stop(std::chrono::milliseconds limit) {
     return ended_.get_future().wait_for(limit) == std::future_status::ready;
 }
 
-void StoreOpener::work(boost::asio::io_context& core, storage::FileSystem& files,
-                       const storage::StoreOptions& options, Duration lock_wait,
-                       const std::function<void(Opened)>& done) const {
+StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
+    std::error_code ignored;
+    for (std::filesystem::path path = options_.directory;
+         path.has_relative_path() &&
+         std::filesystem::symlink_status(path, ignored).type() == std::filesystem::file_type::not_found;
+         path = path.parent_path())
+        created_.push_back(path);
+
+    const auto fit = storage::fit_to_volume(files_, options_);
+    options_ = fit.options;
+    if (fit.too_small)
+        logging::warn("the volume is too small for storage.retain-bytes, keeping fewer blocks in the log",
+                      {{"dir", options_.directory},
+                       {"volume_mib", fit.capacity >> 20U},
+                       {"log_may_take_mib", fit.wanted >> 20U},
+                       {"event", "volume_small"}});
+
     const auto until = now() + lock_wait;
-    bool told = false;
-    while (true) {
-        auto opened = std::make_shared<Opened>(storage::LogStore::open(files, options));
-        const bool held = opened->has_error() && opened->error().code == storage::StoreErrc::locked;
-        if (!held || now() >= until || stopping_.load()) {
-            boost::asio::post(core, [opened, done] { done(std::move(*opened)); });
-            return;
-        }
-        if (!std::exchange(told, true))
+    for (bool first = true;; first = false) {
+        auto opened = storage::LogStore::open(files_, options_);
+        if (opened || opened.error().code != storage::StoreErrc::locked) return opened;
+        created_.clear();  // the other process created them
+        if (now() >= until || stopping_.load()) return opened;
+        if (first)
             logging::warn("storage directory is held by another process, waiting",
-                          {{"err", opened->error().text}});
+                          {{"err", opened.error().text}});
         std::this_thread::sleep_for(100ms);
     }
+}
+
+// True if the store is blank, or holds only the bootstrap of a cluster without blocks and other members.
+bool StoreOpener::is_unused() const {
+    const auto vote = storage::VoteFile::look(files_, options_.directory);
+    if (!vote) return false;
+    if (!*vote || (*vote)->state.term == Term{}) return true;
+    const auto store = storage::LogStore::open(files_, options_);
+    if (!store) return false;
+    const auto& stored = (*store)->recovered();
+    const auto is_bootstrap = [this](const consensus::EntryFacts& entry) {
+        if (!entry.configuration) return entry.type == consensus::EntryType::noop;
+        const auto& servers = entry.configuration->servers;
+        return servers.size() == 1 && servers.front().id.text() == created_.front().filename().string();
+    };
+    return !stored.snapshot && !stored.entries.empty() && std::ranges::all_of(stored.entries, is_bootstrap);
+}
+
+void StoreOpener::remove_unused_directory() {
+    if (created_.empty() || !is_unused()) return;
+    // This process may still hold the lock, through a store that was opened and never used.
+    const auto lock = storage::take_directory(files_, options_.directory);
+    if (!lock && lock.error().code == storage::StoreErrc::locked &&
+        !lock.error().text.ends_with("(pid " + std::to_string(files_.owner()) + ")"))
+        return;
+    // After the rename such a store cannot create further spares, and a crash cannot leave half a directory.
+    const auto discarded = options_.directory + ".discarded";
+    std::error_code ignored;
+    if (files_.rename(options_.directory, discarded)) std::filesystem::remove_all(discarded, ignored);
+    for (const auto& path : created_) (void)files_.remove_directory(path.string());  // only if empty
 }
 
 }  // namespace conductor::daemon

@@ -1,14 +1,15 @@
-// Opens the store on a thread of its own, because recovery reads files and another process may hold the
-// directory for a while (conductor.md 2.3.1): tries again until `storage.lock-wait` has passed, and says at
-// once who holds it.
+// Opens the store on a separate thread, because recovery reads files and another process may hold the
+// directory's lock. Retries for `storage.lock-wait`, and logs the holder of the lock at once.
 #pragma once
 
 #include <atomic>
 #include <boost/asio/io_context.hpp>
+#include <filesystem>
 #include <functional>
 #include <future>
 #include <memory>
 #include <thread>
+#include <vector>
 
 #include "core/base/clock.hpp"
 #include "core/raft/storage/log_store.hpp"
@@ -19,19 +20,26 @@ class StoreOpener {
 public:
     using Opened = Result<std::unique_ptr<storage::LogStore>, storage::StoreError>;
 
-    /// `done` runs on core, once. `files` outlives the store.
+    /// `done` runs once, on the core thread. `files` must outlive the store.
     StoreOpener(boost::asio::io_context& core, storage::FileSystem& files, storage::StoreOptions options,
                 Duration lock_wait, std::function<void(Opened)> done);
-    /// Waits for a try that is under way.
+    /// Waits for the current attempt.
     ~StoreOpener();
-    /// No further try. Whether the one under way has ended within `limit`; a disk may hang for longer, and this
-    /// object must not go then.
+    /// Stops retrying. Returns false if the current attempt hangs beyond `limit`; the destructor would then
+    /// block.
     [[nodiscard]] bool stop(std::chrono::milliseconds limit);
+    /// After a failed start and stop(): removes the directories that this start created, unless they hold a
+    /// block or state that another member relies on. Start scripts take an existing directory for a finished
+    /// bootstrap.
+    void remove_unused_directory();
 
 private:
-    void work(boost::asio::io_context& core, storage::FileSystem& files, const storage::StoreOptions& options,
-              Duration lock_wait, const std::function<void(Opened)>& done) const;
+    [[nodiscard]] Opened open(Duration lock_wait);
+    [[nodiscard]] bool is_unused() const;
 
+    storage::FileSystem& files_;
+    storage::StoreOptions options_;
+    std::vector<std::filesystem::path> created_;  // innermost first
     std::atomic<bool> stopping_{false};
     std::promise<void> ended_;
     std::thread thread_;

@@ -116,6 +116,7 @@ void NodeLoop::begin(Loaded loaded, const std::function<void()>& ready) {
     if (loaded.lost_snapshot) corrupt.insert(corrupt.begin(), *loaded.lost_snapshot);
     raft_ = std::make_unique<consensus::Raft>(options_.raft, std::move(loaded.state), conductor::now());
     ready_.store(true);
+    if (events_.store_stats) poll_store_stats();
     if (!corrupt.empty() && loaded.damage) events_.unreadable(corrupt.front(), *loaded.damage);
     if (eligibility_) step(*eligibility_);
     step(consensus::Tick{});
@@ -158,7 +159,7 @@ void NodeLoop::apply_committed() {
 
 void NodeLoop::report_applied() {
     cache_.trim(applied_);
-    step(consensus::Applied{applied_, !machine_.snapshot().empty()});
+    step(consensus::Applied{applied_, !machine_.snapshot().empty(), disk_.compact_below()});
 }
 
 void NodeLoop::apply_cached(const wire::EncodedEntry& entry) {

@@ -28,6 +28,7 @@ struct DiskWorker::Shared {
     bool failed{false};     // a write failed with an unknown outcome: the store must not be used again
     bool abandoned{false};  // the core thread may be gone: post nothing
     std::atomic<std::int64_t> began_ns{0};
+    std::atomic<std::uint64_t> compact_below{0};
 };
 
 DiskWorker::DiskWorker(boost::asio::io_context& core, std::unique_ptr<storage::LogStore> store,
@@ -66,6 +67,10 @@ Duration DiskWorker::busy_for() const {
     const auto began = shared_->began_ns.load(std::memory_order_acquire);
     if (began == 0) return Duration::zero();
     return conductor::now() - Instant{Duration{began}};
+}
+
+LogIndex DiskWorker::compact_below() const {
+    return LogIndex{shared_->compact_below.load()};
 }
 
 bool DiskWorker::idle() const {
@@ -164,6 +169,7 @@ bool DiskWorker::write_batch(Shared& shared, std::vector<Pending> batch) {
     const auto began = conductor::now();
     const auto written = shared.store->write(writes);
     const auto took = conductor::now() - began;
+    shared.compact_below.store(shared.store->compact_below().value());
     post(shared, [stored = shared.stored, entries, took, written, batch = std::move(batch)] {
         if (entries && written) stored(took);
         for (const auto& pending : batch) pending.done(written);

@@ -44,6 +44,8 @@ public:
     /// How long the current call has been running; zero if there is none.
     [[nodiscard]] Duration busy_for() const;
     [[nodiscard]] bool idle() const;
+    /// LogStore::compact_below() as of the last write.
+    [[nodiscard]] LogIndex compact_below() const;
     /// Drains the queue and ends the thread. Returns false if that takes longer than `limit`.
     [[nodiscard]] bool stop(std::chrono::milliseconds limit);
     /// Detaches a hanging thread with its store before the process exits. No result is posted afterwards.

@@ -28,6 +28,7 @@ NodeLoop::NodeLoop(boost::asio::io_context& core, NodeOptions options, std::uniq
       protocol_timer_{core},
       disk_timer_{core},
       seal_timer_{core},
+      stats_timer_{core},
       replay_timer_{core},
       disk_{core, std::move(store), [this](Duration took) { events_.stored(took); }} {}
 
@@ -36,7 +37,8 @@ NodeLoop::~NodeLoop() = default;
 void NodeLoop::halt(Life life) {
     life_ = life;
     leading_until_ns_.store(not_leading);
-    for (auto* timer : {&protocol_timer_, &disk_timer_, &seal_timer_, &replay_timer_}) timer->cancel();
+    for (auto* timer : {&protocol_timer_, &disk_timer_, &seal_timer_, &stats_timer_, &replay_timer_})
+        timer->cancel();
     promises_.clear();
     outbox_.clear();
     fail_requests();

@@ -55,6 +55,7 @@ struct NodeEvents {
     std::function<void(const storage::StoreError&)> store_failed = [](const auto&) {};
     std::function<void(Duration)> applied = [](Duration) {};  ///< time to apply one command
     std::function<void(Duration)> stored = [](Duration) {};   ///< time to write and flush one batch of entries
+    std::function<void(const storage::StoreStats&)> store_stats{};  ///< at the start and every 5 s, if set
 };
 
 /// The leader that this node follows, and the time of its last message.
@@ -190,6 +191,7 @@ private:
     void written(WriteTicket ticket, const Result<void, storage::StoreError>& result);
     void watch_disk();
     void probe_disk();
+    void poll_store_stats();
     void seal_when_quiet();
 
     NodeOptions options_;
@@ -227,6 +229,7 @@ private:
     std::optional<Instant> armed_for_;  ///< when protocol_timer_ fires
     boost::asio::steady_timer disk_timer_;
     boost::asio::steady_timer seal_timer_;
+    boost::asio::steady_timer stats_timer_;
     boost::asio::steady_timer replay_timer_;  ///< retries a read after a transient error
 
     std::atomic<std::int64_t> leading_until_ns_{INT64_MIN};  // on the boot clock

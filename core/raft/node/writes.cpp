@@ -14,6 +14,7 @@ constexpr auto disk_watch_period = 50ms;
 constexpr auto probe_limit = 100ms;  // a stall is over when a flushed probe takes less
 constexpr auto probe_pause = 500ms;
 constexpr auto quiet_before_seal = 1s;
+constexpr auto stats_period = 5s;
 
 ByteSpan command_of(const consensus::Entry& entry) {
     return entry.type == consensus::EntryType::command ? entry.data.span() : ByteSpan{};
@@ -125,6 +126,19 @@ void NodeLoop::probe_disk() {
             disk_timer_.expires_after(probe_pause);
             disk_timer_.async_wait([this](const auto& error) {
                 if (!error && life_ == Life::running) probe_disk();
+            });
+        };
+    });
+}
+
+void NodeLoop::poll_store_stats() {
+    disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
+        return [this, stats = store.stats()] {
+            if (life_ != Life::running) return;
+            events_.store_stats(stats);
+            stats_timer_.expires_after(stats_period);
+            stats_timer_.async_wait([this](const auto& error) {
+                if (!error && life_ == Life::running) poll_store_stats();
             });
         };
     });

@@ -6,6 +6,7 @@
 #include "core/base/check.hpp"
 #include "core/raft/storage/crc32c.hpp"
 #include "core/raft/storage/snapshot_body.hpp"
+#include "core/raft/storage/volume.hpp"
 
 namespace conductor::storage {
 
@@ -66,7 +67,7 @@ Result<void, StoreError> DiskLog::settle() {
     for (const auto index : recovered_.corrupt) view_.mark_unreadable(index);
     retire_segments();
     housekeeper_->tend();
-    look_at_space();
+    check_space();
     return {};
 }
 
@@ -204,6 +205,7 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     tail_.emplace(name, std::move(*file), place);
     if (seal) note(*seal);
     housekeeper_->tend();
+    check_space();
     return {};
 }
 
@@ -304,7 +306,7 @@ Result<void, StoreError> DiskLog::idle() {
     if (!tail_table_.empty() && tail_table_.back().header.kind != RecordKind::seal)
         if (const auto done = write_drafts({draft_seal()}); !done) return done.error();
     housekeeper_->tend();
-    look_at_space();
+    check_space();
     if (const auto why = fatal_error()) return *why;
     return {};
 }
@@ -323,13 +325,31 @@ Result<void, StoreError> DiskLog::probe() {
     return {};
 }
 
-void DiskLog::look_at_space() {
-    if (const auto bytes = files_.free_bytes(options_.directory)) stats_.free_bytes = *bytes;
+// Counts files and not entries, so padding and other users of the volume are included. Once the limit is
+// exceeded, a quarter of it is freed, so that snapshots stay rare.
+void DiskLog::check_space() {
+    compact_below_ = {};
+    const auto free = files_.free_bytes(options_.directory);
+    if (!free) return;
+    housekeeper_->add_to(stats_);
+    std::uint64_t used = 0;
+    auto largest = options_.segment_bytes;
+    for (const auto& segment : segments_) {
+        used += segment.bytes;
+        largest = std::max(largest, segment.bytes);
+    }
+    const auto limit = log_limit(*free + stats_.bytes_on_disk, largest);
+    if (used <= limit) return;
+    for (std::size_t i = 0; i + 1 < segments_.size() && used > limit / 4 * 3; ++i) {
+        used -= segments_[i].bytes;
+        compact_below_ = std::max(compact_below_, segments_[i].max_index.next());
+    }
 }
 
 StoreStats DiskLog::stats() const {
     auto stats = stats_;
     housekeeper_->add_to(stats);
+    if (const auto free = files_.free_bytes(options_.directory)) stats.free_bytes = *free;
     stats.segments = segments_.size();
     return stats;
 }

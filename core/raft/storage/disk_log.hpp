@@ -42,6 +42,7 @@ public:
     [[nodiscard]] Result<void, StoreError> idle() override;
     [[nodiscard]] Result<void, StoreError> probe() override;
     [[nodiscard]] StoreStats stats() const override;
+    [[nodiscard]] LogIndex compact_below() const override { return compact_below_; }
 
 private:
     [[nodiscard]] std::optional<StoreError> fatal_error() const;
@@ -52,7 +53,7 @@ private:
     [[nodiscard]] Result<void, StoreError> begin_segment(std::uint64_t bytes);
     void note(const LocatedRecord& record);
     void retire_segments();
-    void look_at_space();
+    void check_space();
     [[nodiscard]] std::optional<Bytes> payload_in_log(const SnapshotSlot& snapshot, const RecordPlace& place);
     [[nodiscard]] const SegmentName& name_of(SegmentId segment) const;
     [[nodiscard]] RecordPlace place_of(const LogSlot& slot) const;
@@ -70,6 +71,7 @@ private:
     RecordReader reader_;
     consensus::StoredState recovered_;
     StoreStats stats_;
+    LogIndex compact_below_;
     std::optional<StoreError> failure_;
     std::unique_ptr<Housekeeper> housekeeper_;  // its thread ends first
 };

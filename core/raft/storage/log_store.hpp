@@ -78,7 +78,10 @@ public:
     [[nodiscard]] virtual Result<void, StoreError> idle() = 0;
     /// A small flushed write that changes no data. Its duration shows whether a stall is over.
     [[nodiscard]] virtual Result<void, StoreError> probe() = 0;
+    /// Also measures the free space, with a system call.
     [[nodiscard]] virtual StoreStats stats() const = 0;
+    /// The volume is nearly full if the log still has entries below this index: a snapshot should drop them.
+    [[nodiscard]] virtual LogIndex compact_below() const { return {}; }
 };
 
 }  // namespace conductor::storage

@@ -1,0 +1,23 @@
+/* Preloaded into conductord, because mounting needs privileges: statvfs() reports the directory
+ * CONDUCTOR_VOLUME as a volume of CONDUCTOR_VOLUME_BYTES. */
+#define _GNU_SOURCE
+#include <ftw.h>
+#include <stdlib.h>
+#include <sys/statvfs.h>
+
+static _Thread_local long long used;
+
+static int add(const char* path, const struct stat* status, int type) {
+    (void)path;
+    if (type == FTW_F) used += status->st_size;
+    return 0;
+}
+
+int statvfs(const char* path, struct statvfs* result) {
+    (void)path;
+    const long long size = atoll(getenv("CONDUCTOR_VOLUME_BYTES"));
+    used = 0;
+    ftw(getenv("CONDUCTOR_VOLUME"), add, 8);
+    *result = (struct statvfs){.f_frsize = 1, .f_bavail = (fsblkcnt_t)(used < size ? size - used : 0)};
+    return 0;
+}
