@@ -36,15 +36,17 @@ Digest withdrawals_root(const Fields& fields) {
 
 }  // namespace
 
-Result<BlockHash, ErrorText> block_hash(const Envelope& envelope) {
+Result<BlockHash, ErrorText> block_hash(const Envelope& envelope, const HashPause& pause) {
     const auto fields = fields_of(envelope);
     if (fields.block_number >> 63U != 0) return ErrorText{"block number of 2^63 or more"};
     const auto& transactions = fields.transactions;
     for (std::size_t i = 0; i < transactions.size(); ++i) {
         if (transactions[i].empty()) return ErrorText{"transaction " + std::to_string(i) + " is empty"};
     }
-    const auto transactions_root =
-        list_root(transactions.size(), [&](std::size_t i) { return transactions[i]; });
+    const auto transactions_root = list_root(transactions.size(), [&](std::size_t i) {
+        if (pause) pause();
+        return transactions[i];
+    });
 
     constexpr std::array<std::uint8_t, 8> nonce{};
     rlp::ByteVector header;
@@ -76,8 +78,8 @@ Result<BlockHash, ErrorText> block_hash(const Envelope& envelope) {
     return BlockHash{keccak256(rlp::list(header))};
 }
 
-Result<void, ErrorText> check_block_hash(const Envelope& envelope) {
-    const auto computed = block_hash(envelope);
+Result<void, ErrorText> check_block_hash(const Envelope& envelope, const HashPause& pause) {
+    const auto computed = block_hash(envelope, pause);
     const auto bad = "payload has bad block hash: " + to_hex(envelope.hash);
     if (!computed) return ErrorText{bad + ", " + computed.error().text};
     if (*computed != envelope.hash) return ErrorText{bad + ", actual block hash is: " + to_hex(*computed)};

@@ -23,14 +23,32 @@ HashCheck::~HashCheck() {
 void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
     {
         const std::lock_guard lock{mutex_};
-        if (queue_.size() < queue_limit) {
-            queue_.push_back(envelope);
-        } else {
-            ++stats_.skipped;
-        }
+        ++in_flight_;
     }
-    changed_.notify_one();
-    next_.commit(std::move(envelope), std::move(done));
+    auto answered = [this, envelope, done = std::move(done)](Result<void, control::CommitError> result) {
+        done(std::move(result));
+        enqueue(envelope);
+    };
+    next_.commit(std::move(envelope), std::move(answered));
+}
+
+void HashCheck::enqueue(const payload::Envelope& envelope) {
+    const std::lock_guard lock{mutex_};
+    --in_flight_;
+    last_answer_ = now();
+    if (queue_.size() >= queue_limit) {
+        ++stats_.skipped;
+        return;
+    }
+    queue_.push_back(envelope);
+    if (queue_.size() == 1) changed_.notify_one();
+}
+
+// Polls, so that a commit need not wake this thread.
+void HashCheck::wait_for_quiet() {
+    std::unique_lock lock{mutex_};
+    while (!stopping_ && (in_flight_ > 0 || now() - last_answer_ < quiet_time))
+        changed_.wait_for(lock, quiet_time);
 }
 
 HashCheck::Stats HashCheck::stats() const {
@@ -39,7 +57,7 @@ HashCheck::Stats HashCheck::stats() const {
 }
 
 void HashCheck::work() {
-    // It is about to hash the very payload that everybody else works to have stored: they go first.
+    // Lowest priority: the sequencer may run on the same host.
     (void)::setpriority(PRIO_PROCESS, static_cast<id_t>(::gettid()), 19);
     std::unique_lock lock{mutex_};
     while (true) {
@@ -54,18 +72,18 @@ void HashCheck::work() {
 }
 
 void HashCheck::check(const payload::Envelope& envelope) {
-    const auto checked = payload::check_block_hash(envelope);
+    const auto checked = payload::check_block_hash(envelope, [this] { wait_for_quiet(); });
     {
         const std::lock_guard lock{mutex_};
         ++stats_.checked;
         if (!checked) ++stats_.wrong;
     }
     if (checked) return;
-    ++unsaid_;
-    if (!complaint_.due(now())) return;
+    ++unlogged_;
+    if (!log_limiter_.due(now())) return;
     logging::error(
         "committed payload has a bad block hash",
-        {{"number", envelope.number}, {"err", checked.error().text}, {"times", std::exchange(unsaid_, 0)}});
+        {{"number", envelope.number}, {"err", checked.error().text}, {"times", std::exchange(unlogged_, 0)}});
 }
 
 }  // namespace conductor::daemon

@@ -1,6 +1,6 @@
-// `commit.check-hash=async`: computes the true hash of what is being committed, on a thread of its own, while
-// the payload is replicated, and says so when the claimed one is wrong (payload.md §6). Never refuses, never
-// delays: where it cannot keep up it skips, and counts. Any thread.
+// `commit.check-hash=async`: verifies each payload's block hash on a separate thread after its commit was
+// answered, and logs a mismatch. Hashing pauses while another commit is in progress. If the queue is full, a
+// payload is skipped and counted. A commit is never rejected or delayed. Thread-safe.
 #pragma once
 
 #include <condition_variable>
@@ -23,7 +23,7 @@ public:
         std::uint64_t skipped{0};
     };
 
-    /// Passes every commit on to `next`, which outlives this object.
+    /// Forwards every commit to `next`, which must answer all of them before this object is destroyed.
     explicit HashCheck(control::Committer& next);
     ~HashCheck() override;
 
@@ -32,18 +32,24 @@ public:
 
 private:
     static constexpr std::size_t queue_limit = 8;  // payloads; each keeps its bytes alive
+    /// After a commit, the response and the slowest follower's copy are still being sent.
+    static constexpr std::chrono::milliseconds quiet_time{10};
 
+    void enqueue(const payload::Envelope& envelope);
+    void wait_for_quiet();
     void work();
     void check(const payload::Envelope& envelope);
 
     control::Committer& next_;
-    mutable std::mutex mutex_;  // guards the queue and the figures; never held while hashing
+    mutable std::mutex mutex_;  // guards the members up to stopping_; never held while hashing
     std::condition_variable changed_;
     std::deque<payload::Envelope> queue_;
     Stats stats_;
+    std::size_t in_flight_{0};
+    Instant last_answer_;
     bool stopping_{false};
-    LogRateLimiter complaint_;  // of the worker, as the next one
-    std::uint64_t unsaid_{0};
+    LogRateLimiter log_limiter_;
+    std::uint64_t unlogged_{0};  // mismatches since the last log line
     std::thread thread_;
 };
 

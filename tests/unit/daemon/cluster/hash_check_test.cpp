@@ -20,12 +20,18 @@ namespace {
 struct Passed final : control::Committer {
     void commit(payload::Envelope envelope, control::CommitDone done) override {
         numbers.push_back(envelope.number.value());
-        done({});
+        if (hold) {
+            held = std::move(done);
+        } else {
+            done({});
+        }
     }
+    bool hold{false};
+    control::CommitDone held;
     std::vector<std::uint64_t> numbers;
 };
 
-/// The block at this height, with the hash that it has.
+/// The block at this height, with its correct hash.
 payload::Envelope honest_block(std::uint64_t number) {
     const auto made = block(number);
     const auto hash = payload::block_hash(made);
@@ -57,8 +63,7 @@ std::set<int> priorities_of_threads() {
 
 }  // namespace
 
-TEST_CASE("a payload that claims another hash than it has is counted afterwards, not refused",
-          "[daemon][commit]") {
+TEST_CASE("a payload with a wrong hash is committed and then counted", "[daemon][commit]") {
     Passed passed;
     daemon::HashCheck check{passed};
     int answers = 0;
@@ -71,7 +76,7 @@ TEST_CASE("a payload that claims another hash than it has is counted afterwards,
     CHECK(check.stats().wrong == 1);
 }
 
-TEST_CASE("what the check of hashes cannot keep up with is passed on all the same", "[daemon][commit]") {
+TEST_CASE("commits pass when the hash check cannot keep up", "[daemon][commit]") {
     Passed passed;
     daemon::HashCheck check{passed};
     const auto one = honest_block(1);
@@ -81,7 +86,20 @@ TEST_CASE("what the check of hashes cannot keep up with is passed on all the sam
     CHECK(check.stats().wrong == 0);
 }
 
-TEST_CASE("the thread that computes hashes lets all others go first", "[daemon][commit]") {
+TEST_CASE("no payload is hashed while a commit is in progress", "[daemon][commit]") {
+    Passed passed;
+    daemon::HashCheck check{passed};
+    passed.hold = true;
+    check.commit(honest_block(1), [](const auto&) {});
+    passed.hold = false;
+    check.commit(honest_block(2), [](const auto&) {});
+    std::this_thread::sleep_for(100ms);
+    CHECK(check.stats().checked == 0);
+    passed.held({});
+    CHECK(eventually_checked(check, 2));
+}
+
+TEST_CASE("the hashing thread has the lowest priority", "[daemon][commit]") {
     Passed passed;
     daemon::HashCheck check{passed};
     check.commit(honest_block(1), [](const auto&) {});
