@@ -180,6 +180,7 @@ void Housekeeper::log_writes(bool now) {
     {
         const std::lock_guard lock{mutex_};
         log_writes_ = now;
+        if (!spare_due()) return;  // the thread is not waiting for the disk
     }
     if (!now) due_.notify_one();
 }
