@@ -65,7 +65,8 @@ TEST_CASE("a refused start removes the directories that it created, and no other
         REQUIRE(daemon.leads());
         REQUIRE(daemon.stop() == 0);
     }
-    daemon.set("OP_CONDUCTOR_CONSENSUS_ADDR", "192.0.2.1");  // not a local address, so bind() fails
+    // Rejected when the Raft port is opened, after the store.
+    daemon.set("OP_CONDUCTOR_CONSENSUS_ADVERTISED", "0.0.0.0:" + std::to_string(daemon.raft_port()));
     daemon.start();
     REQUIRE(daemon.process().wait(time_limit) == 1);
     CHECK_THAT(daemon.process().output(), Catch::Contains("failed to create raft consensus"));
