@@ -1,10 +1,10 @@
-# Benchmarks are built on demand and never run by ctest: their figures mean something on a quiet machine only.
+# Benchmarks are built on demand. ctest does not run them, because they need a quiet machine.
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
 
 add_executable(bench_decode EXCLUDE_FROM_ALL bench_decode.cpp ${PROJECT_SOURCE_DIR}/tests/unit/payload/recipe.cpp)
 target_link_libraries(bench_decode PRIVATE conductor_flags conductor_payload)
 
-# Of whole programs: they start the conductord that was built beside them.
+# These start the conductord in their own directory.
 function(conductor_daemon_bench name)
   cmake_parse_arguments(arg "" "" "SOURCES" ${ARGN})
   add_executable(bench_${name} EXCLUDE_FROM_ALL bench_${name}.cpp figures.cpp ${arg_SOURCES}
@@ -23,11 +23,14 @@ if(TARGET conductord)
     CONDUCTOR_TEST_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
   add_dependencies(bench_plugins sample)
   conductor_daemon_bench(group SOURCES group_commit.cpp group_cost.cpp group_elections.cpp group_floor.cpp
-    group_leadership.cpp group_stage.cpp process_cost.cpp thin_links.cpp)
+    group_breakdown.cpp group_growth.cpp group_leadership.cpp group_stage.cpp process_cost.cpp thin_links.cpp)
+  add_library(call_trace MODULE EXCLUDE_FROM_ALL call_trace.c)
+  target_link_libraries(call_trace PRIVATE ${CMAKE_DL_LIBS})
+  target_compile_definitions(bench_group PRIVATE CONDUCTOR_CALL_TRACE_LIBRARY="$<TARGET_FILE:call_trace>")
   add_library(slow_flush MODULE EXCLUDE_FROM_ALL slow_flush.c)
   target_link_libraries(slow_flush PRIVATE ${CMAKE_DL_LIBS})
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_SLOW_FLUSH_LIBRARY="$<TARGET_FILE:slow_flush>")
-  add_dependencies(bench_group simnode slow_flush)
+  add_dependencies(bench_group simnode slow_flush call_trace)
   conductor_daemon_bench(sequencing SOURCES ${PROJECT_SOURCE_DIR}/tests/integration/conductord.cpp
     ${PROJECT_SOURCE_DIR}/tests/integration/sequencing.cpp)
   target_link_libraries(bench_sequencing PRIVATE conductor_storage conductor_test_checkout)

@@ -1,34 +1,34 @@
-// A group of real conductord on this machine, row by row, each beside the floor where it has one.
-//   bench_group [CASE…] [--repetitions N] [--scale F]     default: all cases; exit 1 where a row is not as it
-//   must be
+// Benchmarks a cluster of conductord processes on this machine; usage() lists the cases and options. Without a
+// case it runs all. The exit code is 1 if a result misses its required bound.
 #include <algorithm>
 #include <array>
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
+#include <filesystem>
 #include <string>
 
 #include "tests/bench/group_cases.hpp"
 
 namespace conductor::bench {
 
-void Verdicts::add(Judged judged) {
+void Results::add(Measurement result) {
     std::printf(R"({"bench":"group","row":"%s","value":%.4f,"unit":"%s","must":%.4f,"aim":%.4f})"
                 "\n",
-                judged.row.c_str(), judged.value, judged.unit.c_str(), judged.must, judged.aim);
+                result.row.c_str(), result.value, result.unit.c_str(), result.must, result.aim);
     std::fflush(stdout);
-    all_.push_back(std::move(judged));
+    all_.push_back(std::move(result));
 }
 
 namespace {
 
-bool reaches(const Judged& one, double goal) {
+bool reaches(const Measurement& one, double goal) {
     return one.more ? one.value >= goal : one.value <= goal;
 }
 
 }  // namespace
 
-void Verdicts::table() const {
+void Results::table() const {
     std::printf("\n%-48s %12s %10s %10s  %s\n", "row", "value", "must", "aim", "");
     for (const auto& one : all_) {
         const auto* word = reaches(one, one.aim) ? "aim" : reaches(one, one.must) ? "must" : "MISSED";
@@ -37,7 +37,7 @@ void Verdicts::table() const {
     }
 }
 
-bool Verdicts::good() const {
+bool Results::good() const {
     for (const auto& one : all_)
         if (!reaches(one, one.must)) return false;
     return true;
@@ -50,23 +50,33 @@ using namespace conductor::bench;
 namespace {
 
 constexpr std::array cases{
-    GroupCase{"commit", "commits against the floor, four sizes, JSON and binary", commit_case},
+    GroupCase{"breakdown", "the phases of one commit on leader and follower", breakdown_case},
+    GroupCase{"commit", "commits against the floor and op-conductor, four sizes, JSON and binary", commit_case},
     GroupCase{"young", "the same on a log whose segments are written for the first time", young_case},
     GroupCase{"failover", "SIGKILL of the leader, until another leads and has committed", failover_case},
     GroupCase{"silent", "the leader frozen, until another leads", silent_case},
+    GroupCase{"frozen", "the leader frozen, until another node produces", frozen_case},
     GroupCase{"production", "SIGKILL of the leader, until another node produces", production_case},
     GroupCase{"transfer", "a planned hand-over, until the new node's first block", transfer_case},
     GroupCase{"throughput", "commits a second of one client and of four", throughput_case},
     GroupCase{"leader", "conductor_leader beside commits", leader_case},
     GroupCase{"cost", "memory and processor of leader and followers", cost_case},
-    GroupCase{"disk", "what the log takes while it is written", disk_case},
+    GroupCase{"disk", "peak size of the data directory", disk_case},
+    GroupCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
     GroupCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
     GroupCase{"members", "commits with five and seven members against three", members_case},
     GroupCase{"elections", "elections under large blocks on thin links and a slow disk", elections_case},
 };
 
 int usage() {
-    std::fprintf(stderr, "usage: bench_group [CASE…] [--repetitions N] [--scale F]\n\n");
+    std::fputs(
+        "usage: bench_group [CASE…] [OPTION…]\n\n"
+        "  --repetitions N      number of failovers, transfers or commits in a round\n"
+        "  --scale F            factor for durations, rounds and warm-up\n"
+        "  --against PROGRAM    commit, throughput: also measure this other build of conductord\n"
+        "  --go PROGRAM|none    commit, throughput: op-conductor; default build/chain/op-conductor\n"
+        "  --back-to-back       commit, young: no pause between commits\n\n",
+        stderr);
     for (const auto& one : cases) std::fprintf(stderr, "  %-12s %s\n", one.name, one.what);
     return 2;
 }
@@ -75,6 +85,8 @@ int usage() {
 
 int main(int argc, char** argv) {
     GroupOptions options;
+    const auto go = std::filesystem::path{daemon_program()}.parent_path() / "../../chain/op-conductor";
+    if (std::filesystem::exists(go)) options.op_conductor = go.string();
     std::vector<const GroupCase*> wanted;
     for (int i = 1; i < argc; ++i) {
         const std::string word{argv[i]};
@@ -82,6 +94,13 @@ int main(int argc, char** argv) {
             options.repetitions = std::atoi(argv[++i]);
         } else if (word == "--scale" && i + 1 < argc) {
             options.scale = std::atof(argv[++i]);
+        } else if (word == "--against" && i + 1 < argc) {
+            options.against = argv[++i];
+        } else if (word == "--go" && i + 1 < argc) {
+            options.op_conductor = argv[++i];
+            if (options.op_conductor == "none") options.op_conductor.clear();
+        } else if (word == "--back-to-back") {
+            options.back_to_back = true;
         } else {
             const auto* found = std::find_if(cases.begin(), cases.end(),
                                              [&](const GroupCase& one) { return word == one.name; });
@@ -91,12 +110,12 @@ int main(int argc, char** argv) {
     }
     if (wanted.empty())
         for (const auto& one : cases) wanted.push_back(&one);
-    Verdicts verdicts;
+    Results results;
     for (const auto* one : wanted) {
         std::printf("\n== %s: %s\n", one->name, one->what);
         std::fflush(stdout);
-        one->run(options, verdicts);
+        one->run(options, results);
     }
-    verdicts.table();
-    return verdicts.good() ? 0 : 1;
+    results.table();
+    return results.good() ? 0 : 1;
 }

@@ -1,4 +1,4 @@
-// How benchmarks of whole programs print: one JSON line a case for machines, then a table for people.
+// The output of the benchmarks: one JSON line for each case, then a table.
 #pragma once
 
 #include <string>
@@ -28,7 +28,7 @@ struct Row {
 void print(const Row& row);
 void print_table(const std::vector<Row>& rows);
 
-/// Ends a benchmark that has nothing true to print.
+/// Prints the reason and exits with code 1.
 [[noreturn]] void fail(const std::string& why);
 
 /// Where the build put the daemon: beside this program.

@@ -1,5 +1,5 @@
-// The rows of a group: each case measures some of them and says how far they are from where they must be, and
-// from where they should be. What a row needs stands in docs/performance.md.
+// The cases of bench_group. Each compares its results with a required bound (`must`) and a target (`aim`).
+// docs/performance.md has the current figures.
 #pragma once
 
 #include <string>
@@ -10,12 +10,15 @@
 namespace conductor::bench {
 
 struct GroupOptions {
-    int repetitions{0};  ///< 0: the case's own
-    double scale{1};     ///< of spans and rounds
+    int repetitions{0};        ///< 0: the default of the case
+    double scale{1};           ///< factor for durations and rounds
+    std::string against;       ///< path of another conductord, or empty
+    std::string op_conductor;  ///< path, or empty
+    bool back_to_back{false};
 };
 
 /// One figure against its goals; smaller is better unless `more` says otherwise.
-struct Judged {
+struct Measurement {
     std::string row;
     std::string unit;
     double value;
@@ -24,36 +27,39 @@ struct Judged {
     bool more{false};
 };
 
-class Verdicts {
+class Results {
 public:
     /// Prints it at once, as one JSON line.
-    void add(Judged judged);
+    void add(Measurement result);
     void table() const;
-    /// Whether every figure is where it must be.
+    /// Whether every result meets its required bound.
     [[nodiscard]] bool good() const;
 
 private:
-    std::vector<Judged> all_;
+    std::vector<Measurement> all_;
 };
 
 struct GroupCase {
     const char* name;
     const char* what;
-    void (*run)(const GroupOptions&, Verdicts&);
+    void (*run)(const GroupOptions&, Results&);
 };
 
-void commit_case(const GroupOptions& options, Verdicts& verdicts);
-void young_case(const GroupOptions& options, Verdicts& verdicts);
-void failover_case(const GroupOptions& options, Verdicts& verdicts);
-void silent_case(const GroupOptions& options, Verdicts& verdicts);
-void production_case(const GroupOptions& options, Verdicts& verdicts);
-void transfer_case(const GroupOptions& options, Verdicts& verdicts);
-void throughput_case(const GroupOptions& options, Verdicts& verdicts);
-void leader_case(const GroupOptions& options, Verdicts& verdicts);
-void cost_case(const GroupOptions& options, Verdicts& verdicts);
-void disk_case(const GroupOptions& options, Verdicts& verdicts);
-void entries_case(const GroupOptions& options, Verdicts& verdicts);
-void members_case(const GroupOptions& options, Verdicts& verdicts);
-void elections_case(const GroupOptions& options, Verdicts& verdicts);
+void breakdown_case(const GroupOptions& options, Results& results);
+void growth_case(const GroupOptions& options, Results& results);
+void frozen_case(const GroupOptions& options, Results& results);
+void commit_case(const GroupOptions& options, Results& results);
+void young_case(const GroupOptions& options, Results& results);
+void failover_case(const GroupOptions& options, Results& results);
+void silent_case(const GroupOptions& options, Results& results);
+void production_case(const GroupOptions& options, Results& results);
+void transfer_case(const GroupOptions& options, Results& results);
+void throughput_case(const GroupOptions& options, Results& results);
+void leader_case(const GroupOptions& options, Results& results);
+void cost_case(const GroupOptions& options, Results& results);
+void disk_case(const GroupOptions& options, Results& results);
+void entries_case(const GroupOptions& options, Results& results);
+void members_case(const GroupOptions& options, Results& results);
+void elections_case(const GroupOptions& options, Results& results);
 
 }  // namespace conductor::bench

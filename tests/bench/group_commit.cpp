@@ -1,7 +1,10 @@
-// Commits through the leader of a group, and what else a client of it waits for.
+// Latency and throughput of commits, and the latency of other calls during commits.
+#include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <cmath>
+#include <cstdio>
+#include <random>
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
@@ -41,108 +44,177 @@ int rounds_of(const GroupOptions& options, int usual) {
     return std::max(5, static_cast<int>(std::lround(usual * options.scale)));
 }
 
-// A log that has begun to use its segments anew, as it does for all of its life but the first gigabyte.
-StagePlan short_log() {
-    StagePlan plan;
-    plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
-    return plan;
-}
-void settle(Stage& stage, std::size_t leads) {
-    const auto filler = block_of(1'300'000);
-    for (int i = 0; i < 450; ++i) good(stage.commit(leads, filler));
+/// The cluster under test and the clusters that it is compared with.
+struct Contenders {
+    Contenders(const GroupOptions& options, StagePlan plan) : ours{"commit", plan} {
+        plan.program = options.against;
+        if (!plan.program.empty()) other.emplace("against", plan);
+        plan.program = options.op_conductor;
+        plan.environment = {{"OP_CONDUCTOR_NETWORK", "op-sepolia"}};
+        plan.node_flags = {"--block-time-ms=1000"};  // op-conductor does not start without its node
+        if (!plan.program.empty()) go.emplace("op-conductor", plan);
+    }
+    void warm_up(double scale) {
+        if (!go) std::puts("no rows for op-conductor; ./dev chain builds it");
+        ours.warm_up(scale);
+        if (other) other->warm_up(scale);
+    }
+    Stage ours;
+    std::optional<Stage> other;
+    std::optional<Stage> go;
+};
+
+/// One way to commit a block, and its latencies.
+struct Route {
+    Series* series;
+    std::function<double()> commit;
+    std::vector<double> round{};
+};
+
+// The order is shuffled for every commit, so that no route always follows the same other one.
+void run_round(std::vector<Route> routes, const RecordedBlock& block, int commits, bool back_to_back) {
+    static std::mt19937 random{7};
+    for (int i = 0; i < commits; ++i) {
+        std::ranges::shuffle(routes, random);
+        for (auto& route : routes) {
+            route.round.push_back(good(route.commit()));
+            if (!back_to_back) rest_after(block);
+        }
+    }
+    for (const auto& route : routes) route.series->add_round(route.round);
 }
 
-void commits(Stage& stage, const std::string& log, const GroupOptions& options, Verdicts& verdicts) {
+void commits(Contenders& all, const std::string& log, const GroupOptions& options, Results& results) {
     const TempDir work{"bench-group-floor"};
-    const auto leads = stage.leader();
     const GroupFloor floor{3, work.path()};
     HttpClient floor_client{"127.0.0.1", floor.port(), 10s};
     std::vector<Row> rows;
     for (const auto& size : sizes) {
         const auto block = block_of(size.ssz);
-        Row json{"group commit", std::string{"json "} + size.name, {}, {}};
-        Row binary{"group commit", std::string{"binary "} + size.name, {}, {}};
-        for (int i = 0; i < 3; ++i) good(stage.commit(leads, block));
-        for (int round = 0; round < rounds_of(options, 7); ++round) {
-            std::vector<double> json_ms;
-            std::vector<double> binary_ms;
-            std::vector<double> floor_ms;
-            for (int i = 0; i < size.commits; ++i) {
-                json_ms.push_back(good(stage.commit(leads, block)));
-                floor_ms.push_back(floor_commit(floor_client, block));
-                binary_ms.push_back(good(stage.commit_binary(leads, block)));
-            }
-            json.subject.add_round(json_ms);
-            binary.subject.add_round(binary_ms);
-            json.floor.add_round(floor_ms);
-            binary.floor.add_round(floor_ms);
+        const auto json_to = [&block](Stage& stage) {
+            return [&block, &stage, at = stage.leader()] { return stage.commit(at, block); };
+        };
+        Series json, binary, raw, other, go;
+        std::vector<Route> routes{
+            {&json, json_to(all.ours)},
+            {&binary, [&, at = all.ours.leader()] { return all.ours.commit_binary(at, block); }},
+            {&raw, [&] { return floor_commit(floor_client, block); }}};
+        Series other_binary;  // gives both builds the same load
+        if (all.other) {
+            routes.push_back({&other, json_to(*all.other)});
+            routes.push_back(
+                {&other_binary, [&, at = all.other->leader()] { return all.other->commit_binary(at, block); }});
         }
-        for (auto* row : {&json, &binary}) print(*row);
-        const auto name = size.name + log;
-        verdicts.add({"JSON commit " + name + ", p50 against floor", "x", json.subject.p50() / json.floor.p50(),
-                      2.0, 1.4});
-        verdicts.add({"JSON commit " + name + ", p99 against own p50", "x",
-                      json.subject.p99() / json.subject.p50(), 4, 3});
-        verdicts.add({"binary commit " + name + ", p50 against JSON", "x",
-                      binary.subject.p50() / json.subject.p50(), 1, 1});
-        rows.push_back(std::move(json));
-        rows.push_back(std::move(binary));
+        for (int i = 0; i < 3; ++i)
+            for (const auto& route : routes) good(route.commit());
+        const int count = options.repetitions > 0 ? options.repetitions : size.commits;
+        const bool with_go = all.go && size.ssz <= 2'000'000;  // its default body limit is 5 MB of JSON
+        for (int round = 0; round < rounds_of(options, 7); ++round) {
+            run_round(routes, block, count, options.back_to_back);
+            if (!with_go) continue;
+            // In rounds of its own: its followers and its garbage collector work long after the response.
+            run_round({{&go, json_to(*all.go)}}, block, (count + 1) / 2, options.back_to_back);
+            std::this_thread::sleep_for(500ms);
+        }
+        for (const auto& [label, series] : {std::pair{"json ", &json},
+                                            {"binary ", &binary},
+                                            {"other build json ", &other},
+                                            {"other build binary ", &other_binary},
+                                            {"op-conductor json ", &go}}) {
+            if (series->all.empty()) continue;
+            rows.push_back({"group commit", std::string{label} + size.name, *series, raw});
+            print(rows.back());
+        }
+        const auto name = " commit " + (size.name + log);
+        results.add({"JSON" + name + ", p50 against floor", "x", json.p50() / raw.p50(), 2.0, 1.4});
+        results.add({"JSON" + name + ", p99 against own p50", "x", json.p99() / json.p50(), 2.5, 2});
+        results.add({"binary" + name + ", p50 against JSON", "x", binary.p50() / json.p50(), 1, 1});
+        if (all.other)
+            results.add({"JSON" + name + ", p50 against other build", "x", json.p50() / other.p50(), 1.03, 1});
+        if (with_go)
+            results.add(
+                {"JSON" + name + ", faster than op-conductor", "x", go.p50() / json.p50(), 10, 15, true});
     }
     print_table(rows);
 }
 
+double commits_per_second(Stage& stage, int clients, double seconds) {
+    const auto leads = stage.leader();
+    // All clients send the same height: a payload that is not newer is stored too. Their bytes differ, because
+    // conductord stores identical payloads in flight only once.
+    std::vector<std::string> bodies(static_cast<std::size_t>(clients));
+    const auto number = next_number();
+    const auto block = block_of(500'000);
+    for (std::size_t i = 0; i < bodies.size(); ++i) {
+        bodies[i] = at_height(block, number).body;
+        const std::string key = R"("feeRecipient":"0x)";
+        bodies[i].at(bodies[i].find(key) + key.size()) = static_cast<char>('0' + i);
+    }
+    std::atomic<int> count{0};
+    std::vector<std::thread> threads;
+    threads.reserve(bodies.size());
+    const auto began = Clock::now();
+    const auto elapsed = [began] { return std::chrono::duration<double>(Clock::now() - began).count(); };
+    for (const auto& body : bodies)
+        threads.emplace_back([&, body] {
+            for (const auto client = stage.daemon(leads).client(); elapsed() < seconds; ++count) {
+                const auto answer = client->post("/", "application/json", body);
+                if (!answer || answer->body.find("\"result\":null") == std::string::npos)
+                    fail("a commit failed");
+            }
+        });
+    for (auto& thread : threads) thread.join();
+    const auto rate = count / elapsed();
+    std::this_thread::sleep_for(500ms);  // the slower follower catches up
+    return rate;
+}
+
 }  // namespace
 
-void commit_case(const GroupOptions& options, Verdicts& verdicts) {
-    Stage stage{"commit", short_log()};
-    settle(stage, stage.leader());
-    commits(stage, "", options, verdicts);
+void commit_case(const GroupOptions& options, Results& results) {
+    Contenders all{options, short_log()};
+    all.warm_up(options.scale);
+    commits(all, "", options, results);
 }
 
-// Its segments are written for the first time, and spares for the next ones are made meanwhile.
-void young_case(const GroupOptions& options, Verdicts& verdicts) {
+// A new log: each segment is written for the first time, while the next spares are being prepared.
+void young_case(const GroupOptions& options, Results& results) {
     StagePlan plan;
-    plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "8589934592";  // none is used anew during the run
-    Stage stage{"young", plan};
-    commits(stage, ", young log", options, verdicts);
+    plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "8589934592";  // no segment is recycled
+    Contenders alone{{}, plan};
+    commits(alone, ", young log", options, results);
 }
 
-void throughput_case(const GroupOptions& options, Verdicts& verdicts) {
-    Stage stage{"throughput", short_log()};
-    const auto leads = stage.leader();
-    settle(stage, leads);
-    const auto block = block_of(500'000);
+void throughput_case(const GroupOptions& options, Results& results) {
+    Contenders all{options, short_log()};
+    all.warm_up(options.scale);
     for (const int clients : {1, 4}) {
-        // One height for all: what is not newer is stored all the same (conductor.md 3.5.4).
-        const auto body = at_height(block, next_number()).body;
-        std::atomic<int> commits{0};
-        std::atomic<bool> over{false};
-        std::vector<std::thread> threads;
-        const auto began = Clock::now();
-        for (int i = 0; i < clients; ++i)
-            threads.emplace_back([&] {
-                const auto client = stage.daemon(leads).client();
-                while (!over) {
-                    const auto answer = client->post("/", "application/json", body);
-                    if (!answer || answer->body.find("\"result\":null") == std::string::npos)
-                        fail("a commit failed");
-                    ++commits;
-                }
-            });
-        std::this_thread::sleep_for(std::chrono::duration<double>(10 * options.scale));
-        over = true;
-        for (auto& thread : threads) thread.join();
-        const auto rate = commits / std::chrono::duration<double>(Clock::now() - began).count();
-        const double go = clients == 1 ? 20 : 30;
-        verdicts.add(
-            {"0.5 MB commits, " + std::to_string(clients) + " client(s)", "/s", rate, 10 * go, 20 * go, true});
+        Series ours, other, go;
+        for (int round = 0; round < 3; ++round) {
+            ours.all.push_back(commits_per_second(all.ours, clients, 3 * options.scale));
+            if (all.other) other.all.push_back(commits_per_second(*all.other, clients, 3 * options.scale));
+            if (all.go) go.all.push_back(commits_per_second(*all.go, clients, 3 * options.scale));
+        }
+        const auto name = "0.5 MB, " + std::to_string(clients) + " client(s)";
+        for (const auto& [label, rates] :
+             {std::pair{"conductord", &ours}, {"other build", &other}, {"op-conductor", &go}})
+            if (!rates->all.empty())
+                std::printf("%s, %-14s %8.1f commits/s\n", name.c_str(), label, rates->p50());
+        if (all.other)
+            results.add({name + ", against other build", "x", ours.p50() / other.p50(), 0.97, 1, true});
+        if (all.go) {
+            results.add({name + ", against op-conductor", "x", ours.p50() / go.p50(), 12, 20, true});
+        } else {
+            const double must = clients == 1 ? 200 : 300;
+            results.add({name, "/s", ours.p50(), must, 2 * must, true});
+        }
     }
 }
 
-void leader_case(const GroupOptions& options, Verdicts& verdicts) {
+void leader_case(const GroupOptions& options, Results& results) {
     Stage stage{"leader", short_log()};
     const auto leads = stage.leader();
-    settle(stage, leads);
+    stage.warm_up(options.scale);
     const auto block = block_of(2'000'000);
     std::atomic<bool> over{false};
     std::thread committer{[&] {
@@ -167,13 +239,13 @@ void leader_case(const GroupOptions& options, Verdicts& verdicts) {
     committer.join();
     row.subject.add_round(took);
     print(row);
-    verdicts.add({"conductor_leader beside 2 MB commits, p50", "ms", row.subject.p50(), 0.3, 0.3});
-    verdicts.add({"conductor_leader beside 2 MB commits, p99", "ms", row.subject.p99(), 5, 5});
+    results.add({"conductor_leader beside 2 MB commits, p50", "ms", row.subject.p50(), 0.3, 0.3});
+    results.add({"conductor_leader beside 2 MB commits, p99", "ms", row.subject.p99(), 5, 5});
 }
 
 namespace {
 
-/// Commits through two groups in turn, the second against the first.
+/// Alternates commits between two clusters. `other` is reported as the floor.
 Row beside(const std::string& name, Stage& subject, Stage& other, const RecordedBlock& block, int rounds) {
     Row row{"group growth", name, {}, {}};
     const auto subject_leads = subject.leader();
@@ -198,7 +270,7 @@ Row beside(const std::string& name, Stage& subject, Stage& other, const Recorded
 
 }  // namespace
 
-void entries_case(const GroupOptions& options, Verdicts& verdicts) {
+void entries_case(const GroupOptions& options, Results& results) {
     Stage few{"few", {}};
     Stage many{"many", {}};
     const auto filler = block_of(20'000);
@@ -208,12 +280,12 @@ void entries_case(const GroupOptions& options, Verdicts& verdicts) {
     for (int i = 0; i < 10'000; ++i) good(many.commit(many_lead, filler));
     const auto row =
         beside("10 000 entries against 100, 0.5MB", many, few, block_of(500'000), rounds_of(options, 9));
-    verdicts.add(
+    results.add(
         {"commit p50, 10 000 entries against 100", "x", row.subject.p50() / row.floor.p50(), 1.1, 1.05});
 }
 
-// Against the floor of as many processes, too: on two cores seven members cost what they cost anybody.
-void members_case(const GroupOptions& options, Verdicts& verdicts) {
+// Also measures the floor with as many processes, because all members share this machine's cores.
+void members_case(const GroupOptions& options, Results& results) {
     const auto block = block_of(500'000);
     Stage three{"three", {}};
     const TempDir three_work{"bench-floor-3"};
@@ -240,8 +312,8 @@ void members_case(const GroupOptions& options, Verdicts& verdicts) {
             raw.floor.add_round(of_three);
         }
         print(raw);
-        verdicts.add({"commit p50, " + name + " members against 3", "x", row.subject.p50() / row.floor.p50(),
-                      size == 5 ? 2.0 : 3.0, size == 5 ? 1.7 : 2.4});
+        results.add({"commit p50, " + name + " members against 3", "x", row.subject.p50() / row.floor.p50(),
+                     size == 5 ? 2.0 : 3.0, size == 5 ? 1.7 : 2.4});
     }
 }
 

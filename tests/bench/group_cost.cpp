@@ -1,4 +1,4 @@
-// What a group takes: memory and processor of every role, and room on the disk.
+// Memory, processor time and disk space of leader and followers.
 #include <chrono>
 #include <cmath>
 #include <cstdio>
@@ -40,8 +40,8 @@ double disk_mb(const std::filesystem::path& directory) {
 
 }  // namespace
 
-// Beside nodes that are asked for their health once a second, as conductors are run; peers are polled.
-void cost_case(const GroupOptions& options, Verdicts& verdicts) {
+// As in production, each conductor checks its node's health once a second and polls its peers.
+void cost_case(const GroupOptions& options, Results& results) {
     const auto span = std::chrono::duration<double>(30 * options.scale);
     for (const auto& load :
          {LoadOf{"idle", 0, {25, 12, 0.5, 0.2}}, LoadOf{"1.3 MB every 2 s", 1'300'000, {60, 40, 2, 1}},
@@ -69,27 +69,27 @@ void cost_case(const GroupOptions& options, Verdicts& verdicts) {
                 load.name, i == leads ? "leader" : "follower", cpu, memory, memory_mb(stage.pid(i), "VmHWM:"));
             if (i == leads) {
                 const std::string name{load.name};
-                verdicts.add({"leader, " + name + ", memory", "MB", memory, load.goals.memory_must,
-                              load.goals.memory_aim});
+                results.add({"leader, " + name + ", memory", "MB", memory, load.goals.memory_must,
+                             load.goals.memory_aim});
                 if (load.goals.cpu_must > 0)
-                    verdicts.add(
+                    results.add(
                         {"leader, " + name + ", of a core", "%", cpu, load.goals.cpu_must, load.goals.cpu_aim});
             } else {
                 follower_cpu = std::max(follower_cpu, cpu);
                 follower_memory = std::max(follower_memory, memory);
             }
         }
-        // No row of their own: a follower may take what a leader may.
+        // Followers have the same bounds as the leader.
         const std::string name{load.name};
-        verdicts.add({"followers, " + name + ", memory", "MB", follower_memory, load.goals.memory_must,
-                      load.goals.memory_aim});
+        results.add({"followers, " + name + ", memory", "MB", follower_memory, load.goals.memory_must,
+                     load.goals.memory_aim});
         if (load.goals.cpu_must > 0)
-            verdicts.add({"followers, " + name + ", of a core", "%", follower_cpu, load.goals.cpu_must,
-                          load.goals.cpu_aim});
+            results.add({"followers, " + name + ", of a core", "%", follower_cpu, load.goals.cpu_must,
+                         load.goals.cpu_aim});
     }
 }
 
-void disk_case(const GroupOptions& options, Verdicts& verdicts) {
+void disk_case(const GroupOptions& options, Results& results) {
     constexpr double retained_mb = 256;
     constexpr double segment_mb = 64;
     StagePlan plan;
@@ -107,7 +107,7 @@ void disk_case(const GroupOptions& options, Verdicts& verdicts) {
     }
     std::printf("%.0f MB committed, 256 MB retained, at most %.1f MB on any disk\n", commits * 1.3, most);
     const auto bound = retained_mb * 1.05 + 4 * segment_mb;
-    verdicts.add({"disk at every moment, of what is allowed", "x", most / bound, 1, 1});
+    results.add({"disk at every moment, of what is allowed", "x", most / bound, 1, 1});
 }
 
 }  // namespace conductor::bench

@@ -22,7 +22,7 @@ constexpr double bytes_per_second = 200e6 / 8;
 
 }  // namespace
 
-void elections_case(const GroupOptions& options, Verdicts& verdicts) {
+void elections_case(const GroupOptions& options, Results& results) {
     std::map<std::size_t, std::unique_ptr<ThinLink>> links;
     StagePlan plan;
     plan.environment = {{"OP_CONDUCTOR_METRICS_ENABLED", "true"},
@@ -57,8 +57,8 @@ void elections_case(const GroupOptions& options, Verdicts& verdicts) {
     const auto raised = stage.term(stage.leader()) - term;
     std::printf("%d commits of 10 MB, %d failed, p50 %.0f ms, p99 %.0f ms\n", commits, failures,
                 quantile(took, 0.5), quantile(took, 0.99));
-    verdicts.add({"false elections, 10 MB on 200 Mbit/s", "", static_cast<double>(raised), 0, 0});
-    verdicts.add({"commits that failed there", "", static_cast<double>(failures), 0, 0});
+    results.add({"false elections, 10 MB on 200 Mbit/s", "", static_cast<double>(raised), 0, 0});
+    results.add({"commits that failed there", "", static_cast<double>(failures), 0, 0});
 }
 
 }  // namespace conductor::bench

@@ -28,10 +28,10 @@ void need(bool good, const char* what) {
     if (!good) fail(std::string{"floor: "} + what);
 }
 
-/// A file full of zeros, into which bodies are written one behind the other.
-class Platter {
+/// A zero-filled file to which bodies are written consecutively.
+class RawLog {
 public:
-    explicit Platter(const std::filesystem::path& path)
+    explicit RawLog(const std::filesystem::path& path)
         : file_{::open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0644)} {
         need(file_ >= 0, "no file");
         const std::vector<char> zeros(1U << 20U);
@@ -101,25 +101,25 @@ bool receive_all(int socket, char* bytes, std::size_t count) {
     return true;
 }
 
-/// Stores what it is sent and says so; ends with the connection.
+/// Stores and acknowledges each body until the connection closes.
 void follow(int socket, const std::filesystem::path& path) {
-    Platter platter{path};
+    RawLog raw_log{path};
     std::vector<char> body;
     std::uint64_t count = 0;
     while (receive_all(socket, reinterpret_cast<char*>(&count), sizeof count)) {
         if (body.size() < count) body.resize(count);
         if (!receive_all(socket, body.data(), count)) return;
-        platter.store(body.data(), count);
+        raw_log.store(body.data(), count);
         const char done = 1;
         if (!send_all(socket, &done, 1)) return;
     }
 }
 
-/// One thread a follower, so that all are fed at once.
-class Feeder {
+/// One thread for each follower, so that all receive the body in parallel.
+class Replicator {
 public:
-    explicit Feeder(std::vector<int> followers) {
-        for (const auto follower : followers) threads_.emplace_back([this, follower] { feed(follower); });
+    explicit Replicator(std::vector<int> followers) {
+        for (const auto follower : followers) threads_.emplace_back([this, follower] { replicate(follower); });
     }
     void begin(const char* bytes, std::size_t count) {
         const std::lock_guard lock{mutex_};
@@ -133,11 +133,11 @@ public:
         std::unique_lock lock{mutex_};
         changed_.wait(lock, [&] { return stored_ >= stored; });
     }
-    /// Of the round before: its bytes may go.
+    /// Afterwards the body's buffer can be reused.
     void wait_for_all() { wait_for(threads_.size()); }
 
 private:
-    void feed(int follower) {
+    void replicate(int follower) {
         for (std::uint64_t done = 0;; ++done) {
             std::uint64_t count = 0;
             const char* bytes = nullptr;
@@ -188,26 +188,26 @@ bool read_body(int connection, std::vector<char>& body, std::size_t& length) {
 }
 
 [[noreturn]] void lead(int clients, const std::vector<int>& followers, const std::filesystem::path& path) {
-    Platter platter{path};
-    Feeder feeder{followers};
+    RawLog raw_log{path};
+    Replicator replicator{followers};
     const auto others = followers.size() / 2 + followers.size() % 2;  // a majority, less ourselves
     std::vector<char> body;
-    bool fed = false;
+    bool sent = false;
     while (true) {
         const int connection = ::accept(clients, nullptr, nullptr);
         if (connection < 0) ::_exit(0);
         at_once(connection);
         std::size_t length = 0;
         while (read_body(connection, body, length)) {
-            feeder.begin(body.data(), length / 2);
-            fed = true;
-            platter.store(body.data(), length / 2);
-            feeder.wait_for(others);
+            replicator.begin(body.data(), length / 2);
+            sent = true;
+            raw_log.store(body.data(), length / 2);
+            replicator.wait_for(others);
             const char answer[] = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
             if (!send_all(connection, answer, sizeof answer - 1)) break;
-            feeder.wait_for_all();
+            replicator.wait_for_all();
         }
-        if (fed) feeder.wait_for_all();
+        if (sent) replicator.wait_for_all();
         ::close(connection);
     }
 }

@@ -1,7 +1,7 @@
-// The floor of a commit in a group (reliability.md §5): as many processes as there are members. The first reads
-// the body over loopback HTTP and passes half of it, as many bytes as the SSZ has, over loopback TCP to the
-// others; each writes that half to its own pre-zeroed file and calls fdatasync; the answer leaves when a
-// majority has. No protocol, no parsing, no checks: what any group on this machine must at least pay.
+// The floor of a cluster's commit: the cost without protocol, parsing or checks. There is one process for each
+// member. The first reads the HTTP body and sends half of it, the size of the SSZ, to the others over loopback.
+// Each writes that half to a zero-filled file and calls fdatasync. The response is sent when a majority is
+// done.
 #pragma once
 
 #include <sys/types.h>

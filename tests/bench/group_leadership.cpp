@@ -1,4 +1,4 @@
-// How long nobody leads, and how long nobody produces.
+// The time without a leader, and without blocks, after a failure or a leadership transfer.
 #include <signal.h>
 
 #include <algorithm>
@@ -36,7 +36,7 @@ std::chrono::milliseconds some_time(int from, int to) {
     return std::chrono::milliseconds{std::uniform_int_distribution{from, to}(random)};
 }
 
-void say(int done, int of) {
+void show_progress(int done, int of) {
     if (done % 25 == 0 || done == of) std::fprintf(stderr, "  %d of %d\n", done, of);
 }
 
@@ -53,7 +53,7 @@ Row row_of(const std::string& name, const std::vector<double>& samples) {
 
 }  // namespace
 
-void failover_case(const GroupOptions& options, Verdicts& verdicts) {
+void failover_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 200;
     Stage stage{"failover", with_large_blocks()};
     stage.sequence();
@@ -68,19 +68,19 @@ void failover_case(const GroupOptions& options, Verdicts& verdicts) {
         took.push_back(ms_since(start));
         stage.start(old);
         if (!stage.ready(old)) fail("it does not become ready");
-        say(i + 1, repetitions);
+        show_progress(i + 1, repetitions);
     }
     const auto row = row_of("killed to next leader", took);
-    verdicts.add({"leader killed to next leader, p50", "ms", row.subject.p50(), 700, 550});
-    verdicts.add({"leader killed to next leader, p99", "ms", row.subject.p99(), 1100, 800});
+    results.add({"leader killed to next leader, p50", "ms", row.subject.p50(), 700, 550});
+    results.add({"leader killed to next leader, p99", "ms", row.subject.p99(), 1100, 800});
 }
 
-void silent_case(const GroupOptions& options, Verdicts& verdicts) {
+void silent_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
     Stage stage{"silent", with_large_blocks()};
     stage.sequence();
     std::vector<double> took;
-    int liars = 0;
+    int stale_leaders = 0;
     for (int i = 0; i < repetitions; ++i) {
         const auto old = stage.leader();
         std::this_thread::sleep_for(some_time(300, 1300));
@@ -89,13 +89,13 @@ void silent_case(const GroupOptions& options, Verdicts& verdicts) {
         (void)stage.leader(old);
         took.push_back(ms_since(start));
         stage.daemon(old).process().signal(SIGCONT);
-        if (stage.says_it_leads(old)) ++liars;  // the first answer after its sleep
-        say(i + 1, repetitions);
+        if (stage.says_it_leads(old)) ++stale_leaders;  // the first answer after its sleep
+        show_progress(i + 1, repetitions);
     }
     const auto row = row_of("frozen to next leader", took);
-    verdicts.add({"leader frozen to next leader, p50", "ms", row.subject.p50(), 1400, 1250});
-    verdicts.add({"leader frozen to next leader, p99", "ms", row.subject.p99(), 2100, 1800});
-    verdicts.add({"thawed leaders that still said they lead", "", static_cast<double>(liars), 0, 0});
+    results.add({"leader frozen to next leader, p50", "ms", row.subject.p50(), 1000, 750});
+    results.add({"leader frozen to next leader, p99", "ms", row.subject.p99(), 2100, 1800});
+    results.add({"thawed leaders that still said they lead", "", static_cast<double>(stale_leaders), 0, 0});
 }
 
 namespace {
@@ -112,7 +112,7 @@ std::optional<double> member_of(const std::string& list, const std::string& key,
     return std::strtod(list.c_str() + at + key.size(), nullptr);
 }
 
-/// How far each node has come with blocks of its own.
+/// The last block that each node has produced.
 class Production {
 public:
     explicit Production(Stage& stage) : stage_{stage} {
@@ -129,7 +129,7 @@ public:
                 const auto list = stage_.node(i).sim("sim_produced", "[" + std::to_string(last_[i]) + "]");
                 if (const auto made = member_of(list, "\"unix_ms\":", false)) return *made - start;
             }
-        fail("nobody produces");
+        fail("no node produces");
     }
 
 private:
@@ -148,7 +148,7 @@ void rest(Stage& stage, std::size_t dead = ~std::size_t{0}) {
 
 }  // namespace
 
-void production_case(const GroupOptions& options, Verdicts& verdicts) {
+void production_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
     StagePlan plan;
     plan.node_flags = {"--block-time-ms=50"};
@@ -165,14 +165,37 @@ void production_case(const GroupOptions& options, Verdicts& verdicts) {
         took.push_back(production.elsewhere(old, start));
         stage.start(old);
         if (!stage.ready(old)) fail("it does not become ready");
-        say(i + 1, repetitions);
+        show_progress(i + 1, repetitions);
     }
     const auto row = row_of("killed to next block", took);
-    verdicts.add({"leader killed to a block elsewhere, p50", "ms", row.subject.p50(), 730, 570});
-    verdicts.add({"leader killed to a block elsewhere, p99", "ms", row.subject.p99(), 1200, 860});
+    results.add({"leader killed to a block elsewhere, p50", "ms", row.subject.p50(), 730, 570});
+    results.add({"leader killed to a block elsewhere, p99", "ms", row.subject.p99(), 1200, 860});
 }
 
-void transfer_case(const GroupOptions& options, Verdicts& verdicts) {
+void frozen_case(const GroupOptions& options, Results& results) {
+    const int repetitions = options.repetitions > 0 ? options.repetitions : 40;
+    StagePlan plan;
+    plan.node_flags = {"--block-time-ms=50"};
+    Stage stage{"frozen", plan};
+    stage.sequence();
+    std::vector<double> took;
+    for (int i = 0; i < repetitions; ++i) {
+        rest(stage);
+        std::this_thread::sleep_for(some_time(1200, 1700));  // longer than peers.poll-interval
+        const auto old = stage.leader();
+        Production production{stage};
+        const auto start = wall_ms();
+        stage.daemon(old).process().signal(SIGSTOP);
+        took.push_back(production.elsewhere(old, start));
+        stage.daemon(old).process().signal(SIGCONT);
+        if (!stage.ready(old)) fail("it does not become ready");
+        show_progress(i + 1, repetitions);
+    }
+    const auto row = row_of("frozen to next block", took);
+    results.add({"leader frozen to a block elsewhere, p50", "ms", row.subject.p50(), 1000, 750});
+}
+
+void transfer_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 100;
     StagePlan plan;
     plan.node_flags = {"--block-time-ms=20"};
@@ -195,14 +218,14 @@ void transfer_case(const GroupOptions& options, Verdicts& verdicts) {
             if (answer.find("\"result\":null") == std::string::npos) fail("no transfer: " + answer);
             took.push_back(production.elsewhere(old, start));
             if (behind) stage.node(successor).sim("sim_lag", "[false]");
-            say(i + 1, repetitions);
+            show_progress(i + 1, repetitions);
         }
         const std::string name{behind ? "transfer, standby behind" : "transfer"};
         const auto row = row_of(name, took);
-        verdicts.add({name + ", call to first block, p50", "ms", row.subject.p50(), behind ? 100.0 : 40.0,
-                      behind ? 50.0 : 18.0});
-        verdicts.add({name + ", call to first block, p99", "ms", row.subject.p99(), behind ? 250.0 : 120.0,
-                      behind ? 120.0 : 60.0});
+        results.add({name + ", call to first block, p50", "ms", row.subject.p50(), behind ? 100.0 : 40.0,
+                     behind ? 50.0 : 18.0});
+        results.add({name + ", call to first block, p99", "ms", row.subject.p99(), behind ? 250.0 : 120.0,
+                     behind ? 120.0 : 60.0});
     }
 }
 

@@ -2,6 +2,7 @@
 
 #include <signal.h>
 
+#include <algorithm>
 #include <chrono>
 #include <ctime>
 #include <thread>
@@ -43,6 +44,23 @@ std::uint64_t next_number() {
     return ++number;
 }
 
+void rest_after(const RecordedBlock& block) {
+    std::this_thread::sleep_for(15ms + std::chrono::microseconds{block.envelope.ssz.size() / 100});
+}
+
+StagePlan short_log() {
+    StagePlan plan;
+    plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
+    return plan;
+}
+
+void Stage::warm_up(double scale) {
+    const auto leads = leader();
+    const auto filler = block_of(1'300'000);
+    for (int i = 0; i < 450 * std::min(scale, 1.0); ++i)
+        if (commit(leads, filler) < 0) fail("a commit failed");
+}
+
 Stage::Stage(const std::string& name, StagePlan plan) : work_{"bench-" + name}, plan_{std::move(plan)} {
     const auto simnode = std::filesystem::path{daemon_program()}.parent_path() / "simnode";
     auto flags = plan_.node_flags;
@@ -62,7 +80,8 @@ Stage::Stage(const std::string& name, StagePlan plan) : work_{"bench-" + name}, 
             environment["OP_CONDUCTOR_NODE_RPC"] = node->cl_url();
             environment["OP_CONDUCTOR_EXECUTION_RPC"] = node->el_url();
         }
-        DaemonSetup setup{daemon_program(), work, id_of(i), environment, {}};
+        DaemonSetup setup{
+            plan_.program.empty() ? daemon_program() : plan_.program, work, id_of(i), environment, {}};
         sites_.push_back(
             std::make_unique<Site>(Site{std::move(node), ConductorDaemon{std::move(setup)}, nullptr}));
     }
@@ -121,7 +140,7 @@ std::size_t Stage::leader(std::size_t dead) {
     for (const auto until = Clock::now() + 30s; Clock::now() < until; std::this_thread::sleep_for(2ms))
         for (std::size_t i = 0; i < size(); ++i)
             if (i != dead && says_it_leads(i)) return i;
-    fail("nobody leads");
+    fail("no member leads");
 }
 
 std::uint64_t Stage::term(std::size_t which) {
@@ -146,7 +165,7 @@ void Stage::start(std::size_t which) {
     serve(which);
     const bool follows = eventually(
         20s, [&] { return call(which, "conductor_leaderWithID").find("\"id\":\"seq-") != std::string::npos; });
-    if (!follows) fail(id_of(which) + " follows nobody");
+    if (!follows) fail(id_of(which) + " knows no leader");
 }
 
 double Stage::commit(std::size_t which, const RecordedBlock& block) {

@@ -1,6 +1,5 @@
-// A group of real conductord on loopback for benchmarks: formed as an operator forms one, with peers.rpc, and
-// beside simulated nodes where production matters. Blocking; one thread, but for clients, which are anybody's
-// own.
+// A cluster of conductor processes on loopback, formed by RPC and configured with peers.rpc. Each member can
+// have a simulated node. Blocking and not thread-safe; other threads must use their own clients.
 #pragma once
 
 #include <functional>
@@ -16,19 +15,27 @@
 
 namespace conductor::bench {
 
-/// A block of about so many bytes of SSZ, whose JSON is about twice as long.
+/// A block of about `ssz` bytes. Its JSON is about twice as long.
 [[nodiscard]] test::RecordedBlock block_of(std::size_t ssz);
 
-/// Above every number that the generator of blocks draws; counts up for the whole program.
+/// The next block number of this process, above all numbers of generated blocks.
 [[nodiscard]] std::uint64_t next_number();
 
 struct StagePlan {
     std::size_t size{3};
     std::vector<std::string> node_flags;  ///< with any, each conductor has a simnode
     std::map<std::string, std::string> environment;
-    /// Where a member is reached by the others, if not at its own port: given its place and raft address.
+    /// Maps a member's position and Raft address to the address that it advertises.
     std::function<std::string(std::size_t, const std::string&)> advertise{};
+    std::string program{};  ///< empty: the conductord of this build
 };
+
+/// A log of 256 MiB, which recycles its segments after Stage::warm_up(), as a long-running log does.
+[[nodiscard]] StagePlan short_log();
+
+/// Sleeps 15 ms plus 10 ms per megabyte, as between real blocks. The slower follower and the hash check finish
+/// in that time and do not disturb the next measurement.
+void rest_after(const test::RecordedBlock& block);
 
 class Stage {
 public:
@@ -39,23 +46,25 @@ public:
     [[nodiscard]] test::SimnodeProcess& node(std::size_t which) { return *sites_[which]->node; }
     [[nodiscard]] pid_t pid(std::size_t which) { return daemon(which).process().pid(); }
 
-    /// On a connection that is kept.
+    /// Commits 585 MB, or proportionally less if `scale` is below 1.
+    void warm_up(double scale);
+    /// Uses a persistent connection.
     [[nodiscard]] std::string call(std::size_t which, const std::string& method,
                                    const std::string& params = "[]");
     [[nodiscard]] bool says_it_leads(std::size_t which);
-    /// Waits for one; whoever is `dead` is not asked.
+    /// Waits for a leader. Member `dead` is not asked.
     [[nodiscard]] std::size_t leader(std::size_t dead = ~std::size_t{0});
     [[nodiscard]] std::uint64_t term(std::size_t which);
 
-    /// SIGKILL; start() brings it back and waits until it follows somebody.
+    /// Sends SIGKILL. start() restarts the member and waits until it knows a leader.
     void kill(std::size_t which);
     void start(std::size_t which);
     /// Milliseconds until the block at the next height was acknowledged; negative: it was not.
     double commit(std::size_t which, const test::RecordedBlock& block);
     double commit_binary(std::size_t which, const test::RecordedBlock& block);
-    /// The first node produces, and every conductor is at work, from now on also after a start.
+    /// Starts the first sequencer and resumes all conductors, also for later restarts.
     void sequence();
-    /// Whether it may soon be elected like any other: nobody waits for a paused one, or one without its node.
+    /// Waits until /readyz succeeds, so that the member has the normal election timeout.
     [[nodiscard]] bool ready(std::size_t which);
 
 private:

@@ -1,4 +1,4 @@
-// What a process has cost so far, as the kernel counts it.
+// Processor time and memory of a process, from /proc.
 #pragma once
 
 #include <sys/types.h>
@@ -7,7 +7,7 @@
 
 namespace conductor::bench {
 
-/// Of all threads that live.
+/// Summed over the running threads.
 [[nodiscard]] double cpu_seconds(pid_t pid);
 /// A line of /proc/PID/status in MB: `VmRSS:`, `VmHWM:`. 0: there is none.
 [[nodiscard]] double memory_mb(pid_t pid, const std::string& key);
