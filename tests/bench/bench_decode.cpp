@@ -1,6 +1,7 @@
-// JSON commit body to SSZ: the fast way with each hex kernel and the exact way, against the memory copy of the
-// same body in the same round. Rounds are interleaved, so that what disturbs the machine disturbs all alike.
-//   bench_decode [ROUNDS]     default 9; one JSON line a case, then a table
+// Time to convert a JSON commit to SSZ: the fast decoder with each hex kernel, and the exact decoder, against a
+// memcpy of the body. Rounds are interleaved, so that noise affects all alike.
+//
+// Usage: bench_decode [ROUNDS], default 9.
 #include <algorithm>
 #include <chrono>
 #include <cstdio>

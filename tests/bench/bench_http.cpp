@@ -1,6 +1,6 @@
-// An HTTP body from a client's memory into the server's, over loopback, against a plain recv loop on the same
-// machine in the same round: what remains is the price of the HTTP server.
-//   bench_http [ROUNDS]       default 9; one JSON line a case, then a table
+// The overhead of the HTTP server: receiving a body over loopback, against a plain recv loop in the same round.
+//
+// Usage: bench_http [ROUNDS], default 9.
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>

@@ -1,5 +1,6 @@
-// What a leader costs: resident memory and CPU of the whole process, idle and under one block every 2 s.
-//   bench_idle [SECONDS]     default 20 a case; one JSON line a case
+// A leader's resident memory and CPU time, idle and with one block every 2 s.
+//
+// Usage: bench_idle [SECONDS], default 20 for each case.
 
 #include <algorithm>
 #include <cstdio>

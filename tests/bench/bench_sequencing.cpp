@@ -1,7 +1,7 @@
-// What a change of leadership costs, of a sole voter beside one simulated node: from the election to the
-// answered start, with 0, 1, 8 and 32 blocks missing; from a bad head to the stopped sequencer; and what
-// conductor_leader, which a node asks before each block, costs beside large commits.
-//   bench_sequencing [REPETITIONS]     default 50; one JSON line a case, then a table
+// Latencies of a sole voter with a simulated node: from the election to the started sequencer, with 0, 1, 8 and
+// 32 blocks missing; from a bad head to the stopped sequencer; and of conductor_leader during large commits.
+//
+// Usage: bench_sequencing [REPETITIONS], default 50.
 #include <algorithm>
 #include <array>
 #include <atomic>
@@ -130,7 +130,7 @@ Row row(const std::string& name, const std::vector<double>& samples) {
     return out;
 }
 
-/// New leaders with each gap in turn, so that what else the machine does meets all of them.
+/// Interleaves the gaps, so that noise affects all alike.
 void gaps(SequencingHost& host, int repetitions, std::vector<Row>& rows) {
     constexpr std::array counts{0U, 1U, 8U, 32U};
     std::array<std::vector<double>, counts.size()> whole;

@@ -41,7 +41,7 @@ Times start(ConductorDaemon& daemon) {
     return {answer, since()};
 }
 
-/// The kernel drops clean pages of these files; what it keeps anyway stays warm.
+/// Asks the kernel to drop the clean pages of these files. It may keep some.
 void forget_cached(const std::filesystem::path& directory) {
     for (const auto& item : std::filesystem::recursive_directory_iterator{directory}) {
         if (!item.is_regular_file()) continue;

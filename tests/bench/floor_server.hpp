@@ -1,5 +1,5 @@
-// The floor of a commit: a process that reads the same body over loopback HTTP, writes half as many bytes to
-// its own pre-zeroed file, calls fdatasync, and answers. What any conductor on this machine must at least pay.
+// The floor of a single node's commit: a process that reads the HTTP body, writes half as many bytes to a
+// zero-filled file, calls fdatasync, and responds.
 #pragma once
 
 #include <sys/types.h>

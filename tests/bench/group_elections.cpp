@@ -1,5 +1,5 @@
-// Whether a leader that lives is ever replaced: ten megabytes every second and a half over links of 200 Mbit/s
-// each, on disks whose every tenth flush or so takes 100 ms.
+// Counts false elections: a 10 MB block every 1.5 s over links of 200 Mbit/s, on disks where about every tenth
+// flush takes 100 ms.
 #include <chrono>
 #include <cstdio>
 #include <map>
@@ -39,7 +39,7 @@ void elections_case(const GroupOptions& options, Results& results) {
     };
     plan.node_flags = {"--block-time-ms=1000"};
     Stage stage{"elections", plan};
-    stage.sequence();  // so that everybody would campaign as soon as anybody
+    stage.sequence();  // gives all members the same election timeout
     for (std::size_t i = 0; i < stage.size(); ++i) stage.node(i).sim("sim_stall", "[true]");
     const auto leads = stage.leader();
     const auto block = block_of(10'000'000);

@@ -24,7 +24,7 @@ using Clock = std::chrono::steady_clock;
 
 constexpr std::size_t piece = 16384;  // connections of one link take turns by this
 
-/// Says when so many bytes may pass.
+/// Computes when the next bytes may pass.
 class Meter {
 public:
     explicit Meter(double rate) : rate_{rate} {}
@@ -46,7 +46,7 @@ private:
     Clock::time_point free_at_;
 };
 
-// Small buffers: what waits here has not been sent, as far as the sender can tell.
+// Small buffers, so that the sender sees the rate limit.
 void narrow(int socket) {
     const int on = 1;
     const int bytes = 1 << 16;

@@ -1,5 +1,5 @@
-// Links of a bounded rate between the members of a group on one machine: a member is reached through a port of
-// ours, which passes on what comes at that rate, whatever the number of connections. Forks a process.
+// Rate-limited links between members on one machine. A forked proxy forwards each member's traffic; all
+// connections to a member share the rate.
 #pragma once
 
 #include <sys/types.h>

@@ -1,4 +1,4 @@
-// What a real conductord has acknowledged is there after it was killed, stopped, or left by its disk.
+// A real conductord keeps acknowledged blocks through SIGKILL, SIGTERM and disk failures.
 #include <signal.h>
 
 #include <algorithm>
@@ -73,8 +73,7 @@ struct Faulty {
 
 }  // namespace
 
-TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head is back",
-          "[integration][P-20]") {
+TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head is back", "[integration]") {
     constexpr std::uintmax_t retained = 64U << 20U;
     constexpr std::uintmax_t segment = 64U << 20U;
     const TempDir work{"conductord-bound"};
@@ -146,7 +145,7 @@ TEST_CASE("SIGTERM during a commit answers it and ends with code 0", "[integrati
 }
 
 TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0",
-          "[integration][durability][2.4]") {
+          "[integration][durability]") {
     const TempDir work{"conductord-hangs"};
     const auto fault = work.path() / "fault";
     std::ofstream{fault} << "hang 60";
@@ -164,7 +163,7 @@ TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0
 }
 
 TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing acknowledged is lost",
-          "[integration][durability][P-52][S-68][S-74]") {
+          "[integration][durability][S-68][S-74]") {
     Faulty node{GENERATE("none", "go")};
     const auto raft = node.daemon.raft_address();
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
@@ -185,8 +184,7 @@ TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing ac
     CHECK(node.account.commit(*node.client, small_block(1'000'003)).empty());
 }
 
-TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process",
-          "[integration][durability][P-52][S-68]") {
+TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[integration][durability][S-68]") {
     Faulty node;
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
     node.fault("hang 3");

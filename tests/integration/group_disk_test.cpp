@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A group whose disks do what they are told.
+/// A cluster with injectable disk faults.
 struct OnFaultyDisks : CommittingGroup {
     explicit OnFaultyDisks(const std::string& name) : CommittingGroup{three(name)} {
         for (std::size_t i = 0; i < sites.size(); ++i) {
@@ -33,7 +33,7 @@ struct OnFaultyDisks : CommittingGroup {
 }  // namespace
 
 TEST_CASE("a full disk ends its own member with 74, and the other two go on without a block lost",
-          "[group][disk][P-52]") {
+          "[group][disk]") {
     const bool of_leader = GENERATE(true, false);
     INFO((of_leader ? "the leader's" : "a follower's"));
     OnFaultyDisks group{of_leader ? "group-full-leader" : "group-full-follower"};
@@ -73,8 +73,8 @@ std::ptrdiff_t segments_in(const std::filesystem::path& store) {
                                  [](const auto& file) { return file.path().extension() == ".segment"; });
 }
 
-/// Flips one bit of the entry that holds this block, `within` bytes from its front; where `copy` is 1, of the
-/// snapshot that holds it too. False: it is in no segment so often.
+/// Flips one bit at offset `within` of this block's entry or, if `copy` is 1, of its snapshot. Returns false if
+/// there is no such copy.
 bool rot(const std::filesystem::path& store, const RecordedBlock& block, std::size_t within, int copy = 0) {
     const auto front = block.envelope.ssz.span().first(536);
     const auto same = [](char a, std::uint8_t b) { return static_cast<std::uint8_t>(a) == b; };
@@ -96,7 +96,7 @@ bool rot(const std::filesystem::path& store, const RecordedBlock& block, std::si
 
 }  // namespace
 
-TEST_CASE("what has rotted in a closed segment is put back by the leader, or a snapshot stands for it",
+TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snapshot",
           "[group][disk][corrupt]") {
     CommittingGroup group{three("group-rot")};
     group.begin(3);
@@ -172,12 +172,11 @@ TEST_CASE(
 
     daemon.set("OP_CONDUCTOR_STORAGE_GIVE_UP_UNREADABLE", "false");
     daemon.start();
-    CHECK(daemon.leads());  // a snapshot of its own stands for the hole
+    CHECK(daemon.leads());  // a snapshot now covers the unreadable entry
     CHECK(daemon.process().output().find("log_damaged") == std::string::npos);
 }
 
-TEST_CASE("a snapshot that has lost its block takes it from the log, and costs no start",
-          "[group][disk][corrupt]") {
+TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[group][disk][corrupt]") {
     const TempDir work{"snapshot-rot"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.set("OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL", "20ms");
@@ -204,8 +203,8 @@ TEST_CASE("a snapshot that has lost its block takes it from the log, and costs n
     CHECK(compare_log(daemon.store(), account) == "");
 }
 
-TEST_CASE("when all three disks hang for three seconds nobody exits, and a leader is back soon after",
-          "[group][disk][P-52][S-68]") {
+TEST_CASE("when all three disks hang for three seconds no member exits, and a leader returns",
+          "[group][disk][S-68]") {
     OnFaultyDisks group{"group-all-hang"};
     for (std::size_t i = 0; i < 3; ++i) group.fault(i, "hang 3");
     const auto since = std::chrono::steady_clock::now();
@@ -218,7 +217,7 @@ TEST_CASE("when all three disks hang for three seconds nobody exits, and a leade
     group.account_for_all();
 }
 
-TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[group][disk][P-52]") {
+TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[group][disk]") {
     OnFaultyDisks group{"group-all-slow"};
     for (std::size_t i = 0; i < 3; ++i) group.fault(i, "slow 300");
     const auto client = group.sites.at(group.leader).daemon.client();

@@ -1,4 +1,4 @@
-// What a restart of the conductor means to the sequencer beside it.
+// The effect of a conductor's restart on its sequencer.
 
 #include <catch2/catch.hpp>
 
@@ -43,7 +43,7 @@ TEST_CASE("a killed leader that comes back leaves its sequencer running", "[inte
 }
 
 TEST_CASE("a process that waits for the log leaves the sequencer of the one that holds it alone",
-          "[integration][control][P-48][S-70]") {
+          "[integration][control][S-70]") {
     const TempDir work{"conductord-waits"};
     SimnodeProcess node{
         {conductord_program().parent_path() / "simnode", work.path(), "node", {"--block-time-ms=50"}}};
@@ -74,8 +74,8 @@ TEST_CASE("a process that waits for the log leaves the sequencer of the one that
     CHECK(holder.stop() == 0);
 }
 
-TEST_CASE("an override that ended while a process waited for the log is not taken up by it",
-          "[integration][orders][3.4.8][S-70]") {
+TEST_CASE("a process that waited for the lock does not restore an override that has ended",
+          "[integration][orders][S-70]") {
     const TempDir work{"conductord-orders"};
     ConductorDaemon holder{{conductord_program(), work.path(), "seq-1", {}, {}}};
     holder.start();
@@ -94,7 +94,7 @@ TEST_CASE("an override that ended while a process waited for the log is not take
         return result_of(rpc_call(*waiting.client(), "conductor_leaderOverridden"));
     };
     REQUIRE(waiting.serves());
-    CHECK(overridden() == "true");  // others hold their starts back from the first moment
+    CHECK(overridden() == "true");  // peers must see it at once, so that they start no sequencer
 
     CHECK(result_of(rpc_call(*holder.client(), "conductor_overrideLeader", "[false]")) == "null");
     CHECK(holder.stop() == 0);

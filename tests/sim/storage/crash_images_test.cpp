@@ -1,9 +1,9 @@
-// Whatever moment a crash picks and whatever it leaves of what was not synced: acknowledged entries and votes
-// are there, nothing else is, and a second start says the same. Also with the index gone or damaged and with
-// either copy of the vote bad, and when a second crash follows the first.
+// Crashes a store at every operation, with any part of the unflushed data surviving. Recovery must find the
+// acknowledged entries and votes, invent nothing, and give the same result twice. This also holds with a
+// missing or damaged index, with one bad vote slot, and after a second crash.
 //
-// CONDUCTOR_CRASH_IMAGES: how many images. CONDUCTOR_CRASH_SEED: the seed of the first life; a failure prints
-// the seed and the operation at which its life was cut.
+// CONDUCTOR_CRASH_IMAGES sets the number of images and CONDUCTOR_CRASH_SEED the first seed. A failure prints
+// the seed and the operation.
 #include <catch2/catch.hpp>
 
 #include <cstdlib>
@@ -29,7 +29,7 @@ void flip_byte(std::vector<std::uint8_t>& file, std::mt19937_64& draw) {
     file[at] = static_cast<std::uint8_t>(file[at] ^ (1U << (draw() % 8U)));
 }
 
-// Damage beside the crash that must cost nothing.
+// Additional damage that must lose no data.
 void damage(DiskImage& image, bool voting, std::mt19937_64& draw) {
     const auto index = image.paths("/index/");
     const auto some_file = [&]() -> std::vector<std::uint8_t>& {
@@ -138,10 +138,10 @@ void open_images(std::uint64_t count) {
 
 }  // namespace
 
-TEST_CASE("no crash loses what was acknowledged or shows what was not written", "[storage][crash]") {
+TEST_CASE("no crash loses acknowledged data or invents data", "[storage][crash]") {
     open_images(number_from("CONDUCTOR_CRASH_IMAGES", 2500));
 }
 
-TEST_CASE("two hundred thousand crashes neither", "[storage][crash][slow]") {
+TEST_CASE("two hundred thousand crashes lose no acknowledged data", "[storage][crash][slow]") {
     open_images(number_from("CONDUCTOR_CRASH_IMAGES", 200'000));
 }

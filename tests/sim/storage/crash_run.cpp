@@ -106,7 +106,7 @@ StoreWrite CrashRun::invent() {
             log_.truncate(from);
             became(log_);
         } else {
-            // As the protocol does it: the entries that replace, without a word about it.
+            // As in the protocol: the new entries replace the old ones without a truncation record.
             log_.truncate(from);
         }
         if (what == 3 || pick(0, 1) == 0) {
@@ -180,7 +180,7 @@ CrashRun::Judgement CrashRun::judge(LogStore& store, std::size_t operation) cons
         judgement.fault = "term and vote are not what was acknowledged";
         return judgement;
     }
-    // From the newest that can be there down to the newest that must.
+    // Tries the states from the newest possible down to the newest acknowledged.
     std::string nearest;
     for (std::size_t i = moments_.size(); i-- > 0;) {
         const auto& moment = moments_[i];

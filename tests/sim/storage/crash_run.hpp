@@ -1,5 +1,5 @@
-// A random life of a store on a recording disk, with every state that its log went through, so that what is
-// found after a crash can be judged. Equal seeds give equal lives.
+// A random workload on a recording disk. It keeps every state of the log, to check the result of recovery.
+// Deterministic for a seed.
 #pragma once
 
 #include <random>
@@ -16,19 +16,19 @@ public:
     /// Goes on from `disk`, where a store already holds `log` and `hard_state`.
     CrashRun(std::uint64_t seed, DiskImage disk = {}, ModelLog log = {}, consensus::HardState hard_state = {});
 
-    /// Opens a store and does `steps` things with it. Empty, or what went wrong.
+    /// Opens a store and runs `steps` operations. Returns the error, or an empty string.
     [[nodiscard]] std::string live(std::size_t steps);
 
     [[nodiscard]] std::size_t operations() const { return files_.history().size(); }
-    /// Where the crash may come from: before this, the store was not yet open.
+    /// The first operation after the store was opened.
     [[nodiscard]] DiskImage crash(std::size_t operation, std::mt19937_64& draw) const;
     [[nodiscard]] DiskImage whole(std::size_t operation) const;
     /// Whether term and vote were being written at that moment.
     [[nodiscard]] bool voting(std::size_t operation) const;
 
     struct Judgement {
-        std::string fault;  ///< empty: the store holds what it promised, and nothing else
-        ModelLog log;       ///< what it turned out to hold
+        std::string fault;  ///< empty if the recovered state is correct
+        ModelLog log;       ///< the recovered log
         consensus::HardState hard_state;
     };
     [[nodiscard]] Judgement judge(storage::LogStore& store, std::size_t operation) const;

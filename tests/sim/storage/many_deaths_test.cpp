@@ -1,9 +1,8 @@
-// One store that dies again and again: its process alone, so that the next one finds bytes and names that were
-// never flushed, or the machine with it, at any operation, those of the start that cleans up included. Between
-// two lives something may rot that was durable. Whatever was acknowledged, or reported by a start, is there at
-// the next one, or is said to be lost if it has rotted; what a leader puts back stays.
+// Crashes one store repeatedly, at any operation, including those of recovery. A process crash keeps unflushed
+// data; a power cut may lose it. Between two starts, durable data may be corrupted. Data that was acknowledged
+// or recovered once must be found again or be reported as corrupt. Refetched entries must stay.
 //
-// CONDUCTOR_DEATHS: how many stores. CONDUCTOR_DEATHS_SEED: the seed of the first.
+// CONDUCTOR_DEATHS sets the number of stores and CONDUCTOR_DEATHS_SEED the first seed.
 #include <catch2/catch.hpp>
 
 #include <algorithm>
@@ -28,7 +27,7 @@ public:
     explicit MortalStore(std::uint64_t seed)
         : draw_{seed}, files_{std::make_unique<CrashFiles>(DiskImage{}, seed)} {}
 
-    /// Empty, or what went wrong in one of so many lives.
+    /// Returns the first error, or an empty string.
     std::string run(int lives) {
         for (int life = 0; life < lives; ++life) {
             const auto calm = live();
@@ -51,8 +50,8 @@ private:
         auto image = CrashedDisk{files_->history(), start_}.image(files_->history().size(), draw_);
         image.directories = files_->disk().directories;
         if (!calm && newest && pick(0, 2) == 0) {
-            // What stood beside the sectors that were being written is damaged, too. Whether a record tells of
-            // it or not, the start decides once and for all.
+            // Also damages sectors next to those being written. Whether or not a record reveals this, all later
+            // starts must agree with the first.
             image.files[newest->first][newest->second + 20] ^= 16;
             logs_.insert(logs_.begin(), before_.begin(), before_.end());
             fresh_rot_ = ever_rotten_ = true;
@@ -90,8 +89,8 @@ private:
         return std::nullopt;
     }
 
-    // The first record of the newest batch where that is in the last segment but one: the seal with which the
-    // last one begins tells of it.
+    // The first record of the newest batch, if that is in the last segment but one. The seal at the start of
+    // the last segment reveals its loss.
     static std::optional<std::pair<Inode, std::uint64_t>> newest_told_of(DiskImage& disk) {
         const auto paths = disk.paths(".segment");
         const auto is = [](storage::RecordKind kind) {
@@ -124,7 +123,7 @@ private:
             if (dying.struck() == 0) fault_ = "open: " + store.error().text;
             return false;
         }
-        if (dying.struck() > 0) return false;  // what it says of what it could not read
+        if (dying.struck() > 0) return false;  // injected read errors make its report unreliable
         judge(**store);
         if (!fault_.empty()) {
             if (dying.struck() > 0) fault_.clear();
@@ -142,7 +141,7 @@ private:
         return sealed && dying.struck() == 0;
     }
 
-    // ---- what a start says ----
+    // ---- checks after a start ----
 
     void judge(LogStore& store) {
         const auto& state = store.recovered();
@@ -192,8 +191,8 @@ private:
             if (read && !(*read == entry)) return name + " has other contents";
             if (!read && read.error().code != StoreErrc::corrupt_record) return name + ": " + read.error().text;
             if (index <= covered) continue;
-            // A record that is lost casts doubt on a few entries before it, also once its entry has been put
-            // back: while the index was there, it knew better.
+            // A lost record can make a few earlier entries count as lost once the index is gone, even after its
+            // own entry was refetched.
             const auto known = ever_lost_.lower_bound(index);
             const bool near = known != ever_lost_.end() && known->value() - index.value() < 8;
             if (!fresh_rot_ && !near) return name + " is called lost without need";
@@ -202,7 +201,7 @@ private:
         return {};
     }
 
-    // ---- what a protocol asks for ----
+    // ---- writes ----
 
     Result<void, storage::StoreError> write(LogStore& store) {
         const auto lost = lost_;
@@ -300,7 +299,7 @@ private:
         logs_.push_back(log);
     }
 
-    // As a leader feeds a member: the entry alone if its term is known; otherwise the log is cut there.
+    // As in replication: rewrites only the entry if its term is known, and otherwise truncates the log there.
     void mend(StoreWrite& write, ModelLog& log) {
         const auto index = *lost_.begin();
         const auto from =
@@ -333,10 +332,10 @@ private:
         return Bytes::adopt(std::move(out));
     }
 
-    // ---- what rots ----
+    // ---- corruption ----
 
-    // One bit, sector or block of a segment; not of the newest snapshot's front, without which there is no log,
-    // nor of the newest batch, of which no record tells.
+    // Corrupts one bit, sector or block of a segment. Spares the newest snapshot's metadata, which the log
+    // needs, and the newest batch, whose loss no record would reveal.
     void rot() {
         auto& disk = files_->disk();
         const auto paths = disk.paths(".segment");
@@ -375,8 +374,8 @@ private:
     std::mt19937_64 draw_;
     DiskImage start_;
     std::unique_ptr<CrashFiles> files_;
-    std::vector<ModelLog> logs_{1};    // what was acknowledged, and what the write under way makes of it
-    std::vector<ModelLog> before_{1};  // what the write before made of it, step by step
+    std::vector<ModelLog> logs_{1};    // the acknowledged state, then the states of the current write
+    std::vector<ModelLog> before_{1};  // the states of the previous write
     std::vector<consensus::HardState> votes_{1};
     std::uint64_t term_{1};
     std::set<LogIndex> lost_;
@@ -394,7 +393,7 @@ std::uint64_t setting(const char* variable, std::uint64_t otherwise) {
 
 }  // namespace
 
-TEST_CASE("however often a store dies, it forgets nothing in silence", "[storage][crash][corruption]") {
+TEST_CASE("repeated crashes never lose data silently", "[storage][crash][corruption]") {
     const auto first = setting("CONDUCTOR_DEATHS_SEED", 1);
     for (auto seed = first; seed < first + setting("CONDUCTOR_DEATHS", 100); ++seed) {
         INFO("CONDUCTOR_DEATHS_SEED=" << seed);

@@ -1,6 +1,6 @@
-// One bit, one sector or one block rots, in whatever file: the end of the log and the vote stay what they were,
-// each entry is there as it was written or is said to be lost, and a second start says the same. Only a log
-// that has lost its beginning is refused.
+// Corrupts one bit, sector or block of any file. The end of the log and the vote must be unchanged, each entry
+// must be intact or reported as lost, and a second start must agree. Only a log that has lost its beginning may
+// be refused.
 #include <catch2/catch.hpp>
 
 #include <algorithm>
@@ -23,7 +23,7 @@ std::string rot(DiskImage& image, std::mt19937_64& draw) {
     const auto& path = paths[draw() % paths.size()];
     auto& file = *image.find(path);
     if (file.empty()) return path;
-    // Most of a segment is zeros that nobody misses.
+    // Most of a segment is unused zeros.
     auto at = draw() % file.size();
     for (int tries = 0; tries < 100 && file[at] == 0; ++tries) at = draw() % file.size();
     const std::size_t bytes = std::array<std::size_t, 3>{0, 512, 4096}[draw() % 3];
@@ -64,7 +64,7 @@ std::string fault_of(LogStore& store, const CrashRun::Judgement& before) {
 
 }  // namespace
 
-TEST_CASE("nothing that rots makes a store forget in silence", "[storage][corruption]") {
+TEST_CASE("corruption never loses data silently", "[storage][corruption]") {
     for (std::uint64_t seed = 1; seed <= lives; ++seed) {
         CrashRun run{seed};
         REQUIRE(run.live(16) == "");

@@ -46,7 +46,8 @@ TEST_CASE("every recorded block has the hash that Go computes", "[payload][hash]
     for (const auto& one : test::recorded("block_hashes")) {
         INFO(one.need("name"));
         const auto envelope = envelope_from_json(one.need("json"), {.strict = false});
-        // V1 and V2 never get as far; where the SSZ form drops the root, Go hashes what it had in memory.
+        // V1 and V2 are rejected earlier. If SSZ drops the withdrawals root, Go still hashes the value from the
+        // JSON.
         if (!envelope || !one.ssz_input() || one.need("json").find("56e81f171bcc55a6ff") != std::string::npos)
             continue;
         const auto fields = fields_of(*envelope);
@@ -91,7 +92,7 @@ TEST_CASE("large payloads have the recorded true hash", "[payload][hash][big]") 
     }
 }
 
-TEST_CASE("the worked example has the true hash of the specification", "[payload][hash]") {
+TEST_CASE("the worked example has its recorded hash", "[payload][hash]") {
     for (const auto& one : test::recorded("pairs")) {
         if (one.need("kind") != "spec" || one.need("version") != "V4") continue;
         const auto envelope = envelope_from_json(one.need("json"));

@@ -1,5 +1,5 @@
-// docs/divergence.md is the only place where we may refuse what Go accepts. This test reads the page: every
-// recording that diverges must stand there under the rule that refuses it, and nothing else may.
+// docs/divergence.md must list exactly those recordings that op-conductor accepts and conductord rejects, each
+// under the rule that rejects it.
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <map>
@@ -51,7 +51,7 @@ Page read_page() {
     return page;
 }
 
-// What Go takes: v1.19 also says yes to what its followers then cannot apply.
+// An input that op-conductor accepts. v1.19 also accepts payloads that its followers cannot apply.
 struct Taken {
     std::string name;
     std::string json;
@@ -68,7 +68,7 @@ std::vector<Taken> taken_by_go() {
 
 }  // namespace
 
-TEST_CASE("whatever Go takes and we refuse stands in the page of divergences, under its rule",
+TEST_CASE("the page of divergences lists every recording that only conductord rejects",
           "[payload][divergence]") {
     const auto page = read_page();
     CHECK(page.answers.size() >= 3);
@@ -97,7 +97,7 @@ TEST_CASE("whatever Go takes and we refuse stands in the page of divergences, un
     }
 }
 
-TEST_CASE("without strictness only what no follower can apply is refused", "[payload][divergence]") {
+TEST_CASE("without strictness only payloads that no follower can apply are rejected", "[payload][divergence]") {
     for (const auto& one : test::recorded("malformed_json")) {
         if (one.text("go_error")) continue;
         INFO(one.need("name"));
@@ -106,7 +106,7 @@ TEST_CASE("without strictness only what no follower can apply is refused", "[pay
     }
 }
 
-TEST_CASE("of SSZ we refuse exactly what the Go state machine refuses", "[payload][divergence]") {
+TEST_CASE("exactly the SSZ that op-conductor's state machine rejects is rejected", "[payload][divergence]") {
     for (const auto& one : test::recorded("malformed_ssz")) {
         INFO(one.need("name"));
         const auto ssz = Bytes::adopt(*one.ssz_input());

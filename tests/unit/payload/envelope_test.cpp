@@ -12,8 +12,7 @@ using namespace conductor::payload;
 
 namespace {
 
-// A V4 envelope of two transactions and one withdrawal, taken from the exact decoder: vector B of payload.md
-// §8.1.
+// A V4 envelope with two transactions and one withdrawal, from the exact decoder.
 std::vector<std::uint8_t> example() {
     for (const auto& one : test::recorded("pairs")) {
         if (one.need("kind") == "spec" && one.need("version") == "V4") return test::bytes_of(one.need("ssz"));
@@ -35,14 +34,14 @@ SszError refusal_of(std::vector<std::uint8_t> ssz) {
 
 }  // namespace
 
-TEST_CASE("every recorded SSZ text gets the verdict and the words of the Go state machine", "[payload][ssz]") {
+TEST_CASE("every recorded SSZ input gets the result and error text of op-conductor", "[payload][ssz]") {
     std::size_t accepted = 0;
     for (const auto& one : test::recorded("malformed_ssz")) {
         INFO(one.need("name"));
         const auto ssz = one.ssz_input();
         REQUIRE(ssz.has_value());
         const auto envelope = envelope_from_ssz(Bytes::adopt(*ssz));
-        // An empty entry has words of its own in the state machine; Restore says what the decoder says.
+        // The state machine has its own error for an empty entry. Restore returns the decoder's error.
         const auto expected = one.text("restore_error");
         REQUIRE(envelope.has_value() == !expected.has_value());
         if (expected) {
@@ -55,7 +54,7 @@ TEST_CASE("every recorded SSZ text gets the verdict and the words of the Go stat
     CHECK(accepted > 40);
 }
 
-TEST_CASE("the precise complaint is the one of the version that the tag names", "[payload][ssz]") {
+TEST_CASE("the precise error belongs to the version that the offset indicates", "[payload][ssz]") {
     for (const auto& one : test::recorded("malformed_ssz")) {
         INFO(one.need("name"));
         const auto ssz = *one.ssz_input();
@@ -67,7 +66,7 @@ TEST_CASE("the precise complaint is the one of the version that the tag names", 
     }
 }
 
-TEST_CASE("what decodes prints as the JSON that Go prints", "[payload][ssz][json]") {
+TEST_CASE("a decoded envelope prints as op-conductor's JSON", "[payload][ssz][json]") {
     std::size_t compared = 0;
     for (const auto& one : test::recorded("malformed_ssz")) {
         const auto envelope = envelope_from_ssz(Bytes::adopt(*one.ssz_input()));
@@ -99,7 +98,7 @@ TEST_CASE("the facts of an envelope are those that Go reads", "[payload][ssz]") 
     }
 }
 
-TEST_CASE("each check of the decoder has its own words", "[payload][ssz]") {
+TEST_CASE("each check of the decoder has its own error text", "[payload][ssz]") {
     const auto base = example();
     REQUIRE(base.size() == 651);
     const auto precise = [&](std::size_t at, std::uint32_t value) {

@@ -12,7 +12,7 @@ namespace {
 constexpr Strictness as_go{.strict = false};
 const std::string prefix = "invalid argument 0: ";
 
-// What Go says to the text; where Go only finds out after replication, what its followers say.
+// Compares with op-conductor's result, or with its followers' error if it fails only after replication.
 void check_as_go(const test::Case& one) {
     const auto body = test::commit_call(one.json_input());
     const auto stage = one.need("stage");
@@ -22,7 +22,7 @@ void check_as_go(const test::Case& one) {
         return;
     }
     const auto arguments = test::arguments_of(*frame);
-    if (arguments.size() != 1) return;  // the frame's business
+    if (arguments.size() != 1) return;  // the RPC layer rejects this
     const auto answer = envelope_from_json(arguments[0].raw, as_go);
     if (stage == "ok") {
         REQUIRE(answer.has_value());
@@ -67,7 +67,7 @@ CommitRefusal refusal_of(const std::string& text, Strictness strictness = {}) {
 
 }  // namespace
 
-TEST_CASE("every broken or odd envelope text gets Go's answer when Go's is asked for", "[payload][json]") {
+TEST_CASE("without strictness every malformed envelope gets op-conductor's result", "[payload][json]") {
     for (const auto& one : test::recorded("malformed_json")) {
         INFO(one.need("name"));
         check_as_go(one);
@@ -101,7 +101,7 @@ TEST_CASE("strict mode refuses missing keys by name", "[payload][json][strict]")
     CHECK(envelope_from_json(without, as_go).has_value());
 }
 
-TEST_CASE("what Go refuses keeps Go's words in strict mode", "[payload][json][strict]") {
+TEST_CASE("strict mode keeps op-conductor's error texts", "[payload][json][strict]") {
     const auto base = spec_text("V4");
     CHECK(refusal_of(replaced(base, "\"blobGasUsed\"", "\"ignored\"")) ==
           CommitRefusal{-32000,
@@ -148,7 +148,7 @@ TEST_CASE("a withdrawalsRoot of the empty trie is refused on JSON, or dropped as
     CHECK(dropped->version == Version::v3);
 }
 
-TEST_CASE("an extraData of any kind is measured as it stands before it is read", "[payload][json]") {
+TEST_CASE("the length of extraData is checked before its type", "[payload][json]") {
     const auto with = [](const std::string& value) {
         return refusal_of(replaced(spec_text("V4"), "\"0x0c0d\"", value)).message;
     };

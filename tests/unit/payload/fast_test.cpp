@@ -12,7 +12,7 @@ using namespace conductor::payload;
 
 namespace {
 
-// Both ways on one body; the fast one may only say what the exact one says, and must leave the body alone.
+// Runs both decoders. If the fast one succeeds, the results must be equal. It must not change the body.
 bool fast_agrees(const std::string& text, SszPool& pool) {
     JsonBuffer body{text};
     const auto fast = fast_commit_call(body, pool);
@@ -41,7 +41,7 @@ std::string small_envelope(unsigned version = 4) {
 
 }  // namespace
 
-TEST_CASE("the fast way agrees with the exact one on every recording", "[payload][fast]") {
+TEST_CASE("the fast decoder agrees with the exact one on every recording", "[payload][fast]") {
     SszPool pool;
     std::size_t accepted = 0;
     for (const auto& one : test::recorded("pairs")) {
@@ -55,7 +55,7 @@ TEST_CASE("the fast way agrees with the exact one on every recording", "[payload
     }
 }
 
-TEST_CASE("what a node sends takes the fast way, in any order and with any blanks", "[payload][fast]") {
+TEST_CASE("the fast decoder accepts op-node's requests with any key order and whitespace", "[payload][fast]") {
     SszPool pool;
     const auto envelope = small_envelope(GENERATE(3U, 4U));
     CHECK(fast_agrees(test::commit_call(envelope), pool));
@@ -88,7 +88,7 @@ TEST_CASE("the id is handed back as it came", "[payload][fast]") {
     CHECK(call->id == token);
 }
 
-TEST_CASE("whatever is not a regular commit is left to the exact way", "[payload][fast]") {
+TEST_CASE("irregular commits are left to the exact decoder", "[payload][fast]") {
     SszPool pool;
     const auto envelope = small_envelope();
     const std::string method = R"("method":"conductor_commitUnsafePayload")";
@@ -153,7 +153,7 @@ TEST_CASE("whatever is not a regular commit is left to the exact way", "[payload
     }
 }
 
-TEST_CASE("mutated calls never make the two ways disagree", "[payload][fast]") {
+TEST_CASE("the two decoders agree on mutated calls", "[payload][fast]") {
     SszPool pool;
     std::mt19937 random{20260701};
     const auto pick = [&](std::size_t below) {
@@ -218,7 +218,7 @@ TEST_CASE("payloads of megabytes become the bytes that Go's digest names", "[pay
     }
 }
 
-TEST_CASE("the stored half megabyte is what Go stored", "[payload][big]") {
+TEST_CASE("a payload of 0.5 MB is stored with op-conductor's bytes", "[payload][big]") {
     SszPool pool;
     const auto text = test::gunzip("v4-500k.json.gz");
     JsonBuffer body{test::commit_call(text)};
@@ -228,8 +228,7 @@ TEST_CASE("the stored half megabyte is what Go stored", "[payload][big]") {
     CHECK(envelope_to_json(call->envelope) == text);
 }
 
-TEST_CASE("every hex kernel decodes what the portable one decodes, and refuses what it refuses",
-          "[payload][hex]") {
+TEST_CASE("every hex kernel agrees with the portable one on valid and invalid input", "[payload][hex]") {
     std::vector<HexKernel> kernels{HexKernel::ssse3};
     if (best_hex_kernel() == HexKernel::avx2) kernels.push_back(HexKernel::avx2);
     std::mt19937 random{7};

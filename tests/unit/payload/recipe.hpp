@@ -1,5 +1,5 @@
-// Envelopes made from a seed, for tests, fuzz seeds and benchmarks: the generator behind the recordings of
-// large payloads, so that digests recorded from the Go programs hold for ours.
+// Generates envelopes from a seed, for tests, fuzz seeds and benchmarks. The recordings of large payloads used
+// the same generator, so their digests apply.
 #pragma once
 
 #include <cstdint>

@@ -32,7 +32,7 @@ std::uint64_t number_of(const UnsafeHead& state) {
     return state.head()->number.value();
 }
 
-// One step of a recorded session with a fresh node; the head is what it was in Go after it.
+// Replays one step of a recorded session.
 void replay(const test::Case& step, UnsafeHead& state) {
     std::optional<Bytes> data;
     if (step.need("via") == "json") {

@@ -1,5 +1,4 @@
-// The recordings of tests/data/payload and what the tests need to read them: answers of the Go programs, one
-// JSON object a line.
+// Reads the recordings in tests/data/payload: results of the Go programs, one JSON object a line.
 #pragma once
 
 #include <cstdint>

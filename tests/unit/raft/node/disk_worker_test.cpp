@@ -21,7 +21,7 @@ storage::StoreWrite entry_at(std::uint64_t index) {
     return write;
 }
 
-/// A disk thread that is held in a job until release(), so that what comes meanwhile queues up.
+/// A disk thread that blocks in a job until release(), so that later calls queue up.
 class Queue {
 public:
     Queue() {
@@ -42,7 +42,7 @@ public:
             return {};
         });
     }
-    /// Everything is done.
+    /// Waits until the queue is empty.
     void drain() {
         REQUIRE(worker.stop(10s));
         core.run();
@@ -59,7 +59,7 @@ private:
 
 }  // namespace
 
-TEST_CASE("entries wait for one job at most, and a job for one batch", "[replica][disk]") {
+TEST_CASE("entries wait for one job at most, and a job for one batch", "[raft_node][disk]") {
     Queue queue;
     queue.look([&] { queue.write(entry_at(3)); });
     queue.look([&] { queue.write(entry_at(4)); });
@@ -71,8 +71,7 @@ TEST_CASE("entries wait for one job at most, and a job for one batch", "[replica
     CHECK(queue.seen == std::vector<std::size_t>{2, 3, 4});
 }
 
-TEST_CASE("a write that takes entries away waits for who was to read them, and so does what follows it",
-          "[replica][disk]") {
+TEST_CASE("a write that removes entries, and later writes, wait for earlier reads", "[raft_node][disk]") {
     Queue queue;
     queue.write(entry_at(1));
     queue.look();
@@ -89,7 +88,7 @@ TEST_CASE("a write that takes entries away waits for who was to read them, and s
     CHECK(queue.disk.entries() == 2);
 }
 
-TEST_CASE("a thread that was left behind in a job tells nobody what came of it", "[replica][disk]") {
+TEST_CASE("an abandoned disk thread posts no result", "[raft_node][disk]") {
     Queue queue;
     queue.release();
     std::promise<void> begun;

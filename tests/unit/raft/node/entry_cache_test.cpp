@@ -16,7 +16,7 @@ wire::EncodedEntry entry(std::uint64_t index, std::size_t bytes) {
 
 }  // namespace
 
-TEST_CASE("what is not applied stays, whatever the bound", "[replica][cache]") {
+TEST_CASE("unapplied entries stay cached beyond the size limit", "[raft_node][cache]") {
     EntryCache cache{100};
     for (std::uint64_t i = 1; i <= 5; ++i) cache.put(entry(i, 80));
     cache.trim(LogIndex{2});
@@ -29,7 +29,7 @@ TEST_CASE("what is not applied stays, whatever the bound", "[replica][cache]") {
     CHECK(cache.bytes() == 80);
 }
 
-TEST_CASE("a replaced entry takes what stood above it along", "[replica][cache]") {
+TEST_CASE("replacing an entry removes all later ones", "[raft_node][cache]") {
     EntryCache cache{1000};
     for (std::uint64_t i = 1; i <= 4; ++i) cache.put(entry(i, 10));
     cache.put(entry(3, 20));
@@ -38,7 +38,7 @@ TEST_CASE("a replaced entry takes what stood above it along", "[replica][cache]"
     CHECK(cache.bytes() == 40);
 }
 
-TEST_CASE("after a gap only what follows it is held", "[replica][cache]") {
+TEST_CASE("a gap clears the earlier entries", "[raft_node][cache]") {
     EntryCache cache{1000};
     cache.put(entry(1, 10));
     cache.put(entry(9, 10));

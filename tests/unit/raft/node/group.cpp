@@ -63,7 +63,7 @@ void Group::kill(const std::string& id) {
     CHECK(until([&] { return ended; }));
     member.raft_node->stop(10s);
     core_.restart();
-    core_.poll();  // what its disk has posted
+    core_.poll();  // runs the results of its disk thread
     members_.erase(id);
 }
 

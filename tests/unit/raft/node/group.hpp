@@ -1,6 +1,5 @@
-// Several replicas in one process that form a group over real sockets on loopback. One core thread for all, the
-// test's own; every member has its disk thread and a disk in memory that survives it. Limits are generous:
-// nothing here measures time.
+// A cluster of Raft nodes in one process, connected over loopback. The test's thread is their core thread. Each
+// member has its own disk thread, and a disk in memory that survives restarts.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -18,7 +17,7 @@
 
 namespace conductor::raft_node::test {
 
-/// The block at this height with a last transaction that is longer by so many bytes.
+/// The block at this height, with its last transaction extended by `bytes`.
 [[nodiscard]] payload::Envelope padded_block(std::uint64_t number, std::size_t bytes);
 
 struct GroupSettings {
@@ -44,9 +43,9 @@ public:
 
     /// Starts it (again), on the port that it had.
     void start(const std::string& id);
-    /// Its connections break before its disk closes: nothing that it knows by then is said to anybody.
+    /// Closes its connections before its store, so that it sends nothing more.
     void kill(const std::string& id);
-    /// These found a group and have a leader.
+    /// Bootstraps a cluster of these members and waits for a leader.
     void found(const std::vector<std::string>& ids);
 
     [[nodiscard]] Member& at(const std::string& id) { return members_.at(id); }
@@ -60,24 +59,24 @@ public:
     }
     void run_for(std::chrono::milliseconds span);
 
-    /// Who leads now; empty: nobody.
+    /// The current leader; empty if there is none.
     [[nodiscard]] std::string leading();
     /// Waits for a leader.
     [[nodiscard]] std::string leader();
     /// Another running member.
     [[nodiscard]] std::string follower();
-    /// Committed by whoever leads, asked again where it was lost; false: not in time.
+    /// Commits through the leader, with retries. Returns false on timeout.
     [[nodiscard]] bool commit(const payload::Envelope& block);
-    /// Whether all who run have this head soon.
+    /// Waits until all running members have this head.
     [[nodiscard]] bool all_reach(std::uint64_t number);
-    /// What `change` came to: "ok" or the refusal. Empty: the address that it has.
+    /// Returns "ok" or the error. An empty `where` means the member's own address.
     [[nodiscard]] std::string change(consensus::Change change, const std::string& id, std::string where = {});
 
     /// The log of a disk; the member may run.
     [[nodiscard]] std::vector<consensus::Entry> log(const std::string& id);
     [[nodiscard]] std::optional<consensus::SnapshotMark> snapshot(const std::string& id);
-    /// Whether all acknowledged blocks lie in this log or below its snapshot soon: a follower may know that an
-    /// entry is committed before its own disk has it.
+    /// Waits until the member's log or snapshot covers all acknowledged blocks. A follower may learn of a
+    /// commit before its own disk has the entry.
     [[nodiscard]] bool holds_all(const std::string& id);
 
 private:

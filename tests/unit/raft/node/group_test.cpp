@@ -1,4 +1,4 @@
-// What a group does when members come, go and return: three real replicas over hashicorp/raft's wire.
+// Members join, fail and return: three real nodes that use the wire format of hashicorp/raft.
 #include <catch2/catch.hpp>
 
 #include "tests/unit/raft/node/group.hpp"
@@ -24,7 +24,7 @@ const consensus::Sender leader_b{ServerId{"b"}, "10.0.0.2:50050"};
 
 }  // namespace
 
-TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach every log", "[replica][group]") {
+TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach every log", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     std::uint64_t number = 0;
@@ -44,7 +44,7 @@ TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach eve
     }
 }
 
-TEST_CASE("a follower that was away is fed from the leader's disk, in order", "[replica][group]") {
+TEST_CASE("a restarted follower catches up from the leader's disk, in order", "[raft_node][group]") {
     Group group{{.cache_bytes = 4096}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
@@ -59,7 +59,7 @@ TEST_CASE("a follower that was away is fed from the leader's disk, in order", "[
     CHECK(group.disk(group.leader()).bodies_read() >= read_before + 100);
 }
 
-TEST_CASE("a follower that is too far behind gets the snapshot, and what follows it", "[replica][group]") {
+TEST_CASE("a follower that is too far behind gets the snapshot and the later entries", "[raft_node][group]") {
     Group group{{.snapshot_threshold = 5, .trailing = 1}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
@@ -77,12 +77,12 @@ TEST_CASE("a follower that is too far behind gets the snapshot, and what follows
     REQUIRE(group.all_reach(21));
     CHECK(group.holds_all(away));
 
-    group.kill(away);  // what it has taken over is what it starts with
+    group.kill(away);  // it must restart from the installed snapshot
     group.start(away);
     REQUIRE(group.all_reach(21));
 }
 
-TEST_CASE("when the leader dies another leads, and nothing acknowledged is missing", "[replica][group]") {
+TEST_CASE("when the leader dies another leads, and nothing acknowledged is missing", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     std::uint64_t number = 0;
@@ -102,7 +102,7 @@ TEST_CASE("when the leader dies another leads, and nothing acknowledged is missi
     }
 }
 
-TEST_CASE("entries that only a dead leader had are replaced when it returns", "[replica][group]") {
+TEST_CASE("entries that only a dead leader had are replaced when it returns", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     REQUIRE(group.commit(block(1)));
@@ -128,7 +128,7 @@ TEST_CASE("entries that only a dead leader had are replaced when it returns", "[
     CHECK(group.holds_all(dead));
 }
 
-TEST_CASE("a member is added as voter, counts, and is removed again", "[replica][group]") {
+TEST_CASE("a member is added as voter, counts, and is removed again", "[raft_node][group]") {
     Group group;
     group.found({"a"});
     for (std::uint64_t number = 1; number <= 70; ++number) REQUIRE(group.commit(block(number)));
@@ -150,13 +150,13 @@ TEST_CASE("a member is added as voter, counts, and is removed again", "[replica]
     CHECK(group.at(stays).raft_node->membership().servers.size() == 1);
     CHECK(group.until([&] { return group.at(gone).raft_node->membership().servers.size() == 1; }));
     REQUIRE(group.commit(block(73)));
-    group.run_for(1500ms);  // beyond the farewell: nobody feeds it any more
+    group.run_for(1500ms);  // the link to the removed member has closed by then
     REQUIRE(group.commit(block(74)));
     CHECK(group.at(gone).raft_node->head().head()->number < BlockNumber{74});
 }
 
 TEST_CASE("a member whose address leads back to the leader does not depose it, and never counts",
-          "[replica][group]") {
+          "[raft_node][group]") {
     Group group;
     group.found({"a", "b"});
     REQUIRE(group.commit(block(1)));
@@ -170,7 +170,7 @@ TEST_CASE("a member whose address leads back to the leader does not depose it, a
     CHECK(group.leading() == leads);
 }
 
-TEST_CASE("a member that is reached by two addresses does not count for two", "[replica][group]") {
+TEST_CASE("a member that is reached by two addresses does not count for two", "[raft_node][group]") {
     Group group;
     group.found({"a", "b"});
     REQUIRE(group.commit(block(1)));
@@ -184,7 +184,7 @@ TEST_CASE("a member that is reached by two addresses does not count for two", "[
     CHECK(group.at(leads).raft_node->membership().servers.size() == 2);
 }
 
-TEST_CASE("a leader that removes itself is told that it is done", "[replica][group][C-75]") {
+TEST_CASE("a leader that removes itself reports success", "[raft_node][group][C-75]") {
     Group group;
     group.found({"a", "b", "c"});
     REQUIRE(group.commit(block(1)));
@@ -194,7 +194,7 @@ TEST_CASE("a leader that removes itself is told that it is done", "[replica][gro
     REQUIRE(group.commit(block(2)));
 }
 
-TEST_CASE("leadership is handed to a named member", "[replica][group]") {
+TEST_CASE("leadership is transferred to a named member", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     REQUIRE(group.commit(block(1)));
@@ -209,7 +209,7 @@ TEST_CASE("leadership is handed to a named member", "[replica][group]") {
     REQUIRE(group.commit(block(2)));
 }
 
-TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges nothing", "[replica][group]") {
+TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges nothing", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     REQUIRE(group.commit(block(1)));
@@ -229,7 +229,7 @@ TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges noth
     REQUIRE(group.commit(block(3)));
 }
 
-TEST_CASE("a member whose disk has failed is mute, and the others go on", "[replica][group]") {
+TEST_CASE("a member with a failed disk stops responding, and the others continue", "[raft_node][group]") {
     Group group;
     group.found({"a", "b", "c"});
     REQUIRE(group.commit(block(1)));
@@ -243,13 +243,13 @@ TEST_CASE("a member whose disk has failed is mute, and the others go on", "[repl
     CHECK(group.at(broken).raft_node->head().head()->number < BlockNumber{10});
 }
 
-TEST_CASE("a member that cannot read its head any more has it put back by the leader, and ends nothing",
-          "[replica][group][corrupt]") {
+TEST_CASE("a member refetches its unreadable head from the leader and keeps running",
+          "[raft_node][group][corrupt]") {
     Group group;
     group.found({"a", "b", "c"});
     for (std::uint64_t number = 1; number <= 5; ++number) REQUIRE(group.commit(block(number)));
     REQUIRE(group.all_reach(5));
-    REQUIRE(group.holds_all("a"));  // a leader may apply what its own disk has not written yet
+    REQUIRE(group.holds_all("a"));  // a leader may apply an entry before its own disk has it
     const auto whole = group.log("a");
     const auto broken = group.follower();
     REQUIRE(group.until([&] { return group.log(broken).size() == whole.size(); }));
@@ -262,16 +262,16 @@ TEST_CASE("a member that cannot read its head any more has it put back by the le
     CHECK(group.all_reach(5));
     CHECK_FALSE(group.at(broken).failed);
     CHECK(group.until([&] { return group.at(broken).raft_node->not_ready().empty(); }));
-    auto mended = group.log(broken);
-    REQUIRE(mended.size() >= whole.size());
-    mended.resize(whole.size());  // behind it the leader has written why it did not count this member
-    CHECK(mended == whole);
+    auto repaired = group.log(broken);
+    REQUIRE(repaired.size() >= whole.size());
+    repaired.resize(whole.size());  // ignores the later entries that suspended this member's vote
+    CHECK(repaired == whole);
     REQUIRE(group.commit(block(6)));
     CHECK(group.all_reach(6));
 }
 
-TEST_CASE("a leader that cannot read what a member lacks sends its snapshot, and leads on",
-          "[replica][group][corrupt]") {
+TEST_CASE("a leader that cannot read the entries for a follower sends its snapshot and stays leader",
+          "[raft_node][group][corrupt]") {
     Group group{{.cache_bytes = 4096}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
@@ -289,8 +289,7 @@ TEST_CASE("a leader that cannot read what a member lacks sends its snapshot, and
     CHECK(group.all_reach(41));
 }
 
-TEST_CASE("a member whose snapshot has lost its block is fed anew, from the log or by a snapshot",
-          "[replica][group][corrupt]") {
+TEST_CASE("a member with a corrupt snapshot gets the leader's log or snapshot", "[raft_node][group][corrupt]") {
     const std::uint64_t trailing = GENERATE(3U, 10240U);
     Group group{{.snapshot_threshold = 10, .trailing = trailing}};
     group.found({"a", "b", "c"});
@@ -312,7 +311,7 @@ TEST_CASE("a member whose snapshot has lost its block is fed anew, from the log 
     CHECK(group.all_reach(41));
 }
 
-TEST_CASE("a leader whose snapshot has lost its block feeds others all the same", "[replica][group][corrupt]") {
+TEST_CASE("a leader with a corrupt snapshot still brings followers up to date", "[raft_node][group][corrupt]") {
     Group group{{.cache_bytes = 4096, .snapshot_threshold = 10, .trailing = 3}};
     group.found({"a", "b", "c"});
     const auto away = group.follower();
@@ -330,7 +329,7 @@ TEST_CASE("a leader whose snapshot has lost its block feeds others all the same"
     CHECK(group.all_reach(41));
 }
 
-TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[replica][group][C-62]") {
+TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[raft_node][group][C-62]") {
     MemoryDisk disk;
     Overheard links;
     boost::asio::io_context core;
@@ -369,7 +368,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[re
     REQUIRE(turn_until([&] { return links.posted.size() == 2; }));
     CHECK(std::get<consensus::SnapshotReply>(links.posted.back().message).success);
 
-    // A deposed leader must learn that it is one, whatever it sends.
+    // A deposed leader gets the current term, even for an invalid snapshot.
     auto late = snapshot_of(Bytes::copy_of("no payload"));
     late.term = Term{2};
     raft_node.receive({consensus::Exchange{4}, leader_b, std::move(late), {}});
@@ -402,7 +401,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[re
 
 namespace {
 
-/// Three voters whose timeout with a silent leader outlasts every limit of these tests.
+/// Three voters whose election timeout exceeds all time limits of these tests.
 void three_patient_voters(Group& group) {
     group.found({"a"});
     for (const auto* id : {"b", "c"}) {
@@ -415,7 +414,8 @@ void three_patient_voters(Group& group) {
 
 }  // namespace
 
-TEST_CASE("a leader whose port refuses is replaced long before timeout ends", "[replica][group][C-91]") {
+TEST_CASE("a leader whose port refuses connections is replaced before the election timeout",
+          "[raft_node][group][C-91]") {
     Group group{{.time_limit = 60s, .lease = 3s}};
     three_patient_voters(group);
     group.kill("a");
@@ -424,8 +424,8 @@ TEST_CASE("a leader whose port refuses is replaced long before timeout ends", "[
     CHECK(group.holds_all(group.leading()));
 }
 
-TEST_CASE("without fast failover a leader that was killed is waited for as any silent one",
-          "[replica][group][C-91]") {
+TEST_CASE("without fast failover the followers of a killed leader wait for the election timeout",
+          "[raft_node][group][C-91]") {
     Group group{{.time_limit = 60s, .lease = 3s, .fast_failover = false}};
     three_patient_voters(group);
     group.kill("a");

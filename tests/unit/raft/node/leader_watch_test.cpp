@@ -1,4 +1,4 @@
-// What proves that a leader is gone: two refusals in a row and no sign of life, and nothing else.
+// A leader counts as gone only after two refused connections with no message in between.
 #include "core/raft/node/leader_watch.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -17,7 +17,7 @@ namespace {
 
 const ServerId chief{"chief"};
 
-/// A watch whose dials come to what the test says, and after the last of it to refusals.
+/// A watch with scripted dial results. After the script, all dials are refused.
 class Watched {
 public:
     explicit Watched(std::vector<bool> refusals) : refusals_{std::move(refusals)} {}
@@ -69,7 +69,7 @@ bool refuses(std::uint16_t port) {
 
 }  // namespace
 
-TEST_CASE("two refusals in a row prove that the leader is gone", "[replica][leader-watch][C-91]") {
+TEST_CASE("two refusals in a row prove that the leader is gone", "[raft_node][leader-watch][C-91]") {
     Watched one{{true, true}};
     one.watch.left(chief);
     one.run();
@@ -77,7 +77,8 @@ TEST_CASE("two refusals in a row prove that the leader is gone", "[replica][lead
     CHECK(one.dialled == std::vector<std::string>(2, "10.0.0.1:50050"));
 }
 
-TEST_CASE("a dial that is not refused proves nothing, nor does one refusal", "[replica][leader-watch][C-91]") {
+TEST_CASE("a dial that is not refused proves nothing, nor does one refusal",
+          "[raft_node][leader-watch][C-91]") {
     Watched one{{true, false, true, false, false, true, true}};
     one.watch.left(chief);
     one.run();
@@ -85,8 +86,7 @@ TEST_CASE("a dial that is not refused proves nothing, nor does one refusal", "[r
     CHECK(one.dialled.size() == 7);
 }
 
-TEST_CASE("a leader that is heard meanwhile, or in another term, or no more the leader, is not gone",
-          "[replica][leader-watch][C-91]") {
+TEST_CASE("a message, a new term or a new leader cancels the watch", "[raft_node][leader-watch][C-91]") {
     const auto what = GENERATE(1, 2, 3);
     Watched one{{true, true}};
     one.on_dial = [&] {
@@ -101,7 +101,7 @@ TEST_CASE("a leader that is heard meanwhile, or in another term, or no more the 
     CHECK(one.dialled.size() == 2);
 }
 
-TEST_CASE("whoever is not the leader may leave without a question", "[replica][leader-watch]") {
+TEST_CASE("a member that is not the leader is not dialled when it disconnects", "[raft_node][leader-watch]") {
     Watched one{{}};
     one.watch.left(ServerId{"somebody"});
     one.run();
@@ -109,7 +109,7 @@ TEST_CASE("whoever is not the leader may leave without a question", "[replica][l
     CHECK(one.gone.empty());
 }
 
-TEST_CASE("a leader that came back and left again is watched anew", "[replica][leader-watch]") {
+TEST_CASE("a leader that came back and left again is watched anew", "[raft_node][leader-watch]") {
     Watched one{{true, false}};
     one.on_dial = [&] {
         if (one.dialled.size() != 2) return;
@@ -122,12 +122,12 @@ TEST_CASE("a leader that came back and left again is watched anew", "[replica][l
     CHECK(one.dialled.size() == 4);
 }
 
-TEST_CASE("a closed port refuses, an open one does not", "[replica][leader-watch]") {
+TEST_CASE("a closed port refuses, an open one does not", "[raft_node][leader-watch]") {
     boost::asio::io_context core;
     boost::asio::ip::tcp::acceptor acceptor{core, {boost::asio::ip::address_v4::loopback(), 0}};
     const auto port = acceptor.local_endpoint().port();
     CHECK_FALSE(refuses(port));
     acceptor.close();
     CHECK(refuses(port));
-    CHECK_FALSE(refuses(0));  // no address is no refusal
+    CHECK_FALSE(refuses(0));  // an invalid address is not a refusal
 }

@@ -1,4 +1,4 @@
-// A leader among others that go on without it: whose disk hangs, who hands over, whose process stood still.
+// A leader with a hanging disk, during a leadership transfer, or after a pause of its process.
 #include <thread>
 
 #include "tests/unit/raft/node/group.hpp"
@@ -33,7 +33,7 @@ consensus::Received from_leader(std::vector<consensus::Entry> rest, std::uint64_
     return {consensus::Exchange{1}, {ServerId{"b"}, "b:50050"}, std::move(append)};
 }
 
-/// What is said at once; a transfer that has begun answers later.
+/// The immediate result. An accepted transfer is answered later.
 std::string transferred(PlayedGroup& group, const std::string& to) {
     const auto answer = std::make_shared<std::string>("no answer");
     group.raft_node->transfer(ServerId{to},
@@ -43,7 +43,7 @@ std::string transferred(PlayedGroup& group, const std::string& to) {
 
 }  // namespace
 
-TEST_CASE("a write that hangs ends leadership also where the others commit without pause", "[replica][P-52]") {
+TEST_CASE("a write that hangs ends leadership also where the others commit without pause", "[raft_node]") {
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 200ms;
@@ -60,7 +60,7 @@ TEST_CASE("a write that hangs ends leadership also where the others commit witho
     disk.resume();
 }
 
-TEST_CASE("what waits for a slow disk is bounded, also what the others have committed", "[replica][P-52]") {
+TEST_CASE("the bytes that wait for a slow disk are limited, even if the followers commit them", "[raft_node]") {
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 60s;
@@ -78,7 +78,7 @@ TEST_CASE("what waits for a slow disk is bounded, also what the others have comm
     CHECK(group.until([&] { return group.committed(padded_block(number, 10'000)) == "ok"; }));
 }
 
-TEST_CASE("commits that were refused during a transfer take no room", "[replica][5.10]") {
+TEST_CASE("commits rejected during a transfer do not count towards the queue limit", "[raft_node]") {
     MemoryDisk disk;
     Options options;
     options.pending_bytes = 100'000;
@@ -96,7 +96,7 @@ TEST_CASE("commits that were refused during a transfer take no room", "[replica]
     CHECK(after == "ok");
 }
 
-TEST_CASE("a leader that has told another to take over says so, until it is deposed", "[replica][5.10]") {
+TEST_CASE("after TimeoutNow a leader reports the transfer until it is deposed", "[raft_node]") {
     MemoryDisk disk;
     PlayedGroup group{disk};
     group.lead();
@@ -108,9 +108,8 @@ TEST_CASE("a leader that has told another to take over says so, until it is depo
     CHECK(transferred(group, "b") == "leadership transfer in progress");
 }
 
-// A node that is to start asks whether its conductor leads, and where it does not leadership is handed on.
-TEST_CASE("whose lead is confirmed says that it leads, also after a hand-over that failed",
-          "[replica][5.5][P-14]") {
+// A starting op-node calls conductor_leader. If the result were false, leadership would be transferred.
+TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[raft_node]") {
     MemoryDisk disk;
     PlayedGroup group{disk};
     group.lead();
@@ -125,7 +124,7 @@ TEST_CASE("whose lead is confirmed says that it leads, also after a hand-over th
     CHECK(leads.value());
 }
 
-TEST_CASE("a reign that ended while its first entries were applied is not announced", "[replica][5.9]") {
+TEST_CASE("leadership that ends while its first entries are applied is not announced", "[raft_node]") {
     MemoryDisk disk;
     PlayedGroup group{disk, {}, 500ms};
     group.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
@@ -136,7 +135,7 @@ TEST_CASE("a reign that ended while its first entries were applied is not announ
     CHECK(group.told == std::vector<std::string>{"stepped down"});
 }
 
-TEST_CASE("who commits in a reign that is never announced is told when it ends", "[replica][5.8]") {
+TEST_CASE("a commit fails when leadership ends before it was announced", "[raft_node]") {
     MemoryDisk disk;
     PlayedGroup group{disk};
     group.lagging = {ServerId{"b"}, ServerId{"c"}};
@@ -146,7 +145,7 @@ TEST_CASE("who commits in a reign that is never announced is told when it ends",
     CHECK(group.told.empty());
 }
 
-TEST_CASE("a message of many entries does not stay in memory for the few that are kept", "[replica][cache]") {
+TEST_CASE("a message of many entries does not stay in memory for the few that are kept", "[raft_node][cache]") {
     MemoryDisk disk;
     Options options;
     options.cache_bytes = 30'000;

@@ -91,7 +91,7 @@ std::unique_ptr<storage::LogStore> MemoryDisk::open() {
     return std::make_unique<Store>(*this);
 }
 
-// A thread that was left behind in here must leave before the disk goes, or a failed test never ends.
+// An abandoned disk thread must finish before the disk is destroyed, or a failed test would hang.
 MemoryDisk::~MemoryDisk() {
     resume();
     (void)closes();

@@ -1,5 +1,4 @@
-// A LogStore in memory whose disk can be told to hang or to fail, for tests of the shell around the protocol.
-// What it holds survives the store object, as a disk would.
+// A LogStore in memory that can hang or fail on command. Its data outlives the store object.
 #pragma once
 
 #include <condition_variable>
@@ -21,7 +20,7 @@ public:
     void fail_next(storage::StoreErrc code);
     /// Whether a call hangs at this moment.
     [[nodiscard]] bool hangs() const;
-    /// Whether within ten seconds no store is open any more: a thread that was left behind has gone too.
+    /// Waits up to 10 s until all stores are closed, including that of an abandoned thread.
     [[nodiscard]] bool closes();
     [[nodiscard]] std::size_t batches() const;
     [[nodiscard]] std::size_t bodies_read() const;
@@ -29,11 +28,11 @@ public:
     /// Replaces the data of an entry, as if another program had written it.
     void overwrite(LogIndex index, Bytes data);
 
-    /// The body of an entry does not come back any more, until it is written again; its front does.
+    /// Corrupts an entry until it is written again. Its prefix stays readable.
     void rot(LogIndex index);
-    /// The payload of the snapshot does not come back any more, until there is another one.
+    /// Corrupts the state of the current snapshot.
     void rot_snapshot();
-    /// So many bodies are not to be had at the moment.
+    /// The next `count` reads fail with a transient error.
     void refuse_reads(int count);
 
     [[nodiscard]] std::unique_ptr<storage::LogStore> open();

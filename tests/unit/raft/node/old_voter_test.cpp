@@ -1,5 +1,5 @@
-// Beside a voter of hashicorp/raft v1.6, which knows no pre-votes: its server hangs up on them, and it asks for
-// votes at once (raft-wire 1.10).
+// A cluster with a voter of hashicorp/raft v1.6. That version closes the connection on a pre-vote, and
+// campaigns without one.
 #include <boost/asio/co_spawn.hpp>
 
 #include "tests/unit/raft/node/group.hpp"
@@ -32,13 +32,13 @@ public:
     OldVoter& operator=(const OldVoter&) = delete;
 
     [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(acceptor_.port()); }
-    /// With an empty log, so that nobody grants it.
+    /// Claims an empty log, so the vote is refused.
     void ask_for_vote(Term term, bool transfer = false) {
         link_.send(consensus::Exchange{++asked_},
                    consensus::VoteRequest{consensus::Ballot::vote, term, {}, transfer});
     }
 
-    int pre_votes{0};  ///< asked of it
+    int pre_votes{0};  ///< received so far
     int votes{0};
     bool silent{false};  ///< it is cut off: pre-votes have no answer at all
 
@@ -75,8 +75,8 @@ private:
 
 }  // namespace
 
-TEST_CASE("who hangs up on a pre-vote has refused it, unless he asks for votes without any",
-          "[replica][group][C-34]") {
+TEST_CASE("a closed connection refuses a pre-vote, unless that voter campaigns without pre-votes",
+          "[raft_node][group][C-34]") {
     Group group;
     group.start("a");
     OldVoter old{group};
@@ -85,7 +85,7 @@ TEST_CASE("who hangs up on a pre-vote has refused it, unless he asks for votes w
                                          {ServerId{"old"}, old.address(), consensus::Suffrage::voter}}},
                                        [](const auto& refusal) { CHECK_FALSE(refusal); });
     REQUIRE(group.until([&] { return old.pre_votes >= 2; }));
-    old.ask_for_vote(Term{1}, true);  // a hand-over goes without one everywhere
+    old.ask_for_vote(Term{1}, true);  // all versions skip the pre-vote in a transfer
     REQUIRE(group.until([&] { return old.pre_votes >= 4; }));
     CHECK(old.votes == 0);
 

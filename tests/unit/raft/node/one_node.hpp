@@ -1,4 +1,4 @@
-// One replica on real threads over a MemoryDisk, with a core thread that the test turns.
+// One Raft node on a MemoryDisk. The test's thread runs its event loop.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -60,7 +60,7 @@ inline payload::Envelope sibling_of(const payload::Envelope& envelope) {
     return *payload::envelope_from_ssz(Bytes::adopt(std::move(ssz)));
 }
 
-/// One node over a disk, and everything it said.
+/// One node and the events that it has reported.
 struct Node {
     explicit Node(MemoryDisk& disk, std::chrono::milliseconds stall = 2000ms, bool give_up_unreadable = false) {
         Options options;

@@ -1,4 +1,4 @@
-// What control and operators ask of a group, over a group of one.
+// Reads, transfers and membership changes in a cluster of one.
 #include "core/chain_log/chain_log.hpp"
 
 #include "core/payload/transcode.hpp"
@@ -11,7 +11,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// What an ask comes back with.
+/// The result of a request.
 template <class T, class E = RequestError>
 class Reply {
 public:
@@ -67,7 +67,7 @@ void commit_chain(Node& node, std::uint64_t from, std::uint64_t to) {
 
 }  // namespace
 
-TEST_CASE("a leader confirms its term and what is committed", "[replica][asks][5.5]") {
+TEST_CASE("a leader confirms its term and its committed head", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -83,7 +83,7 @@ TEST_CASE("a leader confirms its term and what is committed", "[replica][asks][5
     CHECK(full.ring_from == BlockNumber{10});
 }
 
-TEST_CASE("the ring reaches back over what a long outage has left to be made good", "[replica][asks][5.5.4]") {
+TEST_CASE("hundreds of ancestors of the head stay available", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -91,16 +91,16 @@ TEST_CASE("the ring reaches back over what a long outage has left to be made goo
     CHECK(confirmed(node).ring_from == BlockNumber{10});
 }
 
-TEST_CASE("the ring reaches only as far as its payloads are one chain", "[replica][asks][5.5.4]") {
+TEST_CASE("the available ancestors end where the parent hash does not match", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
-    REQUIRE(node.committed(block(10)) == "ok");  // on a parent that nobody has
-    commit_chain(node, 11, 12);                  // 11 stands on another block than our 10
+    REQUIRE(node.committed(block(10)) == "ok");  // its parent is unknown
+    commit_chain(node, 11, 12);                  // the parent of 11 is not this block 10
     CHECK(confirmed(node).ring_from == BlockNumber{11});
 }
 
-TEST_CASE("what was committed before the question is applied before the answer", "[replica][asks][I-2]") {
+TEST_CASE("a confirmed head includes all earlier commits", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -111,7 +111,7 @@ TEST_CASE("what was committed before the question is applied before the answer",
     CHECK(confirmed_head.head->number == BlockNumber{7});
 }
 
-TEST_CASE("who does not lead confirms nothing and hands nothing over", "[replica][asks]") {
+TEST_CASE("a follower rejects reads and leadership transfers", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     REQUIRE(node.until([&] { return node.ready; }));
@@ -125,7 +125,7 @@ TEST_CASE("who does not lead confirms nothing and hands nothing over", "[replica
     CHECK((*transfer).error().why == consensus::RejectReason::not_leader);
 }
 
-TEST_CASE("a sole voter finds nobody to lead in its place", "[replica][asks][S-24]") {
+TEST_CASE("a sole voter has no target for a leadership transfer", "[raft_node][requests][S-24]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -139,7 +139,7 @@ TEST_CASE("a sole voter finds nobody to lead in its place", "[replica][asks][S-2
 }
 
 TEST_CASE("a change of the members is answered when it is committed, and moves the version",
-          "[replica][asks][3.4]") {
+          "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -163,7 +163,7 @@ TEST_CASE("a change of the members is answered when it is committed, and moves t
     CHECK(stale.text().starts_with("configuration changed since "));
 }
 
-TEST_CASE("a change that the disk does not take is answered when leadership goes", "[replica][asks][3.4.4]") {
+TEST_CASE("a membership change on a hanging disk fails when leadership is lost", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk, 200ms};
     node.bootstrap();
@@ -176,7 +176,7 @@ TEST_CASE("a change that the disk does not take is answered when leadership goes
     disk.resume();
 }
 
-TEST_CASE("payloads of the ring come back as JSON, from memory and from disk", "[replica][asks][5.5.5]") {
+TEST_CASE("the head and former heads are returned as JSON", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -189,7 +189,7 @@ TEST_CASE("payloads of the ring come back as JSON, from memory and from disk", "
     CHECK(payload_text(node, 9) == "error: payload 9 is not in the ring");
 }
 
-TEST_CASE("a payload that the disk gives back as another one is not handed out", "[replica][asks]") {
+TEST_CASE("a stored payload with an unexpected hash is not returned", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -198,7 +198,7 @@ TEST_CASE("a payload that the disk gives back as another one is not handed out",
     CHECK(payload_text(node, 10) == "error: payload 10 has another hash in the log");
 }
 
-TEST_CASE("stop answers whoever asked", "[replica][asks]") {
+TEST_CASE("a stopped node rejects requests", "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();

@@ -83,8 +83,7 @@ struct Post {
 
 }  // namespace
 
-TEST_CASE("entries in memory leave at once, and heartbeats pass those that wait for the disk",
-          "[replica][outbox]") {
+TEST_CASE("cached entries and heartbeats do not wait for the disk", "[raft_node][outbox]") {
     Post post;
     post.hang();
     post.append(1, 3, 2);
@@ -98,7 +97,7 @@ TEST_CASE("entries in memory leave at once, and heartbeats pass those that wait 
     CHECK(post.posted() == std::vector<std::uint64_t>{1, 3, 4});
 }
 
-TEST_CASE("what follows entries that are still being read leaves behind them", "[replica][outbox]") {
+TEST_CASE("appends keep their order while earlier entries are read from disk", "[raft_node][outbox]") {
     Post post;
     post.hang();
     post.append(1, 1, 3);
@@ -114,8 +113,8 @@ TEST_CASE("what follows entries that are still being read leaves behind them", "
     CHECK(indices == std::vector<std::uint64_t>{1, 2, 3, 4});
 }
 
-TEST_CASE("an entry that cannot be read is named, and what waits for the same member is lost",
-          "[replica][outbox][corrupt]") {
+TEST_CASE("an unreadable entry is reported, and the member's queued requests are dropped",
+          "[raft_node][outbox][corrupt]") {
     Post post;
     post.disk.rot(LogIndex{2});
     post.hang();
@@ -129,7 +128,7 @@ TEST_CASE("an entry that cannot be read is named, and what waits for the same me
     CHECK(post.posted() == std::vector<std::uint64_t>{3});
 }
 
-TEST_CASE("a read that may do well another time costs the request and nothing else", "[replica][outbox]") {
+TEST_CASE("a transient read error drops only the request", "[raft_node][outbox]") {
     Post post;
     post.disk.refuse_reads(1);
     post.append(1, 1, 3);
@@ -140,7 +139,7 @@ TEST_CASE("a read that may do well another time costs the request and nothing el
     CHECK(post.posted() == std::vector<std::uint64_t>{2});
 }
 
-TEST_CASE("what waits for the disk is bounded, and what is forgotten never leaves", "[replica][outbox]") {
+TEST_CASE("the queue of a member is limited, and forgotten requests are not sent", "[raft_node][outbox]") {
     Post post;
     post.hang();
     for (std::uint64_t exchange = 1; exchange <= 10; ++exchange) post.append(exchange, 1, 1);
@@ -153,7 +152,7 @@ TEST_CASE("what waits for the disk is bounded, and what is forgotten never leave
     CHECK(post.posted() == std::vector<std::uint64_t>{11});
 }
 
-TEST_CASE("a snapshot leaves with its own payload, or not at all", "[replica][outbox]") {
+TEST_CASE("a snapshot is sent with its own or a later state, or is dropped", "[raft_node][outbox]") {
     Post post;
     storage::StoreWrite write;
     write.snapshot = consensus::SnapshotMark{{Term{2}, LogIndex{2}}, {}, LogIndex{1}, LogIndex{1}};

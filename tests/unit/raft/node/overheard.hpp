@@ -1,4 +1,4 @@
-// Links that keep what is said, and tell nobody.
+// Links that record messages instead of sending them.
 #pragma once
 
 #include <vector>
@@ -18,7 +18,7 @@ struct Overheard final : Links {
 
     consensus::Configuration configuration;
     std::vector<consensus::OutgoingMessage> posted;
-    std::vector<RequestBody> freights;  ///< of the envelope at the same place
+    std::vector<RequestBody> freights;  ///< parallel to `posted`
     std::vector<consensus::Exchange> hung_up;
     std::vector<ServerId> reopened;
 };

@@ -1,5 +1,5 @@
-// One real member of a group of three whose others the test plays: they grant every vote and take every entry,
-// but for those that lag, who answer heartbeats alone.
+// One real member in a cluster of three. The test plays the other two, which grant every vote and accept every
+// entry. Members in `lagging` answer only heartbeats.
 #pragma once
 
 #include <map>
@@ -61,7 +61,7 @@ struct PlayedGroup {
         if (!until([&] { return outcome.arrived(); })) return "no answer";
         return outcome.good() ? "ok" : outcome.error().text;
     }
-    /// Whether the other was told to take over.
+    /// Whether TimeoutNow was sent.
     [[nodiscard]] bool handed_over() const { return handed_over_; }
 
     boost::asio::io_context core;

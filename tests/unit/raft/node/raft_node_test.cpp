@@ -1,4 +1,4 @@
-// The shell around the protocol, on real threads, over a disk that hangs and fails when told to.
+// The node loop with the conductor's state machine, on real threads and a disk that hangs or fails on command.
 #include "core/chain_log/chain_log.hpp"
 
 #include "tests/unit/raft/node/one_node.hpp"
@@ -8,7 +8,7 @@ using namespace conductor::raft_node;
 using namespace conductor::raft_node::test;
 using namespace std::chrono_literals;
 
-TEST_CASE("a bootstrapped voter leads in term 2 and commits", "[replica][C-84]") {
+TEST_CASE("a bootstrapped voter leads in term 2 and commits", "[raft_node][C-84]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -21,7 +21,7 @@ TEST_CASE("a bootstrapped voter leads in term 2 and commits", "[replica][C-84]")
     CHECK(node.raft_node->not_ready().empty());
 }
 
-TEST_CASE("before it is bootstrapped a node refuses commits as a follower does", "[replica]") {
+TEST_CASE("before it is bootstrapped a node refuses commits as a follower does", "[raft_node]") {
     MemoryDisk disk;
     Node node{disk};
     REQUIRE(node.until([&] { return node.ready; }));
@@ -29,7 +29,7 @@ TEST_CASE("before it is bootstrapped a node refuses commits as a follower does",
     CHECK(disk.entries() == 0);
 }
 
-TEST_CASE("a second bootstrap is refused and harmless", "[replica][C-85]") {
+TEST_CASE("a second bootstrap is refused and harmless", "[raft_node][C-85]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -41,7 +41,7 @@ TEST_CASE("a second bootstrap is refused and harmless", "[replica][C-85]") {
     CHECK(node.committed(block(1)) == "ok");
 }
 
-TEST_CASE("nothing is acknowledged before it is on disk", "[replica][durability]") {
+TEST_CASE("nothing is acknowledged before it is on disk", "[raft_node][durability]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -59,7 +59,7 @@ TEST_CASE("nothing is acknowledged before it is on disk", "[replica][durability]
     CHECK(node.head() == 2);
 }
 
-TEST_CASE("what queues up behind a slow write becomes one batch", "[replica][durability]") {
+TEST_CASE("commits that queue up during a slow write become one batch", "[raft_node][durability]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -79,11 +79,11 @@ TEST_CASE("what queues up behind a slow write becomes one batch", "[replica][dur
     CHECK(node.head() == 21);
 }
 
-TEST_CASE("after a failed write the node is mute for ever", "[replica][P-52][S-68]") {
+TEST_CASE("after a failed write the node steps down and rejects all commits", "[raft_node][S-68]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
-    REQUIRE(node.committed(block(1)) == "ok");  // the no-op of this term is behind us
+    REQUIRE(node.committed(block(1)) == "ok");  // this term's no-op is on disk too
 
     disk.fail_next(storage::StoreErrc::io);
     const auto outcome = node.commit(block(2));
@@ -100,8 +100,7 @@ TEST_CASE("after a failed write the node is mute for ever", "[replica][P-52][S-6
     CHECK(disk.entries() == 3);  // bootstrap, no-op and the first block: nothing was written after the failure
 }
 
-TEST_CASE("a store that fails while it is read leaves a node that is starting, with no protocol to look at",
-          "[replica][P-52]") {
+TEST_CASE("a node whose store fails during loading stays in the state starting", "[raft_node]") {
     MemoryDisk disk;
     storage::StoreWrite write;
     write.snapshot = consensus::SnapshotMark{{Term{2}, LogIndex{2}}, {}, LogIndex{1}, LogIndex{1}};
@@ -114,7 +113,7 @@ TEST_CASE("a store that fails while it is read leaves a node that is starting, w
     CHECK(node.raft_node->not_ready() == "starting");
 }
 
-TEST_CASE("a write that hangs ends leadership, and a quick probe restores it", "[replica][P-52]") {
+TEST_CASE("a write that hangs ends leadership, and a quick probe restores it", "[raft_node]") {
     MemoryDisk disk;
     Node node{disk, 200ms};
     node.bootstrap();
@@ -134,7 +133,7 @@ TEST_CASE("a write that hangs ends leadership, and a quick probe restores it", "
     CHECK(node.committed(block(4)) == "ok");
 }
 
-TEST_CASE("a sibling of the newest payload is refused, applied or in flight", "[replica][P-51][S-67]") {
+TEST_CASE("a sibling of the newest payload is refused, applied or in flight", "[raft_node][S-67]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -156,7 +155,7 @@ TEST_CASE("a sibling of the newest payload is refused, applied or in flight", "[
 }
 
 TEST_CASE("a payload that comes again while it is in flight waits with the first and is not written twice",
-          "[replica][8.2.1][S-67]") {
+          "[raft_node][S-67]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -177,8 +176,7 @@ TEST_CASE("a payload that comes again while it is in flight waits with the first
     CHECK(node.head() == 7);
 }
 
-TEST_CASE("a payload that claims the hash of one in flight, and is another, is written itself",
-          "[replica][8.2.1]") {
+TEST_CASE("a different payload with the hash of one in flight gets its own entry", "[raft_node]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -199,7 +197,7 @@ TEST_CASE("a payload that claims the hash of one in flight, and is another, is w
     CHECK(disk.entries() == entries + 2);
 }
 
-TEST_CASE("who waits with the first for a payload is told what becomes of it", "[replica][8.2.1][S-67]") {
+TEST_CASE("a repeated commit fails together with the first", "[raft_node][S-67]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -216,7 +214,7 @@ TEST_CASE("who waits with the first for a payload is told what becomes of it", "
     CHECK(again.error().outcome_unknown);
 }
 
-TEST_CASE("a lower number is acknowledged, counted, and moves nothing", "[replica]") {
+TEST_CASE("a lower number is acknowledged and leaves the head unchanged", "[raft_node]") {
     MemoryDisk disk;
     Node node{disk};
     node.bootstrap();
@@ -225,7 +223,7 @@ TEST_CASE("a lower number is acknowledged, counted, and moves nothing", "[replic
     CHECK(node.head() == 9);
 }
 
-TEST_CASE("after a restart the head is back, for the price of one body", "[replica][recovery]") {
+TEST_CASE("a restart restores the head by reading one payload", "[raft_node][recovery]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -241,7 +239,7 @@ TEST_CASE("after a restart the head is back, for the price of one body", "[repli
     CHECK(node.committed(block(51)) == "ok");
 }
 
-TEST_CASE("an entry of the log that does not decode is passed over at replay", "[replica][recovery]") {
+TEST_CASE("an entry of the log that does not decode is passed over at replay", "[raft_node][recovery]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -257,7 +255,7 @@ TEST_CASE("an entry of the log that does not decode is passed over at replay", "
     CHECK(node.head() == 2);
 }
 
-TEST_CASE("a head that cannot be read at the moment is read a moment later", "[replica][recovery]") {
+TEST_CASE("a replay retries after a transient read error", "[raft_node][recovery]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -271,7 +269,7 @@ TEST_CASE("a head that cannot be read at the moment is read a moment later", "[r
     CHECK_FALSE(node.failure.has_value());
 }
 
-TEST_CASE("stop answers whoever waits, and what was not on disk is unknown", "[replica]") {
+TEST_CASE("stop fails waiting commits with an unknown outcome", "[raft_node]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -289,8 +287,8 @@ TEST_CASE("stop answers whoever waits, and what was not on disk is unknown", "[r
     CHECK(disk.closes());
 }
 
-TEST_CASE("a sole voter that cannot read its newest block leads again on the operator's word, without it",
-          "[replica][corrupt]") {
+TEST_CASE("with give-up-unreadable a sole voter leads without its unreadable newest block",
+          "[raft_node][corrupt]") {
     MemoryDisk disk;
     LogIndex newest;
     {
@@ -311,13 +309,13 @@ TEST_CASE("a sole voter that cannot read its newest block leads again on the ope
         CHECK(node.unreadable == std::set{newest});
         CHECK(node.committed(block(4)) == "ok");
     }
-    Node node{disk};  // a snapshot of its own stands for the hole by now
+    Node node{disk};  // a snapshot now covers the unreadable entry
     CHECK(node.until([&] { return node.raft_node->holds_lease() && node.head() == 4; }));
     CHECK(node.unreadable.empty());
 }
 
-TEST_CASE("a sole voter whose snapshot has lost its block waits for the operator's word, and keeps its log",
-          "[replica][corrupt]") {
+TEST_CASE("a sole voter with a corrupt snapshot keeps its log and leads only with give-up-unreadable",
+          "[raft_node][corrupt]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -352,7 +350,7 @@ TEST_CASE("a sole voter whose snapshot has lost its block waits for the operator
     CHECK(node.unreadable.empty());
 }
 
-TEST_CASE("a snapshot of no bytes is installed, survives a restart, and means no head", "[replica]") {
+TEST_CASE("a snapshot of no bytes is installed, survives a restart, and means no head", "[raft_node]") {
     MemoryDisk disk;
     {
         Node node{disk};

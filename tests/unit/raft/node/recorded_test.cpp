@@ -1,5 +1,4 @@
-// A whole member of ours is asked what hand-written bytes asked of hashicorp/raft v1.7.3, and answers as it
-// did.
+// Replays recorded requests to hashicorp/raft v1.7.3 against a conductord node, and compares the responses.
 #include <fcntl.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -16,7 +15,7 @@ using namespace conductor::raft_node::test;
 
 namespace {
 
-/// A socket that never blocks the one thread on which the member lives too.
+/// A non-blocking socket, because the member runs on the same thread.
 class Asker {
 public:
     explicit Asker(std::uint16_t port) {
@@ -36,7 +35,7 @@ public:
                 static_cast<ssize_t>(bytes.size()));
     }
     void no_more() const { ::shutdown(socket_, SHUT_WR); }
-    /// Takes what has come; true once the other side has closed.
+    /// Reads the available bytes. Returns true once the peer has closed.
     bool ended() {
         std::uint8_t piece[4096];
         ssize_t got = 0;
@@ -51,7 +50,7 @@ private:
     int socket_{::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)};
 };
 
-/// All of an answer but who gives it.
+/// A response without its sender.
 std::string verdict(const wire::Reply& reply) {
     if (!reply.error.empty()) return reply.error;
     if (const auto* append = std::get_if<wire::AppendEntriesReply>(&reply.body))
@@ -67,7 +66,7 @@ std::string verdict(const wire::Reply& reply) {
     return "something else";
 }
 
-/// The answers in these bytes, which are answers and nothing else: two objects each.
+/// Decodes a stream of responses, which are two objects each.
 std::vector<std::string> verdicts(ByteSpan bytes, const std::vector<wire::Rpc>& asked) {
     std::vector<std::string> all;
     auto rest = Bytes::copy_of(bytes);
@@ -91,7 +90,7 @@ std::vector<wire::Rpc> requests_in(const conductor::test::Recording& recording) 
 
 constexpr std::size_t least_answer = 30;  ///< bytes; ours come in one piece
 
-/// Asks a member what was asked in the recording; whether it answers as Go did, or closes where Go closed.
+/// Sends the recorded request. The member must respond or close as hashicorp/raft did.
 void compare(Group& group, const std::string& id, const conductor::test::Recording& recording) {
     INFO(recording.name);
     Asker asker{group.at(id).links->port()};
@@ -110,8 +109,7 @@ void compare(Group& group, const std::string& id, const conductor::test::Recordi
     CHECK(verdicts(asker.received, asked) == verdicts(theirs, asked));
 }
 
-/// A message of seq-2, who led when a follower of Go's was asked by a client with Go's codec; for what must
-/// have been said between the recordings of that session.
+/// A message from seq-2, the leader of the recorded session. It fills a gap between the recordings.
 void tell(Group& group, const std::string& id, const consensus::Message& message) {
     const Asker asker{group.at(id).links->port()};
     const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:21193"};
@@ -139,13 +137,13 @@ consensus::AppendRequest first_entries() {
 
 }  // namespace
 
-TEST_CASE("a member of ours answers every hand-written request as Go answered it, or closes as Go closed",
-          "[replica][wire][C-3][C-9][C-15][C-16][C-17][C-20]") {
+TEST_CASE("a member handles every recorded request as hashicorp/raft did",
+          "[raft_node][wire][C-3][C-9][C-15][C-16][C-17][C-20]") {
     Group group;
     group.start("x");
     REQUIRE(group.until([&] { return group.at("x").ready; }));
     std::size_t seen = 0;
-    // One member for all, as when they were recorded: empty, and taught term and leader by the first of them.
+    // As in the recording, one empty member gets all requests and learns term and leader from the first.
     for (const auto& recording : conductor::test::recordings()) {
         if (recording.origin != "hand") continue;
         if (recording.name == "snapshot-short-read") continue;  // ours closes, which C-61 allows
@@ -155,8 +153,8 @@ TEST_CASE("a member of ours answers every hand-written request as Go answered it
     CHECK(seen == 25);
 }
 
-TEST_CASE("a follower of ours votes, appends and refuses as Go's did in a whole session",
-          "[replica][wire][C-24][C-25][C-26][C-27][C-28][C-30][C-31][C-32][C-38][C-39][C-41][C-42][C-43]") {
+TEST_CASE("a follower votes, appends and refuses as hashicorp/raft did in a recorded session",
+          "[raft_node][wire][C-24][C-25][C-26][C-27][C-28][C-30][C-31][C-32][C-38][C-39][C-41][C-42][C-43]") {
     constexpr auto lease = 300ms;
     Group group{{.time_limit = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
     group.start("seq-1");
@@ -171,8 +169,7 @@ TEST_CASE("a follower of ours votes, appends and refuses as Go's did in a whole 
                  "vote-refused-known-leader", "vote-refused-unknown-id", "vote-refused-old-term",
                  "prevote-granted-to-leader", "vote-transfer-log-too-short", "vote-transfer-log-older-term",
                  "vote-transfer-granted", "vote-repeat-same-candidate", "vote-repeat-worse-log"});
-    // Ours has just given its vote away in a hand-over; until the old leader's lease has ended no third one
-    // gets it.
+    // The member has just voted in a transfer. It refuses a third candidate until the old leader's lease ends.
     group.run_for(lease);
     as_recorded({"vote-nonvoter-candidate", "prevote-equal-term", "prevote-lower-term", "version-append-0",
                  "version-append-2", "version-append-4", "version-append-5", "version-heartbeat-9",

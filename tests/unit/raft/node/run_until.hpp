@@ -1,4 +1,4 @@
-// Real time and real threads: what a test waits for is looked at between two turns of the loop.
+// Runs an event loop in real time until a condition holds.
 #pragma once
 
 #include <boost/asio/io_context.hpp>
@@ -6,7 +6,8 @@
 
 namespace conductor::raft_node::test {
 
-/// Whether `condition` came true within `limit`. Not asked again once it has: it may do something.
+/// Whether `condition` became true within `limit`. It is not called again afterwards, so it may have side
+/// effects.
 template <class Condition>
 bool run_until(boost::asio::io_context& core, Condition condition, std::chrono::milliseconds limit) {
     const auto end = std::chrono::steady_clock::now() + limit;

@@ -1,4 +1,4 @@
-// Who is told what when an entry is applied.
+// Which caller gets which result when an entry is applied.
 #include "core/raft/node/waiters.hpp"
 
 #include <catch2/catch.hpp>
@@ -24,7 +24,7 @@ consensus::Position at(std::uint64_t term, std::uint64_t index) {
 }  // namespace
 
 TEST_CASE("an entry replaced by another leader's at the same index never acknowledges the first waiter",
-          "[replica][waiters][C-94]") {
+          "[raft_node][waiters][C-94]") {
     Answers answers;
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("mine"));
@@ -35,7 +35,7 @@ TEST_CASE("an entry replaced by another leader's at the same index never acknowl
     CHECK(waiters.size() == 0);
 }
 
-TEST_CASE("waiters are answered in index order, each once", "[replica][waiters]") {
+TEST_CASE("waiters are answered in index order, each once", "[raft_node][waiters]") {
     Answers answers;
     Waiters waiters;
     waiters.add(at(2, 6), answers.next("b"));
@@ -49,8 +49,8 @@ TEST_CASE("waiters are answered in index order, each once", "[replica][waiters]"
     CHECK(waiters.size() == 1);
 }
 
-TEST_CASE("those who wait for one entry are all answered, in the order in which they came",
-          "[replica][waiters][S-67]") {
+TEST_CASE("all callers that wait for one entry are answered in order of arrival",
+          "[raft_node][waiters][S-67]") {
     Answers answers;
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("a"));
@@ -64,7 +64,7 @@ TEST_CASE("those who wait for one entry are all answered, in the order in which 
     CHECK_FALSE(waiters.waits_for(at(2, 5)));
 }
 
-TEST_CASE("when everything fails everybody is told", "[replica][waiters]") {
+TEST_CASE("fail_all answers every caller", "[raft_node][waiters]") {
     Answers answers;
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("a"));
@@ -74,7 +74,7 @@ TEST_CASE("when everything fails everybody is told", "[replica][waiters]") {
     CHECK(waiters.size() == 0);
 }
 
-TEST_CASE("who waits for what is committed is not told that the lead is lost", "[replica][waiters][C-75]") {
+TEST_CASE("a committed entry succeeds even after leadership is lost", "[raft_node][waiters][C-75]") {
     Answers answers;
     Waiters waiters;
     waiters.add(at(2, 5), answers.next("a"));

@@ -1,4 +1,4 @@
-// Flipped bits and torn ends: what is cut, what is reported, and what costs nothing.
+// Recovery from flipped bits and torn writes.
 #include "core/raft/storage/crc32c.hpp"
 #include "core/raft/storage/little_endian.hpp"
 #include "core/raft/storage/record.hpp"
@@ -14,7 +14,7 @@ namespace {
 
 const LogIndex third{3};
 
-// Five entries, each in a batch of its own; the last one is called durable by a seal.
+// Five entries in separate batches, followed by a seal.
 CrashFiles five_entries() {
     CrashFiles files;
     {
@@ -48,7 +48,8 @@ TEST_CASE("a flipped bit in a body that a later record calls durable is reported
     CHECK(*store->read(LogIndex{4}) == commands(1, 4, 4, 700).front());
 }
 
-TEST_CASE("a flipped bit in a record's header loses the entry and not its place", "[storage][corruption]") {
+TEST_CASE("a flipped bit in a record header makes the entry unreadable but keeps its index",
+          "[storage][corruption]") {
     auto files = five_entries();
     const auto index = GENERATE(1ULL, 3ULL, 5ULL);
     tail(files)[header_of(files, index) + 20] ^= 8;
@@ -58,7 +59,7 @@ TEST_CASE("a flipped bit in a record's header loses the entry and not its place"
     CHECK(store->recovered().entries[index - 1].position == consensus::Position{Term{1}, LogIndex{index}});
 }
 
-TEST_CASE("an entry fetched again is whole, and what follows it still follows", "[storage][corruption]") {
+TEST_CASE("a refetched entry is readable, and later entries are kept", "[storage][corruption]") {
     auto files = five_entries();
     tail(files)[header_of(files, 3) + GENERATE(20U, 300U)] ^= 8;
     auto store = must_open(files);
@@ -71,8 +72,8 @@ TEST_CASE("an entry fetched again is whole, and what follows it still follows", 
     CHECK(*store->read(LogIndex{5}) == commands(1, 5, 5, 700).front());
 }
 
-// A block that was never written, or that the disk refuses, reads as zeros, and so does what fills up a batch.
-TEST_CASE("records that have become zeros at the end of a batch are missed", "[storage][corruption]") {
+// Unwritten and unreadable blocks read as zeros, like the padding of a batch.
+TEST_CASE("zeroed records at the end of a batch are reported as lost", "[storage][corruption]") {
     CrashFiles files;
     FaultyFiles refusing{files};
     auto batch = commands(1, 1, 2, 3000);
@@ -106,7 +107,7 @@ TEST_CASE("a bad record at the very end is a torn write, and is cut", "[storage]
     CHECK(must_open(files)->recovered().entries.size() == 6);
 }
 
-TEST_CASE("what was cut never comes back behind what is written later", "[storage][corruption]") {
+TEST_CASE("a discarded torn batch does not reappear after later writes", "[storage][corruption]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -140,8 +141,7 @@ TEST_CASE("corruption at or below the snapshot is ignored", "[storage][corruptio
     CHECK(store->read(third).error().code == StoreErrc::corrupt_record);
 }
 
-TEST_CASE("the log begins behind what the snapshot covers and nobody knows the term of",
-          "[storage][corruption]") {
+TEST_CASE("the log starts after a covered entry whose term is unknown", "[storage][corruption]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -160,7 +160,7 @@ TEST_CASE("the log begins behind what the snapshot covers and nobody knows the t
     CHECK(store->recovered().entries.size() == 3);
 }
 
-TEST_CASE("a damaged segment header costs nothing", "[storage][corruption]") {
+TEST_CASE("a damaged segment header loses no data", "[storage][corruption]") {
     auto files = five_entries();
     const auto byte = GENERATE(0U, 9U, 13U, 20U, 30U);
     tail(files)[byte] ^= 1;
@@ -190,13 +190,13 @@ TEST_CASE("corruption in a complete segment is found when it is read", "[storage
     store = must_open(files);
     CHECK(store->recovered().corrupt.empty());
     CHECK(store->read(LogIndex{2}).error().code == StoreErrc::corrupt_record);
-    CHECK(store->read_data_prefix(LogIndex{2}, 500).has_value());  // the front proves itself
+    CHECK(store->read_data_prefix(LogIndex{2}, 500).has_value());  // the prefix has its own checksum
     store.reset();
     for (const auto& path : files.disk().paths("/index/")) files.disk().remove(path);
     CHECK(must_open(files)->recovered().corrupt == std::vector{LogIndex{2}});
 }
 
-TEST_CASE("a snapshot whose payload is damaged still stands for its place", "[storage][corruption]") {
+TEST_CASE("a snapshot with a damaged payload keeps its metadata", "[storage][corruption]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -212,7 +212,7 @@ TEST_CASE("a snapshot whose payload is damaged still stands for its place", "[st
 
 TEST_CASE("a snapshot's payload that cannot be read is taken from the log, and written anew",
           "[storage][corruption]") {
-    const std::size_t marker = GENERATE(0U, 16U);  // as in front of what a reset made the head
+    const std::size_t marker = GENERATE(0U, 16U);  // the prefix of a reset entry
     const auto data = filled(2000 + marker, 4);
     const auto payload = data.slice(marker, 2000);
     CrashFiles files;
@@ -239,7 +239,7 @@ TEST_CASE("a snapshot's payload that cannot be read is taken from the log, and w
     CHECK(*store->snapshot_payload() == payload);
 }
 
-TEST_CASE("a log that begins anew leaves the snapshot behind", "[storage][corruption]") {
+TEST_CASE("truncating the whole log discards the snapshot", "[storage][corruption]") {
     CrashFiles files;
     ModelLog model;
     {
@@ -283,8 +283,8 @@ TEST_CASE("entries of a segment that is gone from the middle are reported", "[st
         CHECK(store->read(index).error().code == StoreErrc::corrupt_record);
 }
 
-TEST_CASE("a segment stays as long as an entry is missed that stood in it", "[storage][corruption]") {
-    const bool sealed = GENERATE(false, true);  // then a record of the same segment tells of it
+TEST_CASE("a segment is kept while the log includes an entry that was lost from it", "[storage][corruption]") {
+    const bool sealed = GENERATE(false, true);  // if true, a record in the same segment reveals the loss
     const std::uint64_t lost = sealed ? 6 : 7;  // seven blocks in a segment
     CrashFiles files;
     {
@@ -325,7 +325,7 @@ void refused_as_forgetful(CrashFiles& files) {
     CHECK(store.error().text.find("replace the member") != std::string::npos);
 }
 
-// As a version wrote it that named no segment beside the vote.
+// Writes the vote file as earlier versions did, without a segment number.
 void forget_segment_in_vote(CrashFiles& files) {
     auto& bytes = *files.disk().find("/data/a/vote");
     for (const std::size_t slot : {0U, 4096U}) {
@@ -351,7 +351,8 @@ TEST_CASE("a log that is gone beside a vote is refused, and nothing changes", "[
     CHECK(files.disk() == before);
 }
 
-TEST_CASE("the newest segment is missed, whoever remembers it", "[storage][corruption][vote]") {
+TEST_CASE("the vote file or the index reveals that the newest segment is missing",
+          "[storage][corruption][vote]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -367,7 +368,7 @@ TEST_CASE("the newest segment is missed, whoever remembers it", "[storage][corru
     refused_as_forgetful(files);
 }
 
-TEST_CASE("segments that are gone are missed by the index where the vote does not name one",
+TEST_CASE("the index reveals missing segments if the vote file names none",
           "[storage][corruption][vote][index]") {
     CrashFiles files;
     must_append(*must_open(files), 1, 1, 60, 3000);
@@ -435,10 +436,9 @@ TEST_CASE("a start does not depend on the index", "[storage][index]") {
     CHECK(difference(*must_open(files), model) == "");
 }
 
-TEST_CASE("no byte of the index, wherever it rots, keeps a store from its start", "[storage][index]") {
+TEST_CASE("no corrupt byte of the index prevents a start", "[storage][index]") {
     CrashFiles files;
-    for (std::uint64_t life = 0; life < 2;
-         ++life)  // LevelDB writes what its log holds to a table at each start
+    for (std::uint64_t life = 0; life < 2; ++life)  // each start turns LevelDB's log into a table
         must_append(*must_open(files), 1, 1 + 20 * life, 20 + 20 * life, 3000);
     auto whole = files.disk();
     const auto entries = must_open(files)->recovered().entries.size();

@@ -41,7 +41,7 @@ TEST_CASE("the instruction and the definition agree at every length, place and b
                 crc32c_portable(ByteSpan{bytes}.subspan(1, length)));
 }
 
-TEST_CASE("a checksum goes on over pieces as over the whole", "[storage][crc]") {
+TEST_CASE("a checksum over pieces equals the checksum of the whole", "[storage][crc]") {
     const std::vector<std::uint8_t> bytes(10'000, 0xa5);
     const ByteSpan all{bytes};
     for (const std::size_t cut : {0UL, 1UL, 767UL, 768UL, 4096UL, 9'999UL})

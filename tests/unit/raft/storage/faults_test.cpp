@@ -80,7 +80,7 @@ TEST_CASE("a record too large for a spare needs space of its own, or fails", "[s
     CHECK(store->write({&write, 1}).error().code == StoreErrc::no_space);
 }
 
-TEST_CASE("an index that fails is final too", "[storage][fault]") {
+TEST_CASE("an I/O error of the index is fatal", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     auto store = must_open(files);
@@ -100,7 +100,7 @@ TEST_CASE("an index that fails is final too", "[storage][fault]") {
     CHECK(must_open(files)->recovered().entries.size() >= index - 2);
 }
 
-TEST_CASE("a log that needs no room goes on where a full disk refuses the index", "[storage][fault]") {
+TEST_CASE("the log continues on its spares if the index fails on a full disk", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     {
@@ -120,8 +120,7 @@ TEST_CASE("a log that needs no room goes on where a full disk refuses the index"
     CHECK(*store->read(LogIndex{45}) == commands(1, 45, 45, 3000).front());
 }
 
-TEST_CASE("a spare that a full disk, or want of descriptors, refuses is a warning, and the log goes on",
-          "[storage][fault]") {
+TEST_CASE("the log continues if a spare fails for lack of space or descriptors", "[storage][fault]") {
     const auto what =
         GENERATE(Case{"write", ".unfinished", ENOSPC, {}}, Case{"open", ".unfinished", EMFILE, {}});
     CrashFiles disk;
@@ -173,10 +172,9 @@ TEST_CASE("a write waits as long as its flush hangs", "[storage][fault]") {
     CHECK(*store->read(LogIndex{2}) == commands(1, 2, 2).front());
 }
 
-// A disk that goes bad under old data refuses to read it more often than it lies about it. Others have the
-// entry, so this is no reason to end: only what fails to be written is.
-TEST_CASE("an entry that the disk refuses to read is lost as a rotten one is, and the log goes on",
-          "[storage][fault]") {
+// A failing disk returns read errors more often than wrong data. Other members have the entry, so only write
+// errors are fatal.
+TEST_CASE("a read error counts as corruption, and the log continues", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     auto store = must_open(files);
@@ -188,7 +186,7 @@ TEST_CASE("an entry that the disk refuses to read is lost as a rotten one is, an
     must_append(*store, 1, 2, 2);
 }
 
-TEST_CASE("without a descriptor to read by, nothing is said of the entry", "[storage][fault]") {
+TEST_CASE("a read without a free descriptor is a transient error", "[storage][fault]") {
     const auto code = GENERATE(EMFILE, ENFILE);
     CrashFiles disk;
     FaultyFiles files{disk};
@@ -198,7 +196,7 @@ TEST_CASE("without a descriptor to read by, nothing is said of the entry", "[sto
     CHECK(store->read(LogIndex{1}).error().code == StoreErrc::not_now);
     CHECK(store->read(LogIndex{1}).has_value());
     files.plan({"open", ".segment", code});
-    CHECK(store->read(LogIndex{30}).has_value());  // what the store itself holds open is given up first
+    CHECK(store->read(LogIndex{30}).has_value());  // the store closes its own files and retries
 }
 
 TEST_CASE("each operation that fails while opening is an error with the file's name", "[storage][fault]") {
@@ -227,14 +225,14 @@ TEST_CASE("each operation that fails while opening is an error with the file's n
     CHECK(must_open(files)->recovered().entries.size() == 30);
 }
 
-TEST_CASE("want of descriptors or memory is never taken for a log that is lost", "[storage][fault]") {
+TEST_CASE("a lack of descriptors or memory is not reported as a lost log", "[storage][fault]") {
     const auto what = GENERATE(Case{"open", "", EMFILE, {}}, Case{"read", "", ENOMEM, {}});
     CrashFiles disk;
     FaultyFiles files{disk};
     {
         auto store = must_open(files);
         must_append(*store, 1, 1, 10, 3000);
-        must_write(*store, snapshot_at(1, 10, 9, filled(3000, 1)));  // what is before it goes
+        must_write(*store, snapshot_at(1, 10, 9, filled(3000, 1)));  // drops the earlier entries
         must_append(*store, 1, 11, 30, 3000);
     }
     for (std::size_t after = 0;; ++after) {
@@ -252,8 +250,7 @@ TEST_CASE("want of descriptors or memory is never taken for a log that is lost",
     }
 }
 
-TEST_CASE("a block of the log that the disk refuses costs its own entry and not the start",
-          "[storage][fault]") {
+TEST_CASE("an unreadable disk block loses one entry and does not prevent the start", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     {
@@ -272,7 +269,7 @@ TEST_CASE("a block of the log that the disk refuses costs its own entry and not 
     CHECK(must_open(files)->recovered().entries.size() == 6);
 }
 
-TEST_CASE("what may be the newest batch, and cannot be read, is never cut", "[storage][fault]") {
+TEST_CASE("an unreadable block that may hold the newest batch is never discarded", "[storage][fault]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     must_append(*must_open(files), 1, 1, 3, 5000);  // two blocks each: the last in 5 and 6
@@ -283,8 +280,7 @@ TEST_CASE("what may be the newest batch, and cannot be read, is never cut", "[st
     CHECK(must_open(files)->recovered().entries.size() == 3);
 }
 
-TEST_CASE("a vote slot that the disk refuses is written anew from the other, and both end the start",
-          "[storage][fault][vote]") {
+TEST_CASE("one unreadable vote slot is repaired, and two fail the start", "[storage][fault][vote]") {
     CrashFiles disk;
     FaultyFiles files{disk};
     must_write(*must_open(files), vote_for(7, "b"));

@@ -1,4 +1,4 @@
-// What a caller of the store can see while nothing fails.
+// The store's behaviour without faults.
 #include <algorithm>
 
 #include "tests/unit/raft/storage/store_fixture.hpp"
@@ -15,7 +15,7 @@ TEST_CASE("an empty directory is an empty log", "[storage][log]") {
     CHECK(store->snapshot_payload()->empty());
 }
 
-TEST_CASE("what was written is there after a restart, byte by byte", "[storage][log]") {
+TEST_CASE("a restart returns the written data byte for byte", "[storage][log]") {
     CrashFiles files;
     ModelLog model;
     consensus::Configuration members{{{ServerId{"a"}, "h:1", consensus::Suffrage::voter},
@@ -43,7 +43,7 @@ TEST_CASE("a batch of many writes costs one flush", "[storage][log]") {
     for (std::uint64_t index = 2; index < 12; ++index) batch.push_back(write_of(commands(1, index, index)));
     REQUIRE(store->write(batch).has_value());
     CHECK(files.syncs() - before == 1);
-    CHECK(store->stats().flushes == 4);  // with two, once, that name the first segment beside the vote
+    CHECK(store->stats().flushes == 4);  // two of them record the first segment in the vote file
 }
 
 TEST_CASE("a write of nothing costs no flush", "[storage][log]") {
@@ -121,7 +121,7 @@ TEST_CASE("a prefix of an entry's data is read alone, or with the whole where it
     }
 }
 
-TEST_CASE("an own snapshot lets go of what it need not keep, for good", "[storage][snapshot]") {
+TEST_CASE("a local snapshot permanently drops the entries below first_kept", "[storage][snapshot]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 20);
@@ -149,7 +149,7 @@ TEST_CASE("a snapshot of nothing has no payload", "[storage][snapshot]") {
     must_append(*store, 1, 4, 4);
 }
 
-TEST_CASE("a received snapshot voids the log, and the log goes on behind it", "[storage][snapshot]") {
+TEST_CASE("a received snapshot replaces the log, and appends continue after it", "[storage][snapshot]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 20);
@@ -174,7 +174,7 @@ TEST_CASE("a snapshot ahead of the log replaces it, discarded or not", "[storage
     CHECK(must_open(files)->recovered().entries.size() == 2);
 }
 
-TEST_CASE("whole segments below what is kept are used again, and the disk does not grow", "[storage][space]") {
+TEST_CASE("obsolete segments are recycled, so the files do not grow", "[storage][space]") {
     CrashFiles files;
     const auto options = store_options();
     auto store = must_open(files, options);
@@ -251,7 +251,7 @@ TEST_CASE("a probe flushes and changes nothing", "[storage][probe]") {
     CHECK(must_open(files)->recovered().entries.size() == 2);
 }
 
-TEST_CASE("a second store on the same directory is refused, and told who has it", "[storage][lock]") {
+TEST_CASE("a second store on the same directory fails with the lock holder's process id", "[storage][lock]") {
     CrashFiles files;
     auto store = must_open(files);
     const auto second = storage::LogStore::open(files, store_options());

@@ -77,7 +77,7 @@ TEST_CASE("on real files, with a thread for the spares, a log is there after res
     CHECK(difference(*must_open(files, options), model) == "");
 }
 
-TEST_CASE("a spare in the making is given up for a segment that the log lets go", "[storage][real]") {
+TEST_CASE("an unfinished spare is abandoned when a segment can be recycled", "[storage][real]") {
     TemporaryDirectory directory;
     PosixFiles files;
     auto options = store_options(directory / "a");
@@ -152,7 +152,7 @@ TEST_CASE("a directory that may not be written is not permitted", "[storage][rea
     CHECK(code == 10 + static_cast<int>(StoreErrc::not_permitted));
 }
 
-TEST_CASE("a Go conductor's directory is refused with the two ways on, and stays as it is", "[storage][real]") {
+TEST_CASE("op-conductor's directory is refused with instructions and stays unchanged", "[storage][real]") {
     TemporaryDirectory directory;
     const std::string file =
         GENERATE("raft-log.db", "raft-stable.db", "raft-wal", "mdb", "pebble", "badger", "leveldb");
@@ -176,7 +176,7 @@ TEST_CASE("a Go conductor's directory is refused with the two ways on, and stays
     CHECK(names == 2);
 }
 
-TEST_CASE("a Go conductor's file beside a store of ours disturbs nobody", "[storage][real]") {
+TEST_CASE("an unused op-conductor file next to the store is ignored", "[storage][real]") {
     TemporaryDirectory directory;
     PosixFiles files;
     must_append(*must_open(files, store_options(directory / "a")), 1, 1, 2);
@@ -184,8 +184,7 @@ TEST_CASE("a Go conductor's file beside a store of ours disturbs nobody", "[stor
     CHECK(must_open(files, store_options(directory / "a"))->recovered().entries.size() == 2);
 }
 
-TEST_CASE("a store of ours beside which op-conductor has run since is refused and left as it was",
-          "[storage][real]") {
+TEST_CASE("a store is refused and unchanged if op-conductor has run there since", "[storage][real]") {
     TemporaryDirectory directory;
     PosixFiles files;
     must_append(*must_open(files, store_options(directory / "a")), 1, 1, 2);
@@ -201,8 +200,7 @@ TEST_CASE("a store of ours beside which op-conductor has run since is refused an
     CHECK(must_open(files, store_options(directory / "a"))->recovered().entries.size() == 2);
 }
 
-TEST_CASE("a process that is killed in the middle loses nothing that it was told is written",
-          "[storage][real]") {
+TEST_CASE("a killed process loses no acknowledged write", "[storage][real]") {
     TemporaryDirectory directory;
     const auto options = store_options(directory / "a");
     int told[2];
@@ -255,7 +253,7 @@ TEST_CASE("file operations fail with their errno and the path", "[storage][file]
     CHECK(*files.list(directory.path()) == std::vector<std::string>{"file", "one"});
 }
 
-TEST_CASE("a file is read and written where it is told", "[storage][file]") {
+TEST_CASE("reads and writes use the given offsets", "[storage][file]") {
     TemporaryDirectory directory;
     PosixFiles files;
     auto opened = files.open(directory / "f", OpenMode::create);

@@ -47,7 +47,7 @@ TEST_CASE("no flipped bit in a record header passes", "[storage][record]") {
     }
 }
 
-TEST_CASE("the header of another segment's record means nothing", "[storage][record]") {
+TEST_CASE("a record header of another segment is rejected", "[storage][record]") {
     CHECK_FALSE(decode_header(encode(some_header()), SegmentId{8}).has_value());
     CHECK_FALSE(decode_header(ByteSpan{encode(some_header())}.first(40), some_header().segment).has_value());
 }

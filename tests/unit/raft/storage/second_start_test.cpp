@@ -1,5 +1,5 @@
-// What one start finds, the next one must find too: after a process that died without a power cut and a power
-// cut behind it, after a start that has cleaned up, and after segments that told of something have been let go.
+// A second start must find the same log as the first: after a process crash followed by a power cut, after
+// recovery has repaired the log, and after old segments were retired.
 #include <cerrno>
 
 #include "tests/support/faulty_files.hpp"
@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint64_t one_block = 4096;
 constexpr int power_cuts = 200;
 
-/// What a power cut may leave of `files` at this operation.
+/// A possible state of `files` after a power cut at this operation.
 DiskImage cut_at(CrashFiles& files, std::size_t operation, std::uint64_t seed) {
     std::mt19937_64 draw{seed};
     auto image = CrashedDisk{files.history(), {}}.image(operation, draw);
@@ -24,7 +24,7 @@ DiskImage cut_at(CrashFiles& files, std::size_t operation, std::uint64_t seed) {
 
 }  // namespace
 
-TEST_CASE("an entry put back voids nothing behind it, also when the log begins above it",
+TEST_CASE("a refetched entry keeps later entries, even if the log now starts above it",
           "[storage][corruption]") {
     CrashFiles files;
     {
@@ -44,9 +44,8 @@ TEST_CASE("an entry put back voids nothing behind it, also when the log begins a
     for (std::uint64_t index = 8; index <= 24; ++index) CHECK(store->read(LogIndex{index}).has_value());
 }
 
-// The index still knows the terms of what has rotted, and each is put back alone; the next start has no index.
-TEST_CASE("an entry put back voids nothing behind it, also beside others that are lost",
-          "[storage][corruption]") {
+// The index has the terms of the corrupt entries, so each is refetched alone. The next start has no index.
+TEST_CASE("a refetched entry keeps later entries, even next to other lost ones", "[storage][corruption]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -70,8 +69,8 @@ TEST_CASE("an entry put back voids nothing behind it, also beside others that ar
         CHECK(store->read(LogIndex{index}).has_value() == (index < 2 || index > 4 || index <= put_back));
 }
 
-// Terms may fall where entries are replaced: those of a leader who had reached nobody else.
-TEST_CASE("an entry put back voids nothing behind it, also where the log begins behind one that was lost",
+// An entry can be replaced by one of a lower term, if its leader reached no other member.
+TEST_CASE("a refetched entry keeps later entries, even if the log starts after a lost one",
           "[storage][corruption]") {
     CrashFiles files;
     {
@@ -116,8 +115,8 @@ TEST_CASE("a segment that a process had just named when it died keeps its name i
     }
 }
 
-// A process that dies there leaves no record behind the newest batch, and that one rots.
-TEST_CASE("what was replaced does not come back where a segment has a name and nothing else",
+// A crash at this point leaves no entry after the newest batch. That batch is then corrupted.
+TEST_CASE("replaced entries do not reappear after a crash at the creation of a segment",
           "[storage][crash][corruption]") {
     const auto last = GENERATE(5ULL, 6ULL, 8ULL);  // of the log, once its newest batch has replaced the end
     const bool power_cut = GENERATE(false, true);
@@ -168,7 +167,7 @@ TEST_CASE("a vote that a process was writing when it died is whole after a power
 }
 
 // The power cut that tore a batch has damaged the one before it as well.
-TEST_CASE("an entry that only a torn batch tells of is missed at every start", "[storage][corruption]") {
+TEST_CASE("a lost entry that only a torn batch reveals is reported at every start", "[storage][corruption]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -195,8 +194,7 @@ TEST_CASE("an entry that only a torn batch tells of is missed at every start", "
     CHECK(store->recovered().entries.size() == 5);
 }
 
-TEST_CASE("a received snapshot far ahead that has rotted costs nothing below a newer one",
-          "[storage][corruption]") {
+TEST_CASE("a corrupt received snapshot is harmless if a newer one follows", "[storage][corruption]") {
     constexpr std::uint64_t far = 5'000'000;
     CrashFiles files;
     {

@@ -1,4 +1,4 @@
-// What most tests of the store need: a disk in memory, small segments, entries with recognisable bytes.
+// Helpers for the tests of the store: a disk in memory, small segments, entries with recognisable bytes.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -82,7 +82,7 @@ inline std::string segment_path(CrashFiles& files, std::size_t number) {
     return paths[number];
 }
 
-/// Where `bytes` first stand in a file.
+/// The offset of the first occurrence of `bytes`.
 inline std::size_t place_of(const std::vector<std::uint8_t>& file, ByteSpan bytes) {
     const auto at = std::search(file.begin(), file.end(), bytes.begin(), bytes.end());
     REQUIRE(at != file.end());

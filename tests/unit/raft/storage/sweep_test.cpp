@@ -1,5 +1,5 @@
-// A life of a store in which one operation after the other fails, once or from then on: whatever it is, what
-// was acknowledged is there at the next start, and a power cut takes nothing of it either.
+// Fails each file operation of a workload in turn, once or permanently. The next start must find all
+// acknowledged data, also after a power cut.
 #include <cerrno>
 
 #include "tests/support/faulty_files.hpp"
@@ -18,7 +18,7 @@ storage::StoreOptions tiny_segments() {
     return options;
 }
 
-/// What a store must hold, and what it may hold beyond that: the write that failed.
+/// The acknowledged state, and the state if the failed write took effect.
 struct Account {
     ModelLog log;
     consensus::HardState hard_state;
@@ -53,8 +53,8 @@ bool append(LogStore& store, Account& account, std::uint64_t term, std::uint64_t
     return true;
 }
 
-// Two starts, votes, segments begun and let go, a conflict, an entry larger than a segment. Ends where it
-// fails.
+// Two starts, votes, new and retired segments, a conflict, and an entry larger than a segment. Stops at the
+// first error.
 void live(storage::FileSystem& files, Account& account) {
     {
         const auto store = LogStore::open(files, tiny_segments());
@@ -74,7 +74,7 @@ void live(storage::FileSystem& files, Account& account) {
 
 }  // namespace
 
-TEST_CASE("no operation that fails costs what was acknowledged", "[storage][fault]") {
+TEST_CASE("no failed operation loses acknowledged data", "[storage][fault]") {
     const auto code = GENERATE(EIO, ENOSPC, EMFILE);
     const bool once = GENERATE(true, false);
     bool struck = true;

@@ -26,7 +26,7 @@ TEST_CASE("term and vote are there after a restart", "[storage][vote]") {
     CHECK(must_open(files)->recovered().hard_state == consensus::HardState{Term{7}, Term{7}, "host-b:50050"});
 }
 
-TEST_CASE("the end of what was acknowledged is kept beside the vote", "[storage][vote]") {
+TEST_CASE("the acknowledged end of the log is stored with the vote", "[storage][vote]") {
     CrashFiles files;
     auto write = vote_for(7, "host-b:50050");
     write.hard_state->acked_end = {Term{6}, LogIndex{41}};
