@@ -146,7 +146,7 @@ TEST_CASE("a member handles every recorded request as hashicorp/raft did",
     // As in the recording, one empty member gets all requests and learns term and leader from the first.
     for (const auto& recording : conductor::test::recordings()) {
         if (recording.origin != "hand") continue;
-        if (recording.name == "snapshot-short-read") continue;  // ours closes, which C-61 allows
+        if (recording.name == "snapshot-short-read") continue;  // conductord closes instead
         compare(group, "x", recording);
         ++seen;
     }
