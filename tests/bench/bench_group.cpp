@@ -29,10 +29,10 @@ bool reaches(const Measurement& one, double goal) {
 }  // namespace
 
 void Results::table() const {
-    std::printf("\n%-48s %12s %10s %10s  %s\n", "row", "value", "must", "aim", "");
+    std::printf("\n%-54s %12s %10s %10s  %s\n", "row", "value", "must", "aim", "");
     for (const auto& one : all_) {
         const auto* word = reaches(one, one.aim) ? "aim" : reaches(one, one.must) ? "must" : "MISSED";
-        std::printf("%-48s %9.3f %-3s %9.3f %10.3f  %s\n", one.row.c_str(), one.value, one.unit.c_str(),
+        std::printf("%-54s %9.3f %-3s %9.3f %10.3f  %s\n", one.row.c_str(), one.value, one.unit.c_str(),
                     one.must, one.aim, word);
     }
 }

@@ -50,7 +50,8 @@ struct Contenders {
         plan.program = options.against;
         if (!plan.program.empty()) other.emplace("against", plan);
         plan.program = options.op_conductor;
-        plan.environment = {{"OP_CONDUCTOR_NETWORK", "op-sepolia"}};
+        plan.environment.clear();
+        plan.rollup_config = true;
         plan.node_flags = {"--block-time-ms=1000"};  // op-conductor does not start without its node
         if (!plan.program.empty()) go.emplace("op-conductor", plan);
     }

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <chrono>
 #include <ctime>
+#include <fstream>
 #include <thread>
 
 #include "core/payload/transcode.hpp"
@@ -79,6 +80,10 @@ Stage::Stage(const std::string& name, StagePlan plan) : work_{"bench-" + name}, 
             if (!node->serves()) fail("simnode does not serve");
             environment["OP_CONDUCTOR_NODE_RPC"] = node->cl_url();
             environment["OP_CONDUCTOR_EXECUTION_RPC"] = node->el_url();
+            if (plan_.rollup_config) {
+                std::ofstream{work / "rollup.json"} << result_of(node->cl("optimism_rollupConfig", "[]"));
+                environment["OP_CONDUCTOR_ROLLUP_CONFIG"] = (work / "rollup.json").string();
+            }
         }
         DaemonSetup setup{
             plan_.program.empty() ? daemon_program() : plan_.program, work, id_of(i), environment, {}};

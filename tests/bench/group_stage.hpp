@@ -27,7 +27,8 @@ struct StagePlan {
     std::map<std::string, std::string> environment;
     /// Maps a member's position and Raft address to the address that it advertises.
     std::function<std::string(std::size_t, const std::string&)> advertise{};
-    std::string program{};  ///< empty: the conductord of this build
+    std::string program{};      ///< empty: the conductord of this build
+    bool rollup_config{false};  ///< passes the node's rollup configuration, which op-conductor requires
 };
 
 /// A log of 256 MiB, which recycles its segments after Stage::warm_up(), as a long-running log does.
