@@ -30,7 +30,6 @@ RaftSettings raft(const Resolved& v) {
     out.lease_timeout = v.duration("raft.lease-timeout");
     out.election_timeout = election_timeout_of(v);
     out.transfer_timeout = v.duration("raft.transfer-timeout");
-    out.round_robin_transfer = v.flag("raft.round-robin-leader-transfer");
     out.join = v.text("raft.join") == "new" ? Join::fresh : Join::automatic;
     out.fast_failover = v.flag("raft.fast-failover");
     out.max_message_size = v.count("raft.max-message-size");
@@ -42,36 +41,9 @@ HealthSettings health(const Resolved& v) {
     HealthSettings out;
     out.interval = v.duration("healthcheck.interval");
     out.unsafe_interval = v.duration("healthcheck.unsafe-interval");
-    out.safe_interval = v.duration("healthcheck.safe-interval");
-    out.safe_enabled = v.flag("healthcheck.safe-enabled");
-    out.min_peer_count = v.count("healthcheck.min-peer-count");
     out.timeout = v.duration("healthcheck.timeout");
     out.failures_to_unhealthy = v.count("healthcheck.failures-to-unhealthy");
     out.successes_to_healthy = v.count("healthcheck.successes-to-healthy");
-    out.execution_p2p_enabled = v.flag("healthcheck.execution-p2p-enabled");
-    out.execution_p2p_min_peers = v.count("healthcheck.execution-p2p-min-peer-count");
-    out.execution_p2p_url = v.text("healthcheck.execution-p2p-rpc-url");
-    if (out.execution_p2p_url.empty()) out.execution_p2p_url = v.text("execution.rpc");
-    out.execution_p2p_api = v.text("healthcheck.execution-p2p-check-api");
-    if (out.execution_p2p_api.empty()) out.execution_p2p_api = "net";
-    out.rollup_boost_enabled = v.flag("rollup-boost.enabled");
-    out.rollup_boost_next_enabled = v.flag("rollup-boost.next-enabled");
-    out.rollup_boost_next_url = v.text("rollup-boost.next-healthcheck-url");
-    out.rollup_boost_timeout = v.duration("rollup-boost.healthcheck-timeout");
-    out.rollup_boost_partial_limit = v.count("healthcheck.rollup-boost-partial-healthiness-tolerance-limit");
-    out.rollup_boost_partial_interval =
-        v.duration("healthcheck.rollup-boost-partial-healthiness-tolerance-interval-seconds");
-    return out;
-}
-
-ControlSettings control(const Resolved& v) {
-    ControlSettings out;
-    out.paused = v.flag("paused");
-    out.paused_persist = v.flag("paused.persist");
-    const auto& mode = v.text("sequencer.start-mode");
-    out.start_mode = mode == "hash-param"      ? StartMode::hash_param
-                     : mode == "parameterless" ? StartMode::parameterless
-                                               : StartMode::automatic;
     return out;
 }
 
@@ -102,18 +74,7 @@ RelaySettings relay(const Resolved& v) {
     out.urls = builder_urls(v);
     out.addr = listen_host(v, "websocket.addr");
     out.port = port(v, "websocket.server-port");
-    out.skip_when_slow = v.text("websocket.slow-client") == "skip";
     out.ca = v.text("rollupboost.ws-ca");
-    out.max_message_size = v.count("rollupboost.ws-max-message-size");
-    out.force_text = v.flag("websocket.force-text");
-    out.compression = v.flag("websocket.compression");
-    out.replay_block = v.flag("websocket.replay-block");
-    out.leader_only = v.flag("websocket.leader-only");
-    out.client_queue = v.count("websocket.client-queue");
-    out.max_clients = v.count("websocket.max-clients");
-    out.max_clients_per_address = v.count("websocket.max-clients-per-address");
-    out.ping_interval = v.duration("websocket.ping-interval");
-    out.pong_timeout = v.duration("websocket.pong-timeout");
     return out;
 }
 
@@ -189,7 +150,7 @@ Settings build(const Resolved& v, const FileContents& file, const LogSettings& l
     out.node = {v.text("node.rpc"), v.duration("node.rpc-timeout")};
     out.execution = {v.text("execution.rpc"), v.duration("execution.rpc-timeout")};
     out.health = health(v);
-    out.control = control(v);
+    out.control = {v.flag("paused"), v.flag("paused.persist")};
     out.commit = commit(v);
     out.rpc = rpc(v);
     out.relay = relay(v);

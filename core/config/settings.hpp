@@ -41,7 +41,6 @@ struct RaftSettings {
     Duration lease_timeout{};
     Duration election_timeout{};
     Duration transfer_timeout{};
-    bool round_robin_transfer{false};
     Join join{Join::automatic};
     bool fast_failover{true};
     std::uint64_t max_message_size{0};    ///< bytes; more than any body of a commit
@@ -59,33 +58,17 @@ struct NodeSettings {
     Duration timeout{};
 };
 
-enum class StartMode : std::uint8_t { hash_param, parameterless, automatic };
-
 struct HealthSettings {
     Duration interval{};
     Duration unsafe_interval{};
-    Duration safe_interval{};
-    bool safe_enabled{false};
-    std::uint64_t min_peer_count{0};
     Duration timeout{};
     std::uint64_t failures_to_unhealthy{1};
     std::uint64_t successes_to_healthy{1};
-    bool execution_p2p_enabled{false};
-    std::uint64_t execution_p2p_min_peers{0};
-    std::string execution_p2p_url;  ///< execution.rpc where none was given
-    std::string execution_p2p_api;  ///< `net` or `admin`
-    bool rollup_boost_enabled{false};
-    bool rollup_boost_next_enabled{false};
-    std::string rollup_boost_next_url;
-    Duration rollup_boost_timeout{};
-    std::uint64_t rollup_boost_partial_limit{0};
-    Duration rollup_boost_partial_interval{};
 };
 
 struct ControlSettings {
     bool paused{false};
     bool paused_persist{false};
-    StartMode start_mode{StartMode::automatic};
 };
 
 enum class CheckHash : std::uint8_t { off, async, sync };
@@ -110,19 +93,8 @@ struct RpcSettings {
 struct RelaySettings {
     std::vector<std::string> urls;
     std::string ca;
-    std::size_t max_message_size{};
     std::string addr;
     std::uint16_t port{};
-    bool force_text{};
-    bool compression{};
-    bool replay_block{};
-    bool leader_only{};
-    std::size_t client_queue{};
-    std::size_t max_clients{};
-    std::size_t max_clients_per_address{};
-    Duration ping_interval{};
-    Duration pong_timeout{};
-    bool skip_when_slow{};
 };
 
 struct MetricsSettings {
@@ -164,8 +136,8 @@ struct Settings {
     ConsensusSettings consensus;
     RaftSettings raft;
     StorageSettings storage;
-    NodeSettings node;       ///< the consensus node
-    NodeSettings execution;  ///< the execution engine
+    NodeSettings node;       ///< op-node
+    NodeSettings execution;  ///< the execution client
     HealthSettings health;
     ControlSettings control;
     CommitSettings commit;

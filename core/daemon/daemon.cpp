@@ -292,7 +292,7 @@ bool Daemon::add_proxy() {
 
 bool Daemon::start_flashblocks() {
     const auto leads = [this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); };
-    const auto started = flashblocks_.start(settings_.relay, leads, *metrics_);
+    const auto started = flashblocks_.start(settings_, leads, *metrics_);
     if (!started) failure_ = "failed to start: failed to start flashblocks handler: " + started.error().text;
     return started.has_value();
 }

@@ -8,33 +8,37 @@ namespace conductor::daemon {
 
 namespace {
 
-Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::RelaySettings& settings) {
-    if (!settings.urls.empty() && !settings.ca.empty()) {
-        const auto trust = TlsTrust::make(settings.ca);
+Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Settings& settings) {
+    const auto& values = settings.values;
+    if (!settings.relay.urls.empty() && !settings.relay.ca.empty()) {
+        const auto trust = TlsTrust::make(settings.relay.ca);
         if (!trust) return ErrorText{"rollupboost.ws-ca: " + trust.error().text};
     }
-    relay::BuilderOptions options{.max_message_size = settings.max_message_size,
-                                  .keep_alive = {settings.ping_interval, settings.pong_timeout}};
-    for (const auto& url : settings.urls) {
-        auto address = relay::read_builder_url(url, settings.ca);
+    relay::BuilderOptions options{
+        .max_message_size = values.count("rollupboost.ws-max-message-size"),
+        .keep_alive = {values.duration("websocket.ping-interval"), values.duration("websocket.pong-timeout")}};
+    for (const auto& url : settings.relay.urls) {
+        auto address = relay::read_builder_url(url, settings.relay.ca);
         if (!address) return ErrorText{"rollupboost.ws-url: " + address.error().text};
         options.addresses.push_back(std::move(*address));
     }
     return options;
 }
 
-relay::ServerOptions relay_server_options(const config::RelaySettings& settings) {
-    return {.address = settings.addr,
-            .port = settings.port,
-            .force_text = settings.force_text,
-            .compression = settings.compression,
-            .replay_block = settings.replay_block,
-            .leader_only = settings.leader_only,
-            .skip_when_slow = settings.skip_when_slow,
-            .client_queue = settings.client_queue,
-            .max_clients = settings.max_clients,
-            .max_clients_per_address = settings.max_clients_per_address,
-            .keep_alive = {settings.ping_interval, settings.pong_timeout}};
+relay::ServerOptions relay_server_options(const config::Settings& settings) {
+    const auto& values = settings.values;
+    return {
+        .address = settings.relay.addr,
+        .port = settings.relay.port,
+        .force_text = values.flag("websocket.force-text"),
+        .compression = values.flag("websocket.compression"),
+        .replay_block = values.flag("websocket.replay-block"),
+        .leader_only = values.flag("websocket.leader-only"),
+        .skip_when_slow = values.text("websocket.slow-client") == "skip",
+        .client_queue = values.count("websocket.client-queue"),
+        .max_clients = values.count("websocket.max-clients"),
+        .max_clients_per_address = values.count("websocket.max-clients-per-address"),
+        .keep_alive = {values.duration("websocket.ping-interval"), values.duration("websocket.pong-timeout")}};
 }
 
 }  // namespace
@@ -42,15 +46,15 @@ relay::ServerOptions relay_server_options(const config::RelaySettings& settings)
 Flashblocks::Flashblocks() = default;
 Flashblocks::~Flashblocks() = default;
 
-Result<void, ErrorText> Flashblocks::check(const config::RelaySettings& settings) {
+Result<void, ErrorText> Flashblocks::check(const config::Settings& settings) {
     const auto builder = relay_builder_options(settings);
     if (!builder) return builder.error();
     return {};
 }
 
-Result<void, ErrorText> Flashblocks::start(const config::RelaySettings& settings,
+Result<void, ErrorText> Flashblocks::start(const config::Settings& settings,
                                            const std::function<bool()>& is_leader, metrics::Metrics& metrics) {
-    if (settings.urls.empty()) {
+    if (settings.relay.urls.empty()) {
         logging::info("flashblocks handler disabled, no rollup boost URL configured");
         return {};
     }
@@ -61,9 +65,9 @@ Result<void, ErrorText> Flashblocks::start(const config::RelaySettings& settings
         std::make_unique<relay::Relay>(std::move(*builder), relay_server_options(settings), is_leader, metrics);
     const auto port = relay_->start();
     if (!port)
-        return ErrorText{"cannot listen on " + settings.addr + ":" + std::to_string(settings.port) +
+        return ErrorText{"cannot listen on " + settings.relay.addr + ":" + std::to_string(settings.relay.port) +
                          " (websocket.addr, websocket.server-port): " + text::lower(port.error().message())};
-    logging::info("starting WebSocket server", {{"addr", settings.addr}, {"port", *port}});
+    logging::info("starting WebSocket server", {{"addr", settings.relay.addr}, {"port", *port}});
     return {};
 }
 

@@ -23,9 +23,9 @@ public:
     Flashblocks& operator=(const Flashblocks&) = delete;
 
     /// The errors of start() that need no port: URLs and `rollupboost.ws-ca`.
-    [[nodiscard]] static Result<void, ErrorText> check(const config::RelaySettings& settings);
+    [[nodiscard]] static Result<void, ErrorText> check(const config::Settings& settings);
     /// The relay's thread uses `is_leader` and `metrics` until this object is destroyed.
-    [[nodiscard]] Result<void, ErrorText> start(const config::RelaySettings& settings,
+    [[nodiscard]] Result<void, ErrorText> start(const config::Settings& settings,
                                                 const std::function<bool()>& is_leader,
                                                 metrics::Metrics& metrics);
     /// Returns at once.

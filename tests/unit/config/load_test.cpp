@@ -29,7 +29,7 @@ TEST_CASE("the required variables are enough, all else has its default", "[confi
     CHECK(s.values.duration("raft.snapshot-interval") == 2min);
     CHECK(s.health.interval == 1s);
     CHECK(s.health.unsafe_interval == 12s);
-    CHECK(s.health.execution_p2p_url == "http://127.0.0.1:8545");
+    CHECK(s.values.text("healthcheck.execution-p2p-rpc-url") == "http://127.0.0.1:8545");
     CHECK(s.values.count("unsafe-repair-depth") == 32);
     CHECK(s.rpc.json_body_limit == 32U * 1024 * 1024);
     CHECK(s.rpc.binary_body_limit == 16U * 1024 * 1024);
