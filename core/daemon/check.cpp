@@ -8,6 +8,7 @@
 #include "core/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
+#include "core/daemon/flashblocks.hpp"
 #include "core/daemon/part_options.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/raft/transport/dial.hpp"
@@ -68,6 +69,7 @@ std::vector<std::string> problems_of_start(const config::Settings& settings) {
     if (const auto peers = address_book(settings); !peers) problems.push_back(peers.error().text);
     if (const auto fault = fault_of_advertised(settings.consensus.advertised); !fault.empty())
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);
+    if (const auto builder = Flashblocks::check(settings); !builder) problems.push_back(builder.error().text);
     if (settings.rpc.enable_proxy) {
         for (const auto& problem : rpc::proxy_complaints(settings.rpc.proxy_methods))
             problems.push_back("failed to initialize rpc server: " + problem);

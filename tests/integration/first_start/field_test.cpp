@@ -122,3 +122,9 @@ TEST_CASE("the second address of a pod is named as a stray argument", "[field]")
     CHECK_THAT(deployment.check(1),
                Contains("unexpected argument \"fd00::3:50050\"") && Contains("\n1 problem\n"));
 }
+
+TEST_CASE("--check-config reads the certificate authorities of the builder", "[field]") {
+    Deployment deployment{"package.env"};
+    deployment.environment["OP_CONDUCTOR_ROLLUPBOOST_WS_CA"] = deployment.directory() + "/absent.pem";
+    CHECK_THAT(deployment.check(1), Contains("rollupboost.ws-ca: "));
+}
