@@ -15,9 +15,11 @@ Result<plugin::OptionValues, std::vector<std::string>> checked(plugin::Descripto
         spec.required = false;
         if (spec.type == plugin::OptionType::endpoint && spec.fallback) endpoints.push_back(*spec.fallback);
     }
-    for (const auto& option : given)  // every endpoint that is named counts as defined
-        for (const auto& value : option.values)
-            if (const auto* text = std::get_if<std::string>(&value.value)) endpoints.push_back(*text);
+    for (const auto& option : given) {  // every endpoint that is named counts as defined
+        const auto* list = option.node.as<config::TomlArray>();
+        for (const auto& value : list != nullptr ? *list : config::TomlArray{option.node})
+            if (const auto* name = value.as<std::string>()) endpoints.push_back(*name);
+    }
     return plugin::check_options("plugin", {}, descriptor, given, endpoints);
 }
 
