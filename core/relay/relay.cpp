@@ -1,28 +1,17 @@
 #include "core/relay/relay.hpp"
 
 #include <pthread.h>
-#include <unistd.h>
 
 #include <boost/asio/post.hpp>
 #include <utility>
 
 namespace conductor::relay {
 
-namespace {
-
-// If cores are scarce, commits and heartbeats go first. On Linux a nice value belongs to one thread.
-void prepare_thread() {
-    ::pthread_setname_np(::pthread_self(), "relay");
-    [[maybe_unused]] const int niceness = ::nice(5);
-}
-
-}  // namespace
-
 Relay::Relay(BuilderOptions builder, ServerOptions server, const IsLeader& is_leader, metrics::Metrics& metrics)
     : server_{thread_.next(), std::move(server), is_leader, metrics},
       builder_{std::move(builder), server_, is_leader, metrics} {
     metrics.relay_started();
-    boost::asio::post(thread_.next(), prepare_thread);
+    boost::asio::post(thread_.next(), [] { ::pthread_setname_np(::pthread_self(), "relay"); });
 }
 
 Relay::~Relay() {

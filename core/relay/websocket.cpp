@@ -180,7 +180,10 @@ asio::awaitable<bool> WebSocket::handshake(const http::Endpoint& server) {
     stream.set_option(beast::websocket::stream_base::decorator(std::move(decorate)));
     stream.read_message_max(0);  // no limit here: the caller discards a large message and keeps the connection
     const auto host = host_field(server);
-    co_await stream.async_handshake(host, server.url.target, protocol_->token());
+    beast::websocket::response_type response;
+    co_await stream.async_handshake(response, host, server.url.target, protocol_->token());
+    if (protocol_->error == beast::websocket::error::upgrade_declined)
+        channel_->close("handshake refused with HTTP status " + std::to_string(response.result_int()));
     co_return !protocol_->error;
 }
 

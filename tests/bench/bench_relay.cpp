@@ -13,6 +13,7 @@
 #include <cstdio>
 #include <cstdlib>
 #include <deque>
+#include <fstream>
 #include <random>
 #include <thread>
 
@@ -154,13 +155,17 @@ struct Load {
 class Run {
 public:
     explicit Run(const std::filesystem::path& program)
-        : sites_{
-              {program,
-               std::filesystem::path{daemon_program()}.parent_path() / "simnode",
-               "bench-relay",
-               {{"OP_CONDUCTOR_NETWORK", "op-sepolia"}, {"OP_CONDUCTOR_ROLLUPBOOST_WS_URL", builder_.url()}}}} {
-        for (std::size_t i = 0; i < ports_.size(); ++i)
+        : sites_{{program,
+                  std::filesystem::path{daemon_program()}.parent_path() / "simnode",
+                  "bench-relay",
+                  {{"OP_CONDUCTOR_ROLLUPBOOST_WS_URL", builder_.url()}}}} {
+        const auto rollup = sites_.work() / "rollup.json";  // op-conductor does not start without it
+        std::ofstream{rollup} << result_of(sites_.at(0).node.cl("optimism_rollupConfig"));
+        for (std::size_t i = 0; i < ports_.size(); ++i) {
             sites_.at(i).daemon.set("OP_CONDUCTOR_WEBSOCKET_SERVER_PORT", std::to_string(ports_[i].number()));
+            sites_.at(i).daemon.set("OP_CONDUCTOR_ROLLUP_CONFIG", rollup.string());
+            sites_.at(i).node.sim("sim_conductorEnabled", "[true]");
+        }
         if (const auto error = sites_.form(); !error.empty()) throw std::runtime_error{error};
     }
 

@@ -1,4 +1,5 @@
 """The relay beside a builder that is absent, slow or faulty."""
+import http
 import os
 import re
 import socket
@@ -7,7 +8,7 @@ import time
 import unittest
 
 from peers import Builder, Client, RawClient, RelayCase, on_loop
-from processes import LIMIT, Conductor, get, until
+from processes import LIMIT, Conductor, Node, get, local, until
 
 
 class BuilderTest(RelayCase):
@@ -51,8 +52,14 @@ class BuilderTest(RelayCase):
         self.assert_forwards(builder, Client(self, conductor))
         self.assertIn("no WebSocket handshake within 5s", conductor.log())
 
+    def test_the_http_status_of_a_refused_handshake_is_logged(self):
+        async def refuse(*_):
+            return http.HTTPStatus.UNAUTHORIZED, [], b""
+        self.follower(Builder(self, process_request=refuse).start().url).await_log("HTTP status 401")
+
     def stay_silent(self, seconds, **options):
-        client = Client(self, self.leader(**options))
+        node = Node(self, "--conductor", local(self.port()))  # without a node, conductord exits after five minutes
+        client = Client(self, self.leader(node_rpc=local(node.cl), execution_rpc=local(node.el), **options))
         time.sleep(seconds)
         self.assert_forwards(self.builder, client)
         self.assertEqual(len(self.builder.connections), 1)
@@ -72,13 +79,16 @@ class BuilderTest(RelayCase):
         until(lambda: len(self.builder.connections) > 1)
 
     def test_a_message_of_64_mb_is_discarded_without_being_stored(self):
-        conductor = self.leader()
+        conductor = self.leader(rollupboost_ws_max_message_size=1 << 19)
         client, before = Client(self, conductor), conductor.peak_mib()
         self.builder.send(bytes(64 << 20))
         self.assert_forwards(self.builder, client)
-        self.assertLess(conductor.peak_mib() - before, 60)
+        self.assertLess(conductor.peak_mib() - before, 32)
         self.assertEqual(conductor.metric('ws_messages_total{result="too_large"}'), 1)
         self.assertIn("rollupboost.ws-max-message-size", conductor.log())
+
+    def test_the_default_limit_of_a_message_is_10_mib(self):
+        client = Client(self, self.leader())
         self.builder.send(bytes((10 << 20) + 1), bytes(10 << 20))
         self.assertEqual(len(client.read()), 10 << 20)
         self.assertEqual(len(self.builder.connections), 1)
