@@ -12,6 +12,8 @@ namespace conductor::daemon {
 
 namespace {
 
+constexpr unsigned ticks_per_second = 10;
+
 void count(metrics::Metrics& metrics, const control::Count& counted) {
     const auto outcome = counted.success ? metrics::Outcome::success : metrics::Outcome::failure;
     const auto order = counted.success ? metrics::Order::obeyed : metrics::Order::already_so;
@@ -85,12 +87,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  health_scheduler_settings(settings, deps_.plugins.plans()),
                  {loop_, node_, group_, log_, deps_.plugins.checks(),
                   [this](const control::Eligibility& eligibility) { group_.set_eligibility(eligibility); },
-                  deps_.leave,
-                  [this]() -> std::optional<Instant> {
-                      const auto followed = raft_node_ == nullptr ? std::nullopt : raft_node_->followed();
-                      if (!followed) return std::nullopt;
-                      return followed->heard;
-                  }}},
+                  deps_.leave, [this] { return leader_contact(); }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
              [this](peer_status::View view) { conductor_.peers_seen(std::move(view)); }},
       node_status_{deps_.core,
@@ -125,7 +122,7 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
         const bool known = !leader.id.text().empty() && !own;
         if (!own) outage_.leader_known(loop_.now(), known);
         if (known) readiness_.reached_by_leader();
-        history_.leader_changed(leader.id);
+        history_.leader_changed(leader.id, leader_silence());
         conductor_.leader_changed(known);
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
@@ -173,9 +170,24 @@ void ControlRuntime::shut_down(std::function<void()> finished) {
     conductor_.shut_down(std::move(finished));
 }
 
+std::optional<Instant> ControlRuntime::leader_contact() const {
+    const auto followed = raft_node_ == nullptr ? std::nullopt : raft_node_->followed();
+    if (!followed) return std::nullopt;
+    return followed->heard;
+}
+
+// Uses a sample, because Raft has already forgotten the leader when it reports the loss. Less than a lease is
+// the usual gap between heartbeats, as in a transfer.
+Duration ControlRuntime::leader_silence() const {
+    const auto silence = sampled_contact_ ? loop_.now() - *sampled_contact_ : Duration::zero();
+    return silence < settings_.raft.lease_timeout ? Duration::zero() : silence;
+}
+
 void ControlRuntime::tick() {
     if (stopping_) return;
-    tick_loop_.wake_at(loop_.now() + std::chrono::seconds{1}, [this] { tick(); });
+    tick_loop_.wake_at(loop_.now() + std::chrono::milliseconds{1000 / ticks_per_second}, [this] { tick(); });
+    sampled_contact_ = leader_contact();
+    if (ticks_++ % ticks_per_second != 0) return;
     node_status_.ask_head([this](const std::optional<peer_status::Head>& head) {
         el_head_ = head;
         check_reminders();

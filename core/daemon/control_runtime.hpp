@@ -85,6 +85,8 @@ private:
     void update_members();
     void show_chain();
     void tick();
+    [[nodiscard]] std::optional<Instant> leader_contact() const;
+    [[nodiscard]] Duration leader_silence() const;
     void check_reminders();
     boost::asio::awaitable<void> stop_parts();
 
@@ -110,6 +112,8 @@ private:
     ChainCheck chain_;
     OutageWatch outage_;
     control::Reminders reminders_;
+    unsigned ticks_{0};
+    std::optional<Instant> sampled_contact_;    ///< leader_contact() at the last tick()
     bool started_by_hand_{false};               ///< as saved
     std::optional<peer_status::Head> el_head_;  ///< from the last tick()
 };

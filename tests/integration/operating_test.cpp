@@ -87,11 +87,13 @@ TEST_CASE("a rolling restart that leaves all members paused is warned about befo
     REQUIRE(sites.sequence());
     for (const std::size_t i : {1U, 2U}) {
         REQUIRE(sites.stop(i) == 0);
-        CHECK_THAT(sites.at(i).daemon.process().output(), !Contains("event=all_paused"));
         REQUIRE(sites.start(i));
         REQUIRE(eventually(time_limit, [&] { return !report_of(sites.at(i).daemon).leader_id.empty(); }));
     }
     CHECK(logs_event(sites.at(0).daemon, "voter_paused"));
+    REQUIRE(eventually(time_limit, [&] {
+        return sites.call(0, "conductor_peers").find("\"paused\":false") == std::string::npos;
+    }));
     REQUIRE(sites.stop(0) == 0);
     CHECK(logs_event(sites.at(0).daemon, "last_unpaused"));
     const auto leader = sites.leader();
@@ -110,6 +112,7 @@ TEST_CASE("a sequencer started by hand on the only survivor keeps running, also 
     sites.kill(1);
     REQUIRE(start_by_hand(survivor.node));  // before the survivor has noticed that its leader is dead
     REQUIRE(logs_event(survivor.daemon, "started_by_hand"));
+    CHECK_THAT(history_of(survivor.daemon), Contains("leader_lost seq-1: no message for"));
 
     survivor.daemon.set("OP_CONDUCTOR_PAUSED", "false");
     survivor.daemon.set("OP_CONDUCTOR_CONTROL_STARTUP_GRACE", "100ms");

@@ -1,5 +1,6 @@
 #include "core/daemon/operator/leadership_history.hpp"
 
+#include <algorithm>
 #include <string_view>
 
 namespace conductor::daemon {
@@ -34,9 +35,16 @@ void LeadershipHistory::stepped_down(Term term, std::string reason) {
     events_.back().term = term.value();
 }
 
-void LeadershipHistory::leader_changed(const ServerId& leader) {
+void LeadershipHistory::leader_changed(const ServerId& leader, Duration silence) {
     if (leader == followed_) return;
-    if (leader.empty()) add("leader_lost", "it is silent, or an election has begun", followed_);
+    if (leader.empty()) {
+        const auto earliest = events_.back().unix_ms;
+        const auto silent_ms = std::chrono::floor<std::chrono::milliseconds>(silence).count();
+        add("leader_lost",
+            silent_ms > 0 ? "no message for " + std::to_string(silent_ms) + " ms" : "an election has begun",
+            followed_);
+        events_.back().unix_ms = std::max(earliest, events_.back().unix_ms - silent_ms);
+    }
     followed_ = leader.text() == stamp_().member ? ServerId{} : leader;
     if (followed_.empty()) return;
     previous_leader_ = leader;

@@ -23,8 +23,9 @@ public:
     void elected();
     /// `term` is the term that this member led.
     void stepped_down(Term term, std::string reason);
-    /// An empty `leader` means that no leader is known.
-    void leader_changed(const ServerId& leader);
+    /// An empty `leader` means that no leader is known. The loss is dated back by `silence`, to the beginning
+    /// of the outage.
+    void leader_changed(const ServerId& leader, Duration silence = {});
     /// An empty `target` means that Raft chooses.
     void operator_transfer(const ServerId& target);
     /// Records the log lines of the control loop that belong to a change of leadership.

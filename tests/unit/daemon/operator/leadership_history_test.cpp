@@ -25,6 +25,15 @@ TEST_CASE("the history names the lost leader and the reason for a transfer, and 
     CHECK(events[3].reason == "behind");
 }
 
+TEST_CASE("the loss of a leader is dated at its last message", "[daemon][history]") {
+    std::int64_t unix_ms = 1000;
+    LeadershipHistory history{[&] { return cluster_view::Event{.unix_ms = unix_ms, .member = "a"}; }};
+    history.leader_changed(ServerId{"b"});
+    unix_ms = 5000;
+    history.leader_changed({}, std::chrono::milliseconds{600});
+    CHECK(history.events().back().unix_ms == 4400);
+}
+
 TEST_CASE("a full history drops its oldest event", "[daemon][history]") {
     LeadershipHistory history{[] { return cluster_view::Event{}; }};
     for (std::uint64_t term = 1; term <= LeadershipHistory::capacity + 1; ++term)
