@@ -3,9 +3,9 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 #include <vector>
 
-#include <utility>
 #include "core/control/loop_interfaces.hpp"
 
 namespace conductor::daemon {

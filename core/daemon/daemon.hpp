@@ -6,11 +6,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
-#include <functional>
 #include "core/cluster_view/live_page.hpp"
 #include "core/config/settings.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
@@ -60,10 +60,15 @@ public:
     [[nodiscard]] int run();
 
 private:
+    // RPC clients wait until the Raft port is open, but not longer than this. The limit is higher at the first
+    // start, because a new member is added as soon as its RPC responds.
+    static constexpr std::chrono::seconds recovery_wait{1};
+    static constexpr std::chrono::seconds first_start_wait{5};
+
     // Startup.
     [[nodiscard]] bool load_plugins();
     [[nodiscard]] bool start_rpc();
-    void say_what_is_served();
+    void log_namespaces();
     [[nodiscard]] bool add_proxy();
     void admit_clients_after(Duration limit);
     void admit_clients();
@@ -73,13 +78,13 @@ private:
     void open_store();
     void store_opened(StoreOpener::Opened opened);
     void open_port();
-    void start_replica();
-    void replica_ready(const RaftAddress& address);
-    void found_group(const control::OperatorDone& done);
+    void start_raft();
+    void raft_ready(const RaftAddress& address);
+    void bootstrap_cluster(const control::OperatorDone& done);
     void bootstrap_on_request(const control::OperatorDone& done);
     [[nodiscard]] NodeAdmin node_admin();
     void override_expires(const std::function<void()>& clear);
-    [[nodiscard]] raft_node::Events replica_events();
+    [[nodiscard]] raft_node::Events raft_events();
     void show_levels();
     [[nodiscard]] std::string status() const;
     void fail(int code, const std::string& message);
@@ -87,13 +92,13 @@ private:
     // Shutdown.
     void wait_for_signal();
     void stop(int code);
-    void control_over();
-    void resume_orders();
+    void loop_finished();
+    void restore_overrides();
     void reload();
     void rpc_stopped();
     void control_stopped();
-    [[nodiscard]] boost::asio::awaitable<void> leave_group();
-    void group_left();
+    [[nodiscard]] boost::asio::awaitable<void> close_links();
+    void links_closed();
     void end();
 
     const config::Settings settings_;
@@ -127,8 +132,8 @@ private:
     RaftNodeGate gate_;
     std::unique_ptr<HashCheck> hash_check_;  ///< null unless `commit.check-hash` is `async`
     std::optional<ControlRuntime> control_;
-    std::optional<PersistentOverrides> orders_;
-    std::optional<RejoinCheck> vote_question_;
+    std::optional<PersistentOverrides> overrides_;
+    std::optional<RejoinCheck> rejoin_check_;
     std::optional<DaemonReloader> reloader_;
 
     RpcLog rpc_log_;

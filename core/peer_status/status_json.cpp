@@ -1,8 +1,8 @@
 #include "core/peer_status/status_json.hpp"
 
 #include <algorithm>
-
 #include <functional>
+
 #include "core/base/hex.hpp"
 #include "core/base/json_view.hpp"
 #include "core/base/json_write.hpp"

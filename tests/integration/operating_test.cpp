@@ -1,8 +1,8 @@
 // Situations of daily operation, with real daemons: first deployment, restarts, the loss of a majority, new
 // addresses. Each test checks that the chain continues, or that the log and the status name the cause.
 #include <catch2/catch.hpp>
-
 #include <csignal>
+
 #include "core/cluster_view/report.hpp"
 #include "tests/integration/group.hpp"
 #include "tests/integration/sequencing.hpp"

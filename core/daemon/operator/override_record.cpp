@@ -3,6 +3,7 @@
 #include <array>
 #include <cerrno>
 #include <thread>
+
 #include "core/base/text.hpp"
 #include "core/runtime/logging.hpp"
 

@@ -4,14 +4,14 @@
 #pragma once
 
 #include <chrono>
-#include <optional>
-#include <string>
-#include <string_view>
-
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
 #include <utility>
+
 #include "core/raft/storage/file.hpp"
 
 namespace conductor::daemon {

@@ -8,13 +8,13 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
 #include <string>
-
-#include <functional>
 #include <utility>
+
 #include "core/base/clock.hpp"
 #include "core/control/interfaces.hpp"
 #include "core/daemon/operator/override_record.hpp"

@@ -1,0 +1,123 @@
+// The daemon registers its RPC methods, opens the RPC port, and decides when clients are admitted.
+#include <algorithm>
+#include <boost/asio/post.hpp>
+#include <filesystem>
+#include <utility>
+
+#include "core/daemon/daemon.hpp"
+#include "core/daemon/operator/tool_methods.hpp"
+#include "core/daemon/part_options.hpp"
+#include "core/rpc/conductor_methods.hpp"
+#include "core/rpc/operator_methods.hpp"
+#include "core/rpc/peer_methods.hpp"
+#include "core/runtime/logging.hpp"
+
+namespace conductor::daemon {
+
+namespace {
+
+/// This member first, then the conductors of `peers.rpc`.
+std::vector<cluster_view::Contact> page_contacts(const config::Settings& settings, std::uint16_t port,
+                                                 const peer_status::AddressBook& book) {
+    http::Url own{settings.rpc.addr, port, "/", {}};
+    if (own.host.empty() || own.host == "0.0.0.0") own.host = "127.0.0.1";
+    if (own.host == "::") own.host = "::1";
+    std::vector<cluster_view::Contact> contacts;
+    contacts.push_back({settings.raft.server_id, {own}});
+    for (auto& peer : book.listed()) {
+        if (!peer.token.empty()) peer.url.authorization = "Bearer " + peer.token;
+        contacts.push_back({peer.member.id.text(), {peer.url, peer.trust}});
+    }
+    return contacts;
+}
+
+}  // namespace
+
+bool Daemon::start_rpc() {
+    auto& conductor = control_->conductor();
+    rpc::add_read_methods(methods_, gate_, conductor);
+    rpc::add_commit_method(methods_, commits_);
+    rpc::add_control_methods(methods_, *overrides_);
+    rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
+    rpc::add_peer_methods(methods_, control_->node_status());
+    add_status_method(methods_, *control_);
+    add_bootstrap_method(methods_, [this](const control::OperatorDone& done) {
+        boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
+    });
+    if (settings_.rpc.enable_admin) {
+        rpc::add_reload_method(methods_, *reloader_);
+        rpc::add_config_method(methods_, origin_.effective);
+        rpc::add_reset_method(methods_, control_->cluster_admin());
+    }
+    if (!add_proxy()) return false;
+    rpc::add_server_methods(methods_, version_);
+    metrics_->rpc_served(methods_.names());
+    log_namespaces();
+
+    auto options = route_options(settings_, version_);
+    if (settings_.rpc.status_page) options.status_page = [this] { return page_->html(); };
+    routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), conductor, rpc_observer_},
+                    std::move(options));
+    logging::info("starting JSON-RPC server");
+    server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));
+    const auto port = server_->bind();
+    if (!port) {
+        failure_ = "failed to start: failed to start JSON-RPC server: " + port.error().text;
+        return false;
+    }
+    logging::info("Started RPC server",
+                  {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
+    page_.emplace(page_contacts(settings_, *port, control_->peers().book()));
+    std::error_code ignored;
+    admit_clients_after(std::filesystem::exists(store_options(settings_).directory, ignored)
+                            ? recovery_wait
+                            : first_start_wait);
+    return true;
+}
+
+// RPC clients wait for the Raft port: operators add a member as soon as its RPC responds, and the leader then
+// dials that port.
+void Daemon::admit_clients_after(Duration limit) {
+    admission_timer_.expires_after(limit);
+    admission_timer_.async_wait([this](const auto& error) {
+        if (!error) admit_clients();
+    });
+}
+
+void Daemon::admit_clients() {
+    if (admitted_ || stopping_) return;
+    admitted_ = true;
+    admission_timer_.cancel();
+    server_->admit();
+}
+
+void Daemon::log_namespaces() {
+    const auto names = methods_.names();
+    for (const std::string space : {"conductor", "eth", "miner", "optimism", "admin"}) {
+        const auto serves = [&](const std::string& name) { return name.starts_with(space + "_"); };
+        if (std::ranges::any_of(names, serves))
+            logging::info("registered API", {{"route", ""}, {"namespace", space}});
+    }
+}
+
+bool Daemon::add_proxy() {
+    const auto nodes = proxied_nodes(settings_);
+    if (nodes) {
+        upstream_.emplace(net_.next(), *nodes);
+        add_node_admin_method(methods_, node_admin());
+    }
+    if (!settings_.rpc.enable_proxy) return true;
+    auto added = Result<void, ErrorText>{};
+    if (!nodes) {
+        added = nodes.error();
+    } else {
+        added = rpc::add_proxied_methods(
+            methods_, settings_.rpc.proxy_methods,
+            {[this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); }, *upstream_});
+    }
+    if (added) return true;
+    failure_ = "failed to setup: failed to initialize rpc server: " + added.error().text;
+    return false;
+}
+
+}  // namespace conductor::daemon
