@@ -61,7 +61,7 @@ std::vector<std::string> active_sequencers(const Cluster& cluster) {
 
 std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member) {
     if (!member.report || !member.report->head) return std::nullopt;
-    const auto own = *member.report->head;
+    const auto& own = *member.report->head;
     const auto prefix = "the node of " + member.id + " is at block " + std::to_string(own.number) + ", but ";
     for (const auto& other : cluster.members) {
         if (other.report && other.report->head && other.report->head->number > own.number)
@@ -70,7 +70,7 @@ std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member)
     }
     for (const auto& other : cluster.members) {
         if (!other.report || !other.report->stored_head) continue;
-        const auto stored = *other.report->stored_head;
+        const auto& stored = *other.report->stored_head;
         if (stored.number > own.number || (stored.number == own.number && stored.hash != own.hash))
             return Obstacle{
                 prefix + "lacks the replicated block " + std::to_string(stored.number),

@@ -116,7 +116,7 @@ WantedMember joining_member(Change& change, const std::string& id, const std::st
     return {id, address, voter, !leader_paused};
 }
 
-const Member& listed_member(const Change& change, const std::string& id) {
+Member listed_member(const Change& change, const std::string& id) {
     const auto& member = change.session.member(id);
     if (!member.listed) throw CommandError{id + " is not a member", "conductorctl members"};
     return member;

@@ -108,6 +108,27 @@ std::string override_successor(Change& change, const std::string& id) {
     return {};
 }
 
+void plan_continuation(Change& change, const std::string& next) {
+    const bool by_hand = !change.session.member(next).conductord;
+    change.step("make sure that a fit member leads", [&change, next, by_hand] {
+        // A paused leader may be passing leadership on by itself.
+        change.poll([&]() -> std::string {
+            const auto* leader = change.session.refresh().leader();
+            if (leader == nullptr) return "the cluster has no leader";
+            if (!by_hand && leader->conductord && !cannot_lead(change.cluster(), *leader)) return {};
+            try {
+                transfer_leadership(change, next);
+            } catch (const CommandError& error) {
+                return error.what();
+            }
+            return {};
+        });
+    });
+    // op-conductor never starts a node that is ahead of the replicated head.
+    if (by_hand) plan_start_sequencer(change, next);
+    plan_wait_for_blocks(change);
+}
+
 void plan_override_off(Change& change) {
     const auto id = overridden_member(change);
     if (id.empty()) return change.goal("no responding member is overridden.");
@@ -125,24 +146,7 @@ void plan_override_off(Change& change) {
         change.session.command(id, "conductor_overrideLeader", params_of(false));
         change.wait(id, [](const Report& after) { return !after.overridden; }, "is still overridden");
     });
-    if (!next.empty()) {
-        change.step("make sure that a fit member leads", [&change, next] {
-            // A paused leader may be passing leadership on by itself.
-            change.poll([&]() -> std::string {
-                const auto* leader = change.session.refresh().leader();
-                if (leader == nullptr) return "the cluster has no leader";
-                if (!change.report(leader->id).paused && change.report(leader->id).health != "unhealthy")
-                    return {};
-                try {
-                    transfer_leadership(change, next);
-                } catch (const CommandError& error) {
-                    return error.what();
-                }
-                return {};
-            });
-        });
-        plan_wait_for_blocks(change);
-    }
+    if (!next.empty()) plan_continuation(change, next);
     if (!ordinary_leader)
         change.goal("the override has ended. op-node on " + id +
                     " keeps its own until it restarts. After that restart: " + command_for("undrain", id));

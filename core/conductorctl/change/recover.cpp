@@ -133,7 +133,7 @@ int recover(const Context& context) {
         throw CommandError{directory.error().text,
                            "Run this on the survivor's host, after: sudo systemctl stop conductord"};
 
-    const auto contents = directory->contents();
+    const auto& contents = directory->contents();
     auto others = contents.configuration.servers;
     const auto self = std::ranges::find(others, ServerId{id}, &consensus::Server::id);
     if (self == others.end())

@@ -54,7 +54,7 @@ Session::Session(const Context& context)
       address_hint_{
           "Check that conductord runs and that this is its rpc.port, or give another member with --rpc URL."} {
     if (context.has("--cert")) trust_ = value_or_fail(TlsTrust::make(file_.certificates), exit_usage);
-    // A file given as the argument names the whole cluster, whatever CONDUCTORCTL_RPC is set to.
+    // A file given as the argument names the whole cluster, so --rpc and its variable are ignored.
     const auto lists = context.has("CLUSTER_FILE") ? std::vector<std::string>{} : context.list("--rpc");
     for (const auto& list : lists) {
         if (list.empty()) throw CommandError{"--rpc is empty", {}, exit_usage};

@@ -51,7 +51,7 @@ ValidationResult decoded(const std::string& written) {
     return out;
 }
 
-/// What concerns another plugin of the library is left to that one; what concerns none is a mistake for each.
+/// Skips the options of the library's other plugins. An option that no plugin has is an error for each.
 std::vector<config::TomlEntry> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
                                           const std::vector<std::string>& values) {
     std::vector<config::TomlEntry> out;

@@ -125,6 +125,12 @@ class Changes(HostsTest):
         self.assert_says(run_tool(f"-c {file} reload seq-1", 1), "this is op-conductor")
         self.assert_says(run_tool(f"-c {file} override on seq-1 --for 1h", 1), "cannot expire")
 
+        run_tool(f"-c {file} override on seq-2 --force")
+        self.assert_says(run_tool(f"-c {file} override off"), "start the sequencer of seq-1")
+        hosts[2].sim("restart", 0)
+        run_tool(f"-c {file} undrain seq-2")
+        run_tool(f"-c {file} transfer --to seq-2")
+
         hosts.cluster_file(urls={2: urls[2]}, nonvoters=(3,))
         self.assert_says(run_tool(f"-c {file} status", 3), "seq-3 is a voter, but a nonvoter in", "member sync")
         for line in ("member sync", "pause --all", "sequencer move seq-1", "resume --all", "status"):

@@ -111,7 +111,8 @@ class Host:
     def start(self):
         with open(self.folder / "log", "a", encoding="utf-8") as log:
             self.daemon = subprocess.Popen([self.program], env={**ENVIRONMENT, **self.variables}, stdout=log, stderr=log)
-        eventually(lambda: self.call("health_status"))
+        eventually(lambda: self.daemon.poll() is not None or self.call("health_status"))
+        assert self.daemon.poll() is None, self.log()
         # As under systemd, the start ends when the Raft port is open.
         host, port = self.raft.split(":")
         eventually(lambda: socket.create_connection((host, int(port)), 5).close() is None)

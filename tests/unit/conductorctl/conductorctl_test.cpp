@@ -146,10 +146,10 @@ TEST_CASE("validate reports a plugin's faults and survives them", "[ctl]") {
         Case{"throw-in-create", "it can be made", "cannot be created"},
         Case{"hang-in-stop", "it can be made", "hung"},
         Case{"abort", "deadline and cancellation are obeyed", "died of SIGABRT"},
-        Case{"leaves-descriptor", "a thousand lives leave nothing", "open"},
-        Case{"leaves-handler", "a thousand lives leave nothing", "the handler of signal 12 was changed"},
-        Case{"leaves-thread", "a thousand lives leave nothing", "threads run on"},
-        Case{"leaves-memory", "a thousand lives leave nothing", "bytes a life"});
+        Case{"leaves-descriptor", "a thousand instances leak nothing", "open"},
+        Case{"leaves-handler", "a thousand instances leak nothing", "the handler of signal 12 was changed"},
+        Case{"leaves-thread", "a thousand instances leak nothing", "threads are still running"},
+        Case{"leaves-memory", "a thousand instances leak nothing", "bytes per instance"});
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
     // The check reads glibc's counters, and a sanitizer replaces that allocator.
     if (std::string{fault.mode} == "leaves-memory") return;
