@@ -120,7 +120,7 @@ private:
         auto names = deps_.files.list(directory);
         std::ranges::sort(names);
         for (const auto& name : names)
-            if (name.ends_with(".toml")) read_one(directory + "/" + name);
+            if (name.ends_with(".toml")) read_one((directory + "/").append(name));
         for (const auto& problem : file_.problems) problems_.push_back({while_reading, problem});
     }
 
