@@ -89,7 +89,10 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                   [this](const control::Eligibility& eligibility) { group_.set_eligibility(eligibility); },
                   deps_.leave, [this] { return leader_contact(); }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
-             [this](peer_status::View view) { conductor_.peers_seen(std::move(view)); }},
+             [this](peer_status::View view) {
+                 if (settings_.raft.fast_failover) group_.peers_seen(view, settings_.raft.lease_timeout);
+                 conductor_.peers_seen(std::move(view));
+             }},
       node_status_{deps_.core,
                    settings,
                    {conductor_, deps_.group, [this] { return peers_.view(); }, deps_.plugins.check_plugins(),

@@ -5,6 +5,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 
 #include "core/control/loop_interfaces.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
@@ -26,6 +27,9 @@ public:
     /// Whom to ask for an order; without one consensus chooses. Outlives this object, as does what it asks.
     void rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers);
 
+    /// Tells consensus which members run conductord with this lease timeout (`raft.fast-failover`).
+    void peers_seen(const peer_status::View& view, Duration lease_timeout);
+
     void make(const control::Action& action, std::function<void(control::Answer)> done) override;
     void abandon(control::Call) override {}
 
@@ -43,6 +47,7 @@ private:
     std::optional<consensus::EligibilityChanged> eligibility_;
     plugin::LeaderTransfer* strategy_{nullptr};
     std::function<peer_status::View()> peers_;
+    std::set<ServerId> fast_failover_peers_;
 };
 
 }  // namespace conductor::daemon
