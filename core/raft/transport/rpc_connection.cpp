@@ -25,6 +25,11 @@ constexpr std::size_t max_pipelined_answer_bytes = 1 << 20;
 // and send it again for ever.
 constexpr std::size_t bytes_per_ms = 1000;
 
+// By default Asio writes at most 64 KiB per system call.
+std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
+    return error ? 0 : std::size_t{1} << 20U;
+}
+
 }  // namespace
 
 DecodedReply hear(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer, const LinkEvents& events) {
@@ -153,8 +158,8 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         for (const auto& piece : question.bytes) buffers.emplace_back(piece.data(), piece.size());
         // An early answer may end the question while it is still being written.
         const auto kept = question.bytes;
-        const auto [error, written] =
-            co_await asio::async_write(connection->socket, buffers, asio::as_tuple(asio::use_awaitable));
+        const auto [error, written] = co_await asio::async_write(connection->socket, buffers, &next_write_size,
+                                                                 asio::as_tuple(asio::use_awaitable));
         static_cast<void>(written);
         if (error) connection->close(error.message());
     }
