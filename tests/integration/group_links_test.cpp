@@ -1,4 +1,4 @@
-// Roads between the hosts of a group that are cut, one-way, half-open, narrow or slow; a leader that slept.
+// Links between members that are cut, one-way, half-open, narrow or slow, and a frozen leader.
 #include <signal.h>
 
 #include <algorithm>
@@ -25,7 +25,7 @@ struct Linked : CommittingGroup {
     double term(std::size_t which) { return sites.figure(which, "op_conductor_raft_term").value_or(-1); }
     [[nodiscard]] const std::string& id(std::size_t which) { return sites.at(which).id; }
     [[nodiscard]] std::size_t other(std::size_t which) const { return (leader + which) % 3; }
-    /// Whoever leads and is not `old`; -1 after ten seconds.
+    /// Waits for a leader other than `old`; -1 after ten seconds.
     int successor_of(std::size_t old) {
         int successor = -1;
         (void)eventually(time_limit, [&] {
@@ -39,17 +39,17 @@ struct Linked : CommittingGroup {
 
 }  // namespace
 
-TEST_CASE("a leader that is cut off, wholly or one way, gives up, and the others go on",
+TEST_CASE("a leader that is cut off in one or both directions steps down and is replaced",
           "[group][links][S-18][C-54]") {
     Linked group{"group-cut-leader"};
-    for (const auto* way : {"both ways", "it hears nobody", "nobody hears it"}) {
+    for (const auto* way : {"both ways", "it hears nothing", "it is not heard"}) {
         INFO(way);
         const auto old = static_cast<std::size_t>(group.sites.leader());
         for (std::size_t i = 0; i < 3; ++i) {
             if (i == old) continue;
-            if (way != std::string{"nobody hears it"})
+            if (way != std::string{"it is not heard"})
                 group.sites.network().set(group.id(i), group.id(old), cut);
-            if (way != std::string{"it hears nobody"})
+            if (way != std::string{"it hears nothing"})
                 group.sites.network().set(group.id(old), group.id(i), cut);
         }
         CHECK(eventually(3s, [&] { return !group.sites.leads(old); }));
@@ -66,7 +66,7 @@ TEST_CASE("a leader that is cut off, wholly or one way, gives up, and the others
     group.account_for_all();
 }
 
-TEST_CASE("a follower that loses its leader in one direction deposes nobody, and catches up",
+TEST_CASE("a follower with a one-way link to the leader causes no election, and catches up",
           "[group][links][C-25][C-35]") {
     Linked group{"group-cut-follower"};
     const auto term = group.term(group.leader);
@@ -90,7 +90,7 @@ TEST_CASE("a follower that loses its leader in one direction deposes nobody, and
     group.account_for_all();
 }
 
-TEST_CASE("half-open links to or from any member are found out and replaced", "[group][links][5.17.1]") {
+TEST_CASE("half-open connections of any member are detected and replaced", "[group][links]") {
     Linked group{"group-half-open"};
     for (std::size_t host = 0; host < 3; ++host) {
         INFO("connections of " << group.id(host) << " are forgotten");
@@ -101,8 +101,7 @@ TEST_CASE("half-open links to or from any member are found out and replaced", "[
     group.account_for_all();
 }
 
-TEST_CASE("where small frames pass and large ones do not, another leads within seconds",
-          "[group][links][S-72][P-54][C-93]") {
+TEST_CASE("a leader whose large frames are lost is replaced within seconds", "[group][links][S-72][C-93]") {
     Linked group{"group-mtu"};
     const auto old = group.leader;
     for (std::size_t i = 0; i < 3; ++i)
@@ -140,7 +139,7 @@ TEST_CASE("where small frames pass and large ones do not, another leads within s
     group.account_for_all();
 }
 
-TEST_CASE("slow and narrow roads cost a group time, but not its leader", "[group][links][C-10]") {
+TEST_CASE("slow and narrow links cause no election", "[group][links][C-10]") {
     Linked group{"group-slow-roads"};
     const auto term = group.term(group.leader);
     for (std::size_t i = 0; i < 3; ++i)
@@ -157,17 +156,18 @@ TEST_CASE("slow and narrow roads cost a group time, but not its leader", "[group
     group.account_for_all();
 }
 
-TEST_CASE("a leader that slept for ten seconds never says first that it leads", "[group][links][C-90]") {
+TEST_CASE("a leader that was frozen for ten seconds denies leadership from its first response",
+          "[group][links][C-90]") {
     Linked group{"group-asleep"};
     const auto old = group.leader;
     auto& sleeper = group.sites.at(old).daemon;
     sleeper.process().signal(SIGSTOP);
-    group.sites.at(old).runs = false;  // it answers nobody
+    group.sites.at(old).runs = false;  // it cannot respond
     const auto successor = group.successor_of(old);
     REQUIRE(successor >= 0);
     group.commit(20);
 
-    // Questions and blocks that lie in its sockets when it wakes.
+    // These requests wait in its sockets until it continues.
     std::vector<std::string> answers(20);
     std::vector<std::thread> asking;
     for (std::size_t i = 0; i < answers.size(); ++i)

@@ -1,4 +1,4 @@
-// Members that are not who they seem: ids and addresses given twice, a member with a past of its own.
+// Conflicting members: duplicate ids and addresses, and a member of another cluster.
 #include <catch2/catch.hpp>
 
 #include "tests/integration/group.hpp"
@@ -76,8 +76,8 @@ TEST_CASE("an address that a member has is not given to another id, nor an id to
     CHECK(group.add("seq-9", address).find("found duplicate address in configuration") != std::string::npos);
     CHECK(group.members() == before);
 
-    // The same id elsewhere is a move. Connections that last stay with whoever had the id before; when he goes
-    // the newcomer, who knows nothing, is fed before he counts.
+    // Adding the same id at another address moves the member. Open connections stay with the old process. When
+    // that stops, the empty new one must catch up before it counts.
     Newcomer twin{group.sites, id, "twin", false};
     INFO(group.add(id, twin.address()));
     CHECK(eventually(time_limit, [&] { return group.members().find(twin.address()) != std::string::npos; }));
@@ -97,15 +97,14 @@ TEST_CASE("an address that a member has is not given to another id, nor an id to
         return head_of(twin.daemon()) == static_cast<double>(group.number) &&
                group.members().find("\"" + twin.address() + "\",\"suffrage\":0") != std::string::npos;
     }));
-    // And it counts: without the third it is half of what is left.
+    // Without the third member, the majority depends on the new process.
     group.sites.kill(3 - leads - away);
     unshaken(1s);
     CHECK(twin.daemon().stop() == 0);
     CHECK(compare_log(twin.daemon().store(), group.account) == "");
 }
 
-TEST_CASE("a newcomer that leads a group of its own is not taken in, and neither group notices",
-          "[group][members]") {
+TEST_CASE("the leader of another cluster is not added, and neither cluster is disturbed", "[group][members]") {
     const int restarts = GENERATE(0, 4);  // each raises its term, above that of the group in the end
     INFO(restarts << " restarts");
     Settled group{"group-foreign"};
@@ -125,9 +124,8 @@ TEST_CASE("a newcomer that leads a group of its own is not taken in, and neither
     }
 
     const auto answer = group.add("seq-4", foreign.address());
-    CHECK(answer.find(
-              "failed to add voter: seq-4 did not catch up, it says: the only voter of a group of its own "
-              "follows nobody") != std::string::npos);
+    CHECK(answer.find("failed to add voter: seq-4 did not catch up, it says: this node is the only voter of "
+                      "another cluster") != std::string::npos);
     CHECK(eventually(time_limit, [&] { return group.members().find("seq-4") == std::string::npos; }));
     group.commit(20);
     CHECK(group.sites.leads(leads));

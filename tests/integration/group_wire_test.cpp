@@ -1,4 +1,4 @@
-// What strangers and a mad member send over the raft port, against a group of real daemons that commits.
+// Invalid input on the Raft port, from unknown peers and from a faulty member, while real daemons commit.
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// Megabytes of a process that lie in memory.
+/// The resident memory of a process, in MB.
 double resident_mb(pid_t pid) {
     std::ifstream status{"/proc/" + std::to_string(pid) + "/status"};
     std::string word;
@@ -40,7 +40,7 @@ consensus::AppendRequest append_of(std::uint64_t term) {
     return append;
 }
 
-/// What no member sends, by name. Said in a member's name where that makes it worse.
+/// Invalid messages with their descriptions. Some claim to come from `member`.
 std::vector<std::pair<std::string, std::string>> bad_messages(const consensus::Sender& member) {
     const auto good = bytes_of(member, append_of(2));
     auto wrong_type = good;
@@ -85,7 +85,7 @@ double term_of(Sites& sites, std::size_t which) {
 
 }  // namespace
 
-TEST_CASE("what no member sends costs a group neither its leader nor a block", "[group][wire][C-2][C-9]") {
+TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[group][wire][C-2][C-9]") {
     Sites sites{three("group-bad-messages")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
@@ -141,7 +141,7 @@ TEST_CASE("what no member sends costs a group neither its leader nor a block", "
     }
 }
 
-TEST_CASE("ten thousand strangers cost a group bounded memory and descriptors, and no lead",
+TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and cause no election",
           "[group][wire][C-95]") {
     Sites sites{three("group-strangers")};
     REQUIRE(sites.form() == "");
@@ -158,7 +158,7 @@ TEST_CASE("ten thousand strangers cost a group bounded memory and descriptors, a
     limit.rlim_cur = limit.rlim_max;
     ::setrlimit(RLIMIT_NOFILE, &limit);
 
-    // Each says who he is and begins a message that he does not end.
+    // Each sends an incomplete message.
     const auto begun =
         bytes_of({ServerId{"nobody"}, "10.9.9.9:1"}, append_of(2)).substr(0, 60) + std::string(2000, 'x');
     std::vector<int> open;

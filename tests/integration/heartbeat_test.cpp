@@ -1,4 +1,4 @@
-// A member that is busy still tells its leader that it lives: on another connection than what keeps it busy.
+// A busy member still answers heartbeats, which have their own connection.
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -22,7 +22,7 @@ namespace {
 
 const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:9"};
 
-/// Entry 1 makes the group, the others are blocks that nobody can read: they are stored all the same.
+/// Entry 1 is the configuration. The others are invalid payloads, which are stored anyway.
 consensus::AppendRequest entry_of(std::uint64_t index, std::size_t bytes) {
     consensus::Entry entry;
     entry.position = {Term{2}, LogIndex{index}};
@@ -120,6 +120,6 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
     UNSCOPED_INFO("the longest took " << longest << " ms");
     std::printf("the longest heartbeat took %.1f ms\n", longest);
     CHECK(longest > 0);
-    CHECK(longest < 500);  // a lease; how far below is the machine's business here
+    CHECK(longest < 500);  // one lease; the exact time depends on the machine
     ::close(bulk);
 }

@@ -1,5 +1,5 @@
-// A voter that is none of ours: answers raft as it is told, sanely or not. It keeps nothing, so it must never
-// be needed for a quorum. A thread for each connection; calls may come from any.
+// A fake voter that gives correct or faulty responses on demand. It stores nothing, so no quorum may depend on
+// it. One thread per connection; callable from any thread.
 #pragma once
 
 #include <atomic>
@@ -44,7 +44,7 @@ public:
 private:
     void accept();
     void serve(int socket);
-    /// What it says to this; empty: nothing. `held` keeps what is to be said later.
+    /// The response bytes, possibly none. `held` keeps a deferred response.
     [[nodiscard]] std::string answer(const wire::Request& request, Manner manner, std::string& held);
     void say(int socket, const std::string& bytes, Manner manner);
 

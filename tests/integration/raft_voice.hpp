@@ -1,4 +1,4 @@
-// What a test says over a raft port in the name of a member. Blocking.
+// Sends Raft requests in the name of a member. Blocking.
 #pragma once
 
 #include <chrono>

@@ -28,7 +28,7 @@ std::string outcome(const std::string& script) {
 
 }  // namespace
 
-TEST_CASE("every scenario goes as its script says", "[scenario]") {
+TEST_CASE("every scenario passes", "[scenario]") {
     const auto all = scripts();
     CHECK(all.size() >= 20);
     for (const auto& path : all) {
@@ -42,7 +42,7 @@ TEST_CASE("every scenario goes as its script says", "[scenario]") {
     }
 }
 
-TEST_CASE("every scenario begins with a comment that says what it shows", "[scenario]") {
+TEST_CASE("every scenario begins with a comment that links to its rule", "[scenario]") {
     for (const auto& path : scripts()) {
         INFO(path.filename().string());
         std::ifstream file{path};
@@ -52,16 +52,16 @@ TEST_CASE("every scenario begins with a comment that says what it shows", "[scen
     }
 }
 
-TEST_CASE("what a script cannot have is told with its file and line", "[scenario]") {
+TEST_CASE("an invalid or failing step is reported with file and line", "[scenario]") {
     using Catch::Matchers::StartsWith;
     CHECK(outcome("group of 3\nelect a\n\nexpect a leads\n") == "all well");
     CHECK_THAT(outcome("group of 3\nelect a\nexpect b leads\n"), StartsWith("script.txt:3: "));
-    CHECK_THAT(outcome("group of 3\nelect a\nexpect nobody leads for 1 s\n"),
-               StartsWith("script.txt:3: expect nobody leads for 1 s: it is not so for that long"));
+    CHECK_THAT(outcome("group of 3\nelect a\nexpect no member leads for 1 s\n"),
+               StartsWith("script.txt:3: expect no member leads for 1 s: it is not so for that long"));
     CHECK_THAT(outcome("group of 3\nelect a\nexpect b leads within 1 s\n"),
                StartsWith("script.txt:3: expect b leads within 1 s: it is not so"));
     CHECK_THAT(outcome("group of 3\n\na dances\n"), StartsWith("script.txt:3: a dances: no such step"));
-    CHECK_THAT(outcome("expect a dances\n"), StartsWith("script.txt:1: expect a dances: no such sight"));
+    CHECK_THAT(outcome("expect a dances\n"), StartsWith("script.txt:1: expect a dances: no such expectation"));
     CHECK_THAT(outcome("group of 3\nelect d\n"), StartsWith("script.txt:2: elect d: there is no member d"));
     CHECK_THAT(outcome("group of 0\n"), StartsWith("script.txt:1: group of 0: 1 to 9 members"));
     CHECK_THAT(outcome("elect a\ngroup of 3\n"), StartsWith("script.txt:2: group of 3: no such step"));
@@ -77,13 +77,13 @@ TEST_CASE("what a script cannot have is told with its file and line", "[scenario
     CHECK_THAT(outcome("the first vote slot of a rots\n"), StartsWith("script.txt:1: the first"));
     CHECK_THAT(outcome("a stops\nthe first vote slot of a rots\n"), StartsWith("script.txt:2: the first"));
     CHECK_THAT(outcome("isolate a\nisolate b\nelect a\n"),
-               StartsWith("script.txt:3: elect a: nobody is elected"));
+               StartsWith("script.txt:3: elect a: no leader is elected"));
 }
 
-TEST_CASE("a rule that a script breaks is told with its file and line too", "[scenario]") {
-    // Two empty disks of three are more than the rules can bear: then the checker speaks, or nobody leads.
+TEST_CASE("a script that loses a majority of disks fails with file and line", "[scenario]") {
+    // With two empty disks of three, either a rule is violated or no leader is elected.
     const auto told = outcome(
         "group of 3\nelect a\na commits 3 blocks\na stops\nb starts empty\nc starts empty\n"
-        "expect somebody leads within 20 s\n");
+        "expect one member leads within 20 s\n");
     CHECK(told.find("script.txt:7: ") == 0);
 }

@@ -7,8 +7,7 @@
 
 namespace conductor::scenario {
 
-/// Plays a script from its first line to its last. Returns what went wrong, as `name:line: …` and who stood
-/// where; nothing if all came as the script says.
+/// Runs a script. On failure it returns `name:line: …` and the state of all members.
 [[nodiscard]] std::optional<std::string> play(const std::string& name, std::istream& script);
 
 }  // namespace conductor::scenario

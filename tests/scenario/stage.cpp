@@ -13,7 +13,7 @@ namespace {
 
 constexpr Duration time_limit = 30s;  // of the verbs that wait
 
-sim::Plan plan_of(const Cast& cast) {
+sim::Plan plan_of(const ClusterSetup& cast) {
     sim::Plan plan;
     plan.seed = 1;
     plan.voters = cast.voters;
@@ -35,15 +35,15 @@ sim::Plan plan_of(const Cast& cast) {
 
 }  // namespace
 
-Stage::Stage(const Cast& cast) : World{plan_of(cast)} {
+Stage::Stage(const ClusterSetup& cast) : World{plan_of(cast)} {
     found_group();
     if (!cast.control) return;
     keep_producing();
     keep_polling();
 }
 
-const consensus::Raft& Stage::raft(Who who) {
-    if (!running(who)) throw Impossible{"it is down"};
+const consensus::Raft& Stage::raft(MemberIndex who) {
+    if (!running(who)) throw StepFailed{"it is down"};
     return node(who).raft();
 }
 
@@ -52,46 +52,48 @@ bool Stage::until(Duration limit, const std::function<bool()>& so) {
     return so();
 }
 
-void Stage::elect(Who who) {
-    const auto chief = [this]() -> std::optional<Who> {
-        for (Who one = 0; one < size(); ++one)
+void Stage::elect(MemberIndex who) {
+    const auto leader_index = [this]() -> std::optional<MemberIndex> {
+        for (MemberIndex one = 0; one < size(); ++one)
             if (leads(one)) return one;
         return std::nullopt;
     };
-    if (!until(time_limit, [&] { return chief().has_value(); })) throw Impossible{"nobody is elected"};
+    if (!until(time_limit, [&] { return leader_index().has_value(); }))
+        throw StepFailed{"no leader is elected"};
     const auto settled = [&] {
-        const auto one = chief();
+        const auto one = leader_index();
         return one && node(*one).raft().commit_index() == node(*one).raft().last().index;
     };
     (void)until(1s, settled);
-    if (const auto one = chief(); one && one != who) node(*one).transfer(node(who).sender().id, [](bool) {});
-    if (!until(time_limit, [&] { return leads(who) && settled(); })) throw Impossible{"it is not elected"};
+    if (const auto one = leader_index(); one && one != who)
+        node(*one).transfer(node(who).sender().id, [](bool) {});
+    if (!until(time_limit, [&] { return leads(who) && settled(); })) throw StepFailed{"it is not elected"};
 }
 
-void Stage::commit(Who who, unsigned blocks) {
+void Stage::commit(MemberIndex who, unsigned blocks) {
     for (unsigned i = 0; i < blocks; ++i) {
         const auto name = "#" + std::to_string(++unnamed_);
         propose(who, name);
         if (!until(time_limit, [&] { return answer(name).has_value(); }))
-            throw Impossible{"a block is not answered"};
-        if (!*answer(name)) throw Impossible{"a block is refused"};
+            throw StepFailed{"a block is not answered"};
+        if (!*answer(name)) throw StepFailed{"a block is refused"};
     }
 }
 
-void Stage::propose(Who who, const std::string& name) {
+void Stage::propose(MemberIndex who, const std::string& name) {
     const auto& head = node(who).head();
     propose(who, name, head ? head->number.next() : BlockNumber{1}, head ? head->hash : BlockHash{});
 }
 
-void Stage::propose_beside(Who who, const std::string& name, const std::string& other) {
+void Stage::propose_beside(MemberIndex who, const std::string& name, const std::string& other) {
     propose(who, name, block(other).number, block(other).parent);
 }
 
-void Stage::propose_on(Who who, const std::string& name, const std::string& parent) {
+void Stage::propose_on(MemberIndex who, const std::string& name, const std::string& parent) {
     propose(who, name, block(parent).number.next(), block(parent).hash);
 }
 
-void Stage::propose(Who who, const std::string& name, BlockNumber number, const BlockHash& parent) {
+void Stage::propose(MemberIndex who, const std::string& name, BlockNumber number, const BlockHash& parent) {
     const auto made = make(name, number, parent);
     node(who).commit(made.block, made.bytes, [this, name](bool taken) { answers_[name] = taken; });
 }
@@ -105,56 +107,56 @@ sim::Sequencer::Known Stage::make(const std::string& name, BlockNumber number, c
 
 const sim::Checker::Block& Stage::block(const std::string& name) const {
     const auto found = blocks_.find(name);
-    if (found == blocks_.end()) throw Impossible{"there is no block " + name};
+    if (found == blocks_.end()) throw StepFailed{"there is no block " + name};
     return found->second;
 }
 
-void Stage::make_alone(Who who, const std::string& name) {
+void Stage::make_alone(MemberIndex who, const std::string& name) {
     auto& sequencer = station(who).sequencer;
     sequencer.take(make(name, sequencer.head.number.next(), sequencer.head.hash), schedule_.now());
 }
 
-sim::Station& Stage::station(Who who) {
-    if (stations_.empty()) throw Impossible{"there are no control loops"};
+sim::Station& Stage::station(MemberIndex who) {
+    if (stations_.empty()) throw StepFailed{"there are no control loops"};
     return *stations_[who];
 }
 
-void Stage::pause(Who who, bool on) {
+void Stage::pause(MemberIndex who, bool on) {
     if (!stations_.empty()) return station(who).pause(on);
     tell(who, on ? consensus::EligibilityChanged{false, true, "paused"} : consensus::EligibilityChanged{});
 }
 
-bool Stage::produces(Who who) {
+bool Stage::produces(MemberIndex who) {
     return station(who).sequencer.active;
 }
 
-void Stage::fail_to_start(Who who) {
-    if (running(who)) throw Impossible{"it is up"};
+void Stage::fail_to_start(MemberIndex who) {
+    if (running(who)) throw StepFailed{"it is up"};
     try {
         node(who).boot();
     } catch (const sim::RealDisk::Refused&) {
         return;
     }
-    throw Impossible{"it starts"};
+    throw StepFailed{"it starts"};
 }
 
-void Stage::spoil_vote(Who who, Slot slot) {
-    if (running(who)) throw Impossible{"it is up"};
+void Stage::spoil_vote(MemberIndex who, Slot slot) {
+    if (running(who)) throw StepFailed{"it is up"};
     auto* disk = dynamic_cast<sim::RealDisk*>(&node(who).disk());
-    if (disk == nullptr) throw Impossible{"only the real store has slots"};
+    if (disk == nullptr) throw StepFailed{"only the real store has slots"};
     disk->spoil_vote(slot == Slot::second);
 }
 
-void Stage::isolate(Who who) {
-    for (Who far = 0; far < size(); ++far) cut(who, far), cut(far, who);
+void Stage::isolate(MemberIndex who) {
+    for (MemberIndex far = 0; far < size(); ++far) cut(who, far), cut(far, who);
 }
 
-void Stage::stop(Who who, bool power) {
-    if (!running(who)) throw Impossible{"it is down"};
+void Stage::stop(MemberIndex who, bool power) {
+    if (!running(who)) throw StepFailed{"it is down"};
     node(who).crash(power, power);
 }
 
-void Stage::restart_empty(Who who) {
+void Stage::restart_empty(MemberIndex who) {
     if (running(who)) node(who).crash(true, false);
     node(who).disk().wipe();
     wiped_ = who;
@@ -162,26 +164,26 @@ void Stage::restart_empty(Who who) {
     start(who);
 }
 
-void Stage::ask(Who who, consensus::Change change, Who whom) {
+void Stage::ask(MemberIndex who, consensus::Change change, MemberIndex whom) {
     const auto& id = node(whom).sender().id;
     node(who).step(consensus::ConfChangeRequest{node(who).next_ask(), change, id, id.text() + ":1", {}});
 }
 
-void Stage::hand_over(Who who, const ServerId& target) {
+void Stage::hand_over(MemberIndex who, const ServerId& target) {
     handed_over_.reset();
     node(who).transfer(target, [this](bool worked) { handed_over_ = worked; });
 }
 
-bool Stage::leads(Who who) {
+bool Stage::leads(MemberIndex who) {
     return running(who) && node(who).awake() && node(who).leading_until() > schedule_.now();
 }
 
-std::uint64_t Stage::blocks(Who who) {
+std::uint64_t Stage::blocks(MemberIndex who) {
     const auto& head = node(who).head();
     return running(who) && head ? head->number.value() : 0;
 }
 
-bool Stage::has(Who who, const std::string& name) {
+bool Stage::has(MemberIndex who, const std::string& name) {
     const auto& named = block(name);
     if (!running(who)) return false;
     const auto held = node(who).payload(named.number);
@@ -195,7 +197,7 @@ std::optional<bool> Stage::answer(const std::string& name) const {
 
 std::string Stage::text() {
     std::ostringstream out;
-    for (Who who = 0; who < size(); ++who) out << node(who).text();
+    for (MemberIndex who = 0; who < size(); ++who) out << node(who).text();
     return out.str();
 }
 

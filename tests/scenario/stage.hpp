@@ -1,5 +1,5 @@
-// The group of tests/sim on a stage: nothing happens but what a script says. Time moves only where it is told
-// to, and the rules that no single member can check are checked behind every step, as in a simulation.
+// The cluster of tests/sim, driven by a script. Time advances only on request. The simulator's rules are
+// checked after every step.
 #pragma once
 
 #include <functional>
@@ -11,10 +11,10 @@
 
 namespace conductor::scenario {
 
-/// How a group is made, before its first moment.
-struct Cast {
+/// The cluster's settings.
+struct ClusterSetup {
     unsigned voters{3};  ///< a, b, c …: members from the beginning
-    unsigned spares{0};  ///< the letters behind them: empty, and known to nobody
+    unsigned spares{0};  ///< further members, empty and not added yet
     bool real_store{false};
     bool busy_go_leader{false};
     bool fast_failover{false};
@@ -25,61 +25,61 @@ struct Cast {
 
 class Stage : private sim::World {
 public:
-    using Who = std::size_t;
-    explicit Stage(const Cast& cast);
+    using MemberIndex = std::size_t;
+    explicit Stage(const ClusterSetup& cast);
 
-    /// Lets time pass until `so`, or for `limit`. Says which.
+    /// Advances time until `so` is true, at most by `limit`. Returns `so`.
     bool until(Duration limit, const std::function<bool()>& so);
     void pass(Duration span) { run_for(span); }
 
-    // ---- what is done to it ----
-    void elect(Who who);
+    // ---- actions ----
+    void elect(MemberIndex who);
     /// Named blocks, each committed before the next is made.
-    void commit(Who who, unsigned blocks);
-    void propose(Who who, const std::string& name);  ///< on the head of `who`
-    void propose_beside(Who who, const std::string& name, const std::string& other);
-    void propose_on(Who who, const std::string& name, const std::string& parent);
-    void cut(Who from, Who to) { network_.cut(from, to); }
-    void swallow_large(Who from, Who to) { network_.swallow_large(from, to); }
-    void isolate(Who who);
+    void commit(MemberIndex who, unsigned blocks);
+    void propose(MemberIndex who, const std::string& name);  ///< on that member's head
+    void propose_beside(MemberIndex who, const std::string& name, const std::string& other);
+    void propose_on(MemberIndex who, const std::string& name, const std::string& parent);
+    void cut(MemberIndex from, MemberIndex to) { network_.cut(from, to); }
+    void swallow_large(MemberIndex from, MemberIndex to) { network_.swallow_large(from, to); }
+    void isolate(MemberIndex who);
     void heal() { network_.heal(); }
-    void stop(Who who, bool power);
-    void start(Who who) { World::start(who); }
-    void restart_empty(Who who);
-    /// It is down, and its disk is such that it stays so.
-    void fail_to_start(Who who);
+    void stop(MemberIndex who, bool power);
+    void start(MemberIndex who) { World::start(who); }
+    void restart_empty(MemberIndex who);
+    /// Expects that the member's disk prevents its start.
+    void fail_to_start(MemberIndex who);
     enum class Slot : std::uint8_t { first, second };
-    void spoil_vote(Who who, Slot slot);
-    void freeze(Who who, Duration span) { node(who).freeze(span); }
-    sim::DiskWeather& disk(Who who) { return node(who).disk_weather; }
-    void ask(Who who, consensus::Change change, Who whom);
-    void hand_over(Who who, const ServerId& target);
-    void tell(Who who, const consensus::Input& input) { node(who).step(input); }
-    void pause(Who who, bool on);
-    void override_leader(Who who, bool on) { station(who).override_leader(on); }
-    /// A block on the head of its sequencer, which an operator runs by hand: no member is asked, none hears.
-    void make_alone(Who who, const std::string& name);
-    void deafen(Who who, bool on) { station(who).sequencer.deaf = on; }
+    void spoil_vote(MemberIndex who, Slot slot);
+    void freeze(MemberIndex who, Duration span) { node(who).freeze(span); }
+    sim::DiskFaults& disk(MemberIndex who) { return node(who).disk_faults; }
+    void ask(MemberIndex who, consensus::Change change, MemberIndex whom);
+    void hand_over(MemberIndex who, const ServerId& target);
+    void tell(MemberIndex who, const consensus::Input& input) { node(who).step(input); }
+    void pause(MemberIndex who, bool on);
+    void override_leader(MemberIndex who, bool on) { station(who).override_leader(on); }
+    /// The sequencer builds a block under an override, without commit or gossip.
+    void make_alone(MemberIndex who, const std::string& name);
+    void deafen(MemberIndex who, bool on) { station(who).sequencer.deaf = on; }
 
-    // ---- what can be seen of it ----
+    // ---- observations ----
     [[nodiscard]] std::size_t size() const { return size_; }
-    [[nodiscard]] bool running(Who who) { return node(who).running(); }
-    [[nodiscard]] const consensus::Raft& raft(Who who);
-    [[nodiscard]] bool leads(Who who);
-    [[nodiscard]] bool produces(Who who);
-    [[nodiscard]] std::uint64_t blocks(Who who);
-    [[nodiscard]] bool has(Who who, const std::string& name);
+    [[nodiscard]] bool running(MemberIndex who) { return node(who).running(); }
+    [[nodiscard]] const consensus::Raft& raft(MemberIndex who);
+    [[nodiscard]] bool leads(MemberIndex who);
+    [[nodiscard]] bool produces(MemberIndex who);
+    [[nodiscard]] std::uint64_t blocks(MemberIndex who);
+    [[nodiscard]] bool has(MemberIndex who, const std::string& name);
     /// Nothing: no answer yet.
     [[nodiscard]] std::optional<bool> answer(const std::string& name) const;
     [[nodiscard]] std::optional<bool> hand_over_worked() const { return handed_over_; }
     [[nodiscard]] std::string text();
 
 private:
-    void propose(Who who, const std::string& name, BlockNumber number, const BlockHash& parent);
+    void propose(MemberIndex who, const std::string& name, BlockNumber number, const BlockHash& parent);
     [[nodiscard]] sim::Sequencer::Known make(const std::string& name, BlockNumber number,
                                              const BlockHash& parent);
     [[nodiscard]] const sim::Checker::Block& block(const std::string& name) const;
-    [[nodiscard]] sim::Station& station(Who who);
+    [[nodiscard]] sim::Station& station(MemberIndex who);
 
     std::map<std::string, sim::Checker::Block> blocks_;
     std::map<std::string, bool> answers_;
@@ -87,8 +87,8 @@ private:
     unsigned unnamed_{0};
 };
 
-/// Something that the script asked for could not be.
-class Impossible : public std::runtime_error {
+/// A step of the script has failed.
+class StepFailed : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };

@@ -84,7 +84,7 @@ void Cluster::keep_breaking(std::uint64_t run) {
     at(now_ + random_.between(30ms, 400ms), [this, run] { keep_breaking(run); });
 }
 
-// ---- lives ----
+// ---- start and crash ----
 
 void Cluster::boot(std::size_t who) {
     auto& member = members_[who];
@@ -119,7 +119,7 @@ void Cluster::boot(std::size_t who) {
     for (const auto& [index, entry] : member.disk.log)
         stored.entries.push_back({entry.position, entry.type, entry.data.size(), entry.configuration});
 
-    const bool in_charge = members_.size() >= 3;  // somebody else must hold what is lost here
+    const bool in_charge = members_.size() >= 3;  // another member must have the lost data
     if (faults_.rot && in_charge && rotten_.empty() && !member.disk.log.empty() && below(2) == 0) {
         const auto found =
             std::next(member.disk.log.begin(), static_cast<std::ptrdiff_t>(below(member.disk.log.size())));
@@ -143,8 +143,7 @@ void Cluster::boot(std::size_t who) {
     schedule_alarm(who);
 }
 
-// What was not flushed may be lost, or reach the disk all the same: any prefix of it, and of the next write
-// perhaps only the hard state.
+// Any prefix of the unflushed writes may reach the disk, and of the next write perhaps only the hard state.
 void Cluster::crash(std::size_t who) {
     auto& member = members_[who];
     auto keep = below(member.flushing.size() + 1);
@@ -179,7 +178,7 @@ void Cluster::Disk::apply(const raft::Write& write, const std::string& payload_o
         for (const auto& entry : *entries) log[entry.position.index.value()] = entry;
 }
 
-// ---- the shell ----
+// ---- the node loop ----
 
 void Cluster::step(std::size_t who, const raft::Input& input) {
     auto& member = members_[who];
@@ -270,7 +269,7 @@ void Cluster::mirror(Member& member, const raft::Write& write) {
         member.memory[index] = entry;
         const auto bad = rotten_.find(static_cast<std::size_t>(&member - members_.data()));
         if (bad != rotten_.end() && bad->second == index) rotten_.erase(bad);
-        // Log matching: whoever holds this index with this term holds the same.
+        // Log matching: entries with equal index and term are equal.
         const auto [known, fresh] =
             written_.emplace(std::pair{index, entry.position.term.value()}, content(entry));
         if (!fresh && known->second != content(entry))

@@ -1,6 +1,6 @@
-// Several Raft machines in one process, in virtual time, from one seed: a network that loses, delays, reorders
-// and cuts, disks that forget what was not flushed, crashes, operators. After every step the rules that no
-// single node can check are checked (reliability 3.2). A forerunner of tests/sim; no payloads, no real store.
+// Several Raft state machines in virtual time, from one seed. The network loses, delays, reorders and cuts;
+// crashes lose unflushed data; operators send commands. The cluster-wide safety rules are checked after every
+// step. A smaller relative of tests/sim, without payloads or a real store.
 #pragma once
 
 #include <cstdint>
@@ -22,13 +22,13 @@ namespace conductor::test_support {
 
 namespace raft = conductor::consensus;
 
-/// A rule that was broken; what() says which, when and by whom.
+/// A broken rule. The message names rule, time and member.
 class Violation : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;
 };
 
-/// What goes wrong, and how often. Everything off: a calm network.
+/// The faults of a run. By default there are none.
 struct Faults {
     unsigned loss_percent{0};
     Duration delay{std::chrono::milliseconds{1}};  ///< of a message, at most
@@ -52,7 +52,7 @@ public:
     /// `voters` members that know each other, and `spares` empty ones.
     Cluster(std::uint64_t seed, unsigned voters, unsigned spares, const raft::Settings& settings);
 
-    /// Hears every step that says anything: when, who, on what, and what is to be done.
+    /// Called for each step with an output: time, member, input and output.
     using Telling = std::function<void(Instant, const ServerId&, const raft::Input&, const std::string&)>;
     void tell(Telling telling) { tell_ = std::move(telling); }
 
@@ -162,7 +162,7 @@ private:
 
     std::map<std::uint64_t, std::size_t> leaders_;                   ///< of each term
     std::map<Index, std::pair<std::uint64_t, std::string>> agreed_;  ///< committed: term and content
-    std::map<Index, std::uint64_t> committed_in_;                    ///< the term of whoever said so first
+    std::map<Index, std::uint64_t> committed_in_;  ///< term of the first member that committed it
     std::map<std::pair<Index, std::uint64_t>, std::string> written_;
     std::map<Index, std::string> states_;
     Index acknowledged_{0};

@@ -1,4 +1,4 @@
-// What goes wrong in a cluster and how it comes to rest, and the rules that no single node can check.
+// Fault injection, recovery, and the cluster-wide safety rules.
 #include <algorithm>
 #include <sstream>
 
@@ -155,7 +155,7 @@ void Cluster::check(std::size_t who) {
         const auto term = machine.term().value();
         const auto [known, fresh] = leaders_.emplace(term, who);
         if (!fresh && known->second != who) fail("two leaders in term " + std::to_string(term));
-        // Leader completeness: what anybody has committed is in the log of whoever leads from then on.
+        // Leader completeness: every later leader has each committed entry.
         if (fresh) {
             for (const auto& [index, what] : agreed_) {
                 if (index <= member.applied || committed_in_[index] >= term) continue;

@@ -37,7 +37,7 @@ struct Outcome {
     std::string error;
 };
 
-raft_node::RequestDone giving(const rpc::Pending<Outcome>& pending) {
+raft_node::RequestDone completion_for(const rpc::Pending<Outcome>& pending) {
     return [pending](const Result<void, raft_node::RequestError>& result) {
         Outcome outcome;
         if (!result) outcome = {result.error().why, result.error().text};
@@ -59,7 +59,7 @@ consensus::Change to_consensus(MemberChange change) {
     return consensus::Change::remove_server;
 }
 
-const char* complaint_about(MemberChange change) {
+const char* failure_message(MemberChange change) {
     switch (change) {
         case MemberChange::add_voter:
             return "failed to add voter";
@@ -103,7 +103,7 @@ asio::awaitable<std::string> connection_test(std::string address, Instant retry_
 
 void ClusterAdmin::change(control::ChangeRequest request, control::OperatorDone done) {
     asio::post(core_, [this, request = std::move(request), done = std::move(done)]() mutable {
-        tasks_.spawn(core_.get_executor(), carry_out(std::move(request), std::move(done)));
+        tasks_.spawn(core_.get_executor(), change_members(std::move(request), std::move(done)));
     });
 }
 
@@ -114,8 +114,8 @@ void ClusterAdmin::transfer(std::optional<ServerId> target, std::string address,
     });
 }
 
-asio::awaitable<void> ClusterAdmin::carry_out(control::ChangeRequest request, control::OperatorDone done) {
-    const auto complain = [&](const char* message, const std::string& error) {
+asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest request, control::OperatorDone done) {
+    const auto log_failure = [&](const char* message, const std::string& error) {
         logging::error(
             message,
             {{"id", request.id}, {"addr", request.address}, {"version", request.version}, {"err", error}});
@@ -126,7 +126,7 @@ asio::awaitable<void> ClusterAdmin::carry_out(control::ChangeRequest request, co
         const auto retry_until = now() + (leads ? port_opening_limit : 0s);
         auto error = co_await connection_test(request.address, retry_until);
         if (!error.empty()) {
-            complain("connection test to member addr failed", error);
+            log_failure("connection test to member addr failed", error);
             co_return done(std::move(error));
         }
     }
@@ -134,27 +134,27 @@ asio::awaitable<void> ClusterAdmin::carry_out(control::ChangeRequest request, co
     if (adds && raft_node_->is_raft_leader()) {
         auto taken = co_await taken_address(request.id, request.address);
         if (!taken.empty()) {
-            complain(complaint_about(request.change), taken);
+            log_failure(failure_message(request.change), taken);
             co_return done(std::move(taken));
         }
     }
 
     const rpc::Pending<Outcome> pending{core_.get_executor()};
     raft_node_->change(to_consensus(request.change), request.id, request.address, request.version,
-                       giving(pending));
+                       completion_for(pending));
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return;
-    if (!outcome->error.empty()) complain(complaint_about(request.change), outcome->error);
+    if (!outcome->error.empty()) log_failure(failure_message(request.change), outcome->error);
     if (outcome->error.empty() && request.change == MemberChange::add_voter) co_await warn_if_paused(request);
     done(outcome->error);
 }
 
 // New members usually start paused. If the operator forgets to resume them, a failover stops the chain.
 asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest& request) {
-    if (!reset_.peers || request.id == self_) co_return;
+    if (!deps_.peers || request.id == self_) co_return;
     auto paused = peer_status::Tristate::unknown;
     std::function<bool()> polled = [&] {
-        const auto view = reset_.peers();
+        const auto view = deps_.peers();
         const auto* row = view.find(request.id);
         if (row == nullptr) return false;
         paused = row->status.paused;
@@ -172,8 +172,8 @@ asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest&
     if (request.warn) request.warn(request.id.text() + advice);
 }
 
-// One process that is two voters counts twice, and two names of one place look like two members. Where they are
-// the same text consensus says so. A name that cannot be looked up is nobody's.
+// Detects another name for a member's address, which would make one process count as two voters. Consensus
+// itself rejects identical texts. A name that does not resolve matches no member.
 asio::awaitable<std::string> ClusterAdmin::taken_address(ServerId id, std::string address) const {
     const auto servers = raft_node_->membership().servers;
     const auto until = now() + connection_limit;
@@ -188,10 +188,10 @@ asio::awaitable<std::string> ClusterAdmin::taken_address(ServerId id, std::strin
     co_return std::string{};
 }
 
-// Before the payload is fetched, and again after: members and leadership may have changed meanwhile.
+// Checked before and after the payload is fetched, because membership and leadership can change meanwhile.
 std::string ClusterAdmin::reason_not_to_reset() const {
     if (raft_node_ == nullptr || !raft_node_->holds_lease()) return not_leader;
-    const auto view = reset_.peers();
+    const auto view = deps_.peers();
     std::string others;
     for (const auto& server : raft_node_->membership().servers) {
         if (server.id == self_) continue;
@@ -212,14 +212,14 @@ void ClusterAdmin::reset_head(BlockHash hash, control::OperatorDone done) {
 void ClusterAdmin::begin_reset(BlockHash hash, control::OperatorDone done) {
     if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
     if (std::exchange(resetting_, true)) return done("cannot reset: another reset is under way");
-    reset_.newest_payload(hash,
-                          [this, done = std::move(done)](const Result<payload::Envelope, ErrorText>& head) {
-                              resetting_ = false;
-                              if (!head) return done("cannot reset: " + head.error().text);
-                              if (auto reason = reason_not_to_reset(); !reason.empty())
-                                  return done(std::move(reason));
-                              commit_reset(*head, done);
-                          });
+    deps_.newest_payload(hash,
+                         [this, done = std::move(done)](const Result<payload::Envelope, ErrorText>& head) {
+                             resetting_ = false;
+                             if (!head) return done("cannot reset: " + head.error().text);
+                             if (auto reason = reason_not_to_reset(); !reason.empty())
+                                 return done(std::move(reason));
+                             commit_reset(*head, done);
+                         });
 }
 
 void ClusterAdmin::commit_reset(const payload::Envelope& head, control::OperatorDone done) {
@@ -232,8 +232,8 @@ void ClusterAdmin::commit_reset(const payload::Envelope& head, control::Operator
     });
 }
 
-// Go hands over to whatever address is given. Ours dials members where the configuration says they are; that
-// may be a name, where `conductor_leaderWithID` has told the caller what it resolves to.
+// op-conductor sends TimeoutNow to any given address; this node dials the one in the membership. That may be a
+// host name, while `conductor_leaderWithID` gave the caller the resolved address.
 asio::awaitable<std::string> ClusterAdmin::wrong_address(ServerId target, std::string address) const {
     const auto servers = raft_node_->membership().servers;
     const auto server = std::ranges::find(servers, target, &consensus::Server::id);
@@ -251,7 +251,7 @@ asio::awaitable<void> ClusterAdmin::hand_over(std::optional<ServerId> named, std
     if (raft_node_ == nullptr || !raft_node_->is_raft_leader()) co_return done(not_leader);
     const auto target = named.value_or(ServerId{});
     auto error = co_await wrong_address(target, address);
-    // To consensus an empty id leaves the choice open, which a script's empty variable must not do.
+    // An empty id would let consensus choose the target. An unset variable in a script must not do that.
     if (named && target.empty()) error = "cannot find replication state for \"\"";
     if (error.empty()) error = co_await transfer_to(target);
     if (error.empty()) {
@@ -275,7 +275,7 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
     const auto last = raft_node_->raft().last().index;
     const rpc::Pending<Outcome> pending{core_.get_executor()};
     const auto ended = std::make_shared<bool>(false);
-    raft_node_->transfer(target, [ended, give = giving(pending)](const auto& result) {
+    raft_node_->transfer(target, [ended, give = completion_for(pending)](const auto& result) {
         *ended = true;
         give(result);
     });

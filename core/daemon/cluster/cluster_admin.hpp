@@ -1,6 +1,5 @@
-// Where operators' wishes for the group are carried out: members are added, demoted and removed, leadership is
-// handed over, in op-conductor's words (conductor.md 3.4), and a head that a reorganisation has left behind is
-// replaced (5.10.5). Asked from any thread; works on core.
+// Executes the operator's cluster commands: membership changes, leadership transfers, and the reset of the head
+// after a reorg. Errors use op-conductor's texts. Callable from any thread; the work runs on the core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -19,19 +18,20 @@ namespace conductor::daemon {
 class ClusterAdmin final : public control::GroupOperator {
 public:
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
-    /// What a reset of the head needs beside the group. On core.
-    struct Reset {
+    /// Access to the other conductors and to the sequencer node. Called on the core thread.
+    struct Dependencies {
         std::function<peer_status::View()> peers;
-        /// The payload of the node's newest block, which must be this one; one at a time, `done` on core.
+        /// Fetches the payload of the node's newest block, which must have this hash. One call at a time; the
+        /// callback runs on the core thread.
         std::function<void(BlockHash, PayloadDone)> newest_payload;
     };
     /// `transfer_limit` is `raft.transfer-timeout`.
-    ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Reset reset = {})
-        : core_{core}, self_{std::move(self)}, transfer_limit_{transfer_limit}, reset_{std::move(reset)} {}
+    ClusterAdmin(boost::asio::io_context& core, ServerId self, Duration transfer_limit, Dependencies deps = {})
+        : core_{core}, self_{std::move(self)}, transfer_limit_{transfer_limit}, deps_{std::move(deps)} {}
 
-    /// From now on there is a replica; it outlives stop(). On core.
+    /// Call on the core thread when the log is open. The argument must outlive stop().
     void open(raft_node::RaftNode& raft_node) { raft_node_ = &raft_node; }
-    /// Ends what is under way; before this object goes. On core.
+    /// Cancels running commands. Await it on the core thread before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
     /// `began` runs on the core thread when an operator's transfer begins. An empty target lets Raft choose.
     void on_transfer(std::function<void(const ServerId& target)> began) { on_transfer_ = std::move(began); }
@@ -44,7 +44,7 @@ private:
     void begin_reset(BlockHash hash, control::OperatorDone done);
     void commit_reset(const payload::Envelope& head, control::OperatorDone done);
     [[nodiscard]] std::string reason_not_to_reset() const;
-    boost::asio::awaitable<void> carry_out(control::ChangeRequest request, control::OperatorDone done);
+    boost::asio::awaitable<void> change_members(control::ChangeRequest request, control::OperatorDone done);
     boost::asio::awaitable<void> hand_over(std::optional<ServerId> named, std::string address,
                                            control::OperatorDone done);
     /// Returns the error text; empty on success.
@@ -52,13 +52,13 @@ private:
     boost::asio::awaitable<void> warn_if_paused(const control::ChangeRequest& request);
     [[nodiscard]] boost::asio::awaitable<std::string> wrong_address(ServerId target, std::string address) const;
     [[nodiscard]] boost::asio::awaitable<std::string> taken_address(ServerId id, std::string address) const;
-    /// Until it is so, or that late; false: the desk closes.
+    /// Waits until `settled` is true or the deadline has passed. Returns false if stop() interrupts it.
     [[nodiscard]] boost::asio::awaitable<bool> watch(std::function<bool()> settled, Instant until);
 
     boost::asio::io_context& core_;
     ServerId self_;
     Duration transfer_limit_;
-    Reset reset_;
+    Dependencies deps_;
     std::function<void(const ServerId&)> on_transfer_ = [](const ServerId&) {};
     bool resetting_{false};
     raft_node::RaftNode* raft_node_{nullptr};

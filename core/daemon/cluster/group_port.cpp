@@ -95,7 +95,7 @@ void GroupPort::make(const control::Action& action, Done done) {
     if (const auto* ask = std::get_if<control::CommitPayload>(&action.task))
         return commit(ask->block, std::move(done));
     const auto* ask = std::get_if<control::TransferLead>(&action.task);
-    CONDUCTOR_CHECK(ask != nullptr);  // the rest is the node's lane
+    CONDUCTOR_CHECK(ask != nullptr);  // all other tasks go to NodePort
     transfer(*ask, std::move(done));
 }
 
@@ -128,7 +128,7 @@ void GroupPort::transfer(const control::TransferLead& ask, Done done) {
     });
 }
 
-// A strategy that has nothing to say, or fails, leaves the choice to consensus (plugin-abi §7.9).
+// If the strategy names no target or fails, consensus chooses one.
 void GroupPort::rank(const control::RankTargets& ask, Duration limit, Done done) {
     auto request = strategy_ != nullptr ? request_of(ask) : plugin::TransferRequest{};
     const bool member =

@@ -1,6 +1,6 @@
-// Calls to the group: confirm leadership, commit what the node alone has, rank the members, hand leadership
-// over. None of them can be called back once it is under way, so one that is given up simply finds nobody.
-// Core thread.
+// The control loop's calls to the cluster: confirm leadership, commit a payload that only the sequencer node
+// has, rank transfer targets, and transfer leadership. A running call cannot be cancelled; the result of an
+// abandoned one is dropped. Core thread.
 #pragma once
 
 #include <functional>
@@ -20,11 +20,13 @@ public:
     GroupPort(ServerId self, FetchedPayload& fetched_payload)
         : self_{std::move(self)}, fetched_payload_{fetched_payload} {}
 
-    /// From now on there is a replica; it outlives this object. Before, this node leads nobody.
+    /// Call when the log is open; until then this node is not the leader. The argument must outlive this
+    /// object.
     void open(raft_node::RaftNode& raft_node);
     /// Passed on to consensus.
     void set_eligibility(const control::Eligibility& eligibility);
-    /// Whom to ask for an order; without one consensus chooses. Outlives this object, as does what it asks.
+    /// Sets the plugin that ranks transfer targets; without one consensus chooses. Both arguments must stay
+    /// valid as long as this object.
     void rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers);
 
     /// Tells consensus which members run conductord with this lease timeout (`raft.fast-failover`).

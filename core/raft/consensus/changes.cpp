@@ -1,4 +1,5 @@
-// Changes of the membership, one at a time (§4.1, raft-wire 4.4, 5.12), and a vote only for who has caught up.
+// Membership changes, one at a time. A new voter must catch up first. See
+// docs/design/raft.md#membership-changes.
 #include <algorithm>
 
 #include "core/raft/consensus/quorum.hpp"
@@ -32,9 +33,8 @@ void Raft::State::serve_changes() {
     }
 }
 
-// Whoever would be left must be there to commit it. Otherwise the change would end this reign, and with it in
-// its log this node would neither win nor give its vote to who could: that takes the return of a member that is
-// gone.
+// Whether the remaining voters lack a reachable majority to commit the change. This node would then step down
+// with the entry in its log. It could neither win nor vote for a shorter log until a missing member returns.
 bool Raft::State::takes_needed_vote(const PendingChange& change) const {
     const auto& members = membership.latest();
     const bool takes = change.change == Change::demote_voter || change.change == Change::remove_server;
@@ -42,7 +42,7 @@ bool Raft::State::takes_needed_vote(const PendingChange& change) const {
     if (!takes || voters < 2 || !is_voter(members, change.id)) return false;
     const auto there =
         std::count_if(leader_state->peers.begin(), leader_state->peers.end(), [&](const Progress& peer) {
-            return peer.id != change.id && is_voter(members, peer.id) && !peer.lost_log && is_there(peer);
+            return peer.id != change.id && is_voter(members, peer.id) && !peer.lost_log && is_reachable(peer);
         });
     const bool counts = change.id != settings.self.id && is_voter(members, settings.self.id);
     return static_cast<std::size_t>(there) + (counts ? 1 : 0) < majority(voters - 1);
@@ -56,16 +56,16 @@ void Raft::State::expire_changes() {
     changes.erase(late, changes.end());
 }
 
-// Where an answer takes longer than the next block, who follows without fault never has the last one.
+// If a round trip takes longer than the block time, even a healthy member never has the newest entry.
 bool Raft::State::keeps_up(const Progress& peer) const {
     return peer.match >= commit || peer.caught_up_at > now - settings.lease_timeout;
 }
 
 bool Raft::State::has_recovered(const Progress& peer) const {
-    return is_there(peer) && peer.match >= leader_state->noop && keeps_up(peer);
+    return is_reachable(peer) && peer.match >= leader_state->noop && keeps_up(peer);
 }
 
-// raft-wire 5.8.1: a member that lost what it had acknowledged loses its vote until it has everything again.
+// Demotes a member that lost acknowledged entries, and promotes it when it has caught up.
 void Raft::State::restore_votes() {
     for (auto& peer : leader_state->peers) {
         if (!peer.lost_log || peer.change_queued) continue;
@@ -84,10 +84,10 @@ void Raft::State::begin_change(PendingChange change) {
                             std::to_string(membership.latest_index().value()) + ")";
         return refuse_change(change, RejectReason::configuration_changed, detail);
     }
-    const auto* patient = peer(change.id);
+    const auto* progress = peer(change.id);
     const bool heals = !change.request_id && change.change != Change::remove_server;
-    // While it waited for its turn an operator may have been faster, or the member have fallen silent again.
-    const bool due = patient != nullptr && patient->lost_log && (patient->voter || has_recovered(*patient));
+    // While the change was queued, an operator may have changed the member, or it may have become unreachable.
+    const bool due = progress != nullptr && progress->lost_log && (progress->voter || has_recovered(*progress));
     if (heals && !due) return refuse_change(change, RejectReason::configuration_changed);
     const auto* server = find_server(membership.latest(), change.id);
     const bool votes_already = is_voter(membership.latest(), change.id);
@@ -99,7 +99,7 @@ void Raft::State::begin_change(PendingChange change) {
         return;
     }
 
-    // What the second entry would make must be valid, or the first would be in vain.
+    // Validate the final configuration before the first of the two entries is appended.
     const auto fault = fault_of(changed(membership.latest(), Change::add_voter, change.id, change.address));
     if (fault) return refuse_change(change, RejectReason::invalid_configuration, *fault);
     Promotion promotion{change,
@@ -115,7 +115,7 @@ void Raft::State::begin_change(PendingChange change) {
         promotion.version = position->index;
     }
     if (moves) {
-        // What its old address has acknowledged, and still may, says nothing of the new one.
+        // Acknowledgements from the old address, including late ones, prove nothing about the new address.
         promotion.proof = promotion.version;
         reconnect(*peer(change.id));
     }
@@ -135,21 +135,21 @@ std::optional<Position> Raft::State::append_configuration(const PendingChange& c
     }
     const auto position =
         append_own(EntryType::configuration, {}, std::make_shared<Configuration>(std::move(next)));
-    if (!is_voter(membership.latest(), settings.self.id)) left_in = hard.term;
+    if (!is_voter(membership.latest(), settings.self.id)) self_removal_term = hard.term;
     sync_peers();
-    // Where the change itself took the majority of answers, it has the time of a lease to come back, as in Go.
+    // If the change itself cost the quorum, the new voters get L to respond, as in hashicorp/raft.
     if (lease_end() <= now) leader_state->since = now;
     if (auto* known = peer(change.id); known != nullptr && !change.request_id) known->change_queued = false;
     return position;
 }
 
-// Whether those who vote already go on committing while one more voter is still being fed. Where they do not,
-// and the reign is old, the Noop says little: the group would stand still until the rest of the log has gone
-// over.
+// Whether the present voters can commit while one more voter is still catching up. If not, having the leader's
+// no-op is not enough for a vote: the no-op may be old, and commits would stop until the rest is sent.
 bool Raft::State::has_quorum_without_new_voter() const {
-    const auto there = std::count_if(
-        leader_state->peers.begin(), leader_state->peers.end(),
-        [&](const Progress& peer) { return peer.voter && !peer.lost_log && is_there(peer) && keeps_up(peer); });
+    const auto there =
+        std::count_if(leader_state->peers.begin(), leader_state->peers.end(), [&](const Progress& peer) {
+            return peer.voter && !peer.lost_log && is_reachable(peer) && keeps_up(peer);
+        });
     return static_cast<std::size_t>(there) + 1 >= majority(count_voters(membership.latest()) + 1);
 }
 
@@ -159,12 +159,12 @@ void Raft::State::watch_promotion() {
     if (known != nullptr && known->match != leader_state->promotion->match) {
         leader_state->promotion->match = known->match;
         leader_state->promotion->until =
-            std::min(now + settings.catch_up_timeout, leader_state->promotion->last_moment);
+            std::min(now + settings.catch_up_timeout, leader_state->promotion->final_deadline);
     }
     const bool settled = membership.latest_index() <= commit && commit >= leader_state->noop;
-    // A nonvoter may have had the Noop for long, and be gone.
-    const bool there = known != nullptr && is_there(*known);
-    // What a forgetful member acknowledged once still counts for what is committed.
+    // A nonvoter may have stored the no-op long ago and be unreachable now.
+    const bool there = known != nullptr && is_reachable(*known);
+    // Committed entries may depend on the earlier acknowledgements of a member that lost its log.
     const bool needs_all = !has_quorum_without_new_voter() || (known != nullptr && known->lost_log);
     const bool caught_up =
         there && known->match >= leader_state->promotion->proof && (!needs_all || keeps_up(*known));

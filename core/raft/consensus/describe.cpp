@@ -67,8 +67,8 @@ std::string go_text(const Configuration& configuration) {
     return text + "]}";
 }
 
-const char* name_of(VoteDecision verdict) noexcept {
-    switch (verdict) {
+const char* name_of(VoteDecision decision) noexcept {
+    switch (decision) {
         case VoteDecision::granted:
             return "granted";
         case VoteDecision::held:

@@ -1,5 +1,5 @@
-// Words for what the protocol did and refused. What clients see equals Go's library byte for byte
-// (raft-wire 7.1), because they match on it. Pure.
+// Error texts and names for the results of Raft. Texts for clients equal those of hashicorp/raft byte for byte,
+// because clients match them. Pure.
 #pragma once
 
 #include <string>
@@ -9,7 +9,7 @@
 
 namespace conductor::consensus {
 
-/// What a client is told. `detail` as in Refused.
+/// The error text for a client. `detail` is that of Refused.
 [[nodiscard]] std::string client_text(RejectReason why, const std::string& detail);
 [[nodiscard]] inline std::string client_text(const Refused& refused) {
     return client_text(refused.why, refused.detail);
@@ -20,6 +20,6 @@ namespace conductor::consensus {
 [[nodiscard]] std::string go_text(const Server& server);
 
 /// The value of `why` in the log line `vote refused`.
-[[nodiscard]] const char* name_of(VoteDecision verdict) noexcept;
+[[nodiscard]] const char* name_of(VoteDecision decision) noexcept;
 
 }  // namespace conductor::consensus

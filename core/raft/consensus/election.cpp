@@ -1,4 +1,5 @@
-// Who may lead: timeout, pre-vote, vote (§3.4, §9.6, raft-wire 5.2-5.5), and what makes a node hold back.
+// Elections: timeouts, pre-votes, votes, and the conditions under which a node does not campaign. See
+// docs/design/raft.md#election-timeout.
 #include <algorithm>
 #include <utility>
 
@@ -9,10 +10,10 @@ namespace conductor::consensus {
 
 namespace {
 
-// Two survivors that noticed at the same moment must not collide in every round.
+// Fast failover waits L + margin + jitter. The jitter keeps two followers from colliding in every round.
 constexpr Duration gone_margin = std::chrono::milliseconds{100};
 constexpr Duration gone_jitter = std::chrono::milliseconds{50};
-// After a split vote: far apart against the time that a vote takes, near against an election timeout.
+// The wait after a split vote: long compared with one round of votes, short compared with an election timeout.
 constexpr Duration split_least = std::chrono::milliseconds{20};
 constexpr Duration split_most = std::chrono::milliseconds{220};
 constexpr std::size_t most_rejected_candidates = 64;
@@ -21,33 +22,33 @@ constexpr std::size_t most_rejected_candidates = 64;
 
 bool Raft::State::may_campaign() const {
     const bool voter = is_voter(membership.latest(), settings.self.id) || leaving();
-    const bool whole = corrupt.empty() && log.last() >= hard.acked_end;  // reliability 1.3.6
+    const bool whole = corrupt.empty() && log.last() >= hard.acked_end;
     const bool trusted = whole || settings.give_up_unreadable;
-    // A founder that comes back empty reads in the first entries that it has the only vote. But then the term
-    // is not of that time, it is that of the leader who sends them; and a founder's own vote is not there any
-    // more.
+    // If the bootstrapping node returns with an empty disk, the first entries that it receives list it as the
+    // only voter. It must not elect itself then. In that case it has no stored vote for itself, and its term is
+    // the sending leader's, not that of its last entry.
     const auto& members = membership.latest();
     const bool sole = count_voters(members) == 1 && is_voter(members, settings.self.id);
     if (sole && !voted_for_itself() && log.last().term != hard.term) return false;
     return membership.known() && voter && trusted && !stalled && hold == VoteHold::none;
 }
 
-// A leader that took out itself and lost the lead before that was committed may be the only one who holds the
-// entry: then nobody shorter can win, and it has to finish what it began (§4.2.2). Nobody else without a vote
-// campaigns, as in Go.
+// A leader that removed itself and lost leadership before the commit may be the only member with that entry. No
+// shorter log can win then, so it must campaign and finish the change. No other nonvoter campaigns, as in
+// hashicorp/raft.
 bool Raft::State::leaving() const {
     const auto index = membership.latest_index();
-    return left_in && index > commit && log.term_at(index) <= left_in &&
+    return self_removal_term && index > commit && log.term_at(index) <= self_removal_term &&
            is_voter(membership.committed(), settings.self.id);
 }
 
-// Earlier versions kept the address.
+// Earlier versions stored the node's address instead of HardState::itself.
 bool Raft::State::voted_for_itself() const {
     return hard.vote_candidate == HardState::itself || hard.vote_candidate == settings.self.address;
 }
 
-// Nobody else can lead, nor be leading still: a leader that gave its vote away leads until the entry that says
-// so is committed, and that is not known before it is, or before another change has followed it.
+// Whether no other member can be leader. A leader that gives up its vote leads until that entry is committed.
+// This node knows of the commit from the commit index, or from a later membership change.
 bool Raft::State::is_sole_voter() const {
     const auto sole = [&](const Configuration& members) {
         return count_voters(members) == 1 && is_voter(members, settings.self.id);
@@ -71,7 +72,7 @@ bool Raft::State::fails_over_on_silence() const {
 
 Duration Raft::State::random_election_timeout() {
     const auto beat = settings.heartbeat_timeout;
-    if (!eligibility.eligible) return random.between(2 * beat, 3 * beat);  // conductor.md P-2 (b)
+    if (!eligibility.eligible) return random.between(2 * beat, 3 * beat);
     if (leader_gone || (fails_over_on_silence() && may_campaign())) {
         const auto least = settings.lease_timeout + gone_margin;  // never below the leader's lease
         return random.between(least, least + gone_jitter);
@@ -79,15 +80,14 @@ Duration Raft::State::random_election_timeout() {
     return random.once_or_twice(beat);
 }
 
-// §4.2.3: whoever heard a leader within the shortest election timeout disturbs nobody. Go's library is loyal
-// until its own timer has run out, which is longer and delays the first candidate to the pace of the last. A
-// host that refuses may hide a leader that lives: until its lease has run out nobody else is to report that it
-// leads.
+// A voter that has heard a leader within the shortest election timeout rejects other candidates. hashicorp/raft
+// does so until its own timer expires, which makes the first candidate wait for the slowest voter. Fast
+// failover shortens this time, but never below the lease: the leader may still be alive.
 Voter Raft::State::voter() const {
-    auto loyalty = settings.heartbeat_timeout;
-    if (fails_over_on_silence()) loyalty = settings.lease_timeout * 101 / 100;  // 1 % for clock drift
-    if (leader_gone) loyalty = settings.lease_timeout;
-    const bool hears = leader_state || (contact != Instant::min() && now - contact < loyalty);
+    auto rejects_for = settings.heartbeat_timeout;
+    if (fails_over_on_silence()) rejects_for = settings.lease_timeout * 101 / 100;  // 1 % for clock drift
+    if (leader_gone) rejects_for = settings.lease_timeout;
+    const bool hears = leader_state || (contact != Instant::min() && now - contact < rejects_for);
     return {.hard_state = hard,
             .configuration = membership.latest(),
             .last = log.last(),
@@ -104,7 +104,7 @@ void Raft::State::restart_timer() {
 void Raft::State::heard_leader() {
     contact = now;
     leader_gone = false;
-    fell_silent = {};
+    silent_leader = {};
     restart_timer();
 }
 
@@ -112,14 +112,15 @@ void Raft::State::election_timeout() {
     const bool early = fails_over_on_silence() && now < contact + settings.heartbeat_timeout;
     restart_timer();
     leader_gone = false;
-    if (!leader.id.empty()) fell_silent = leader.id;
+    if (!leader.id.empty()) silent_leader = leader.id;
     set_leader({});
     if (!may_campaign()) {
         campaign.reset();
         role = Role::follower;
         return;
     }
-    // raft-wire 5.17.2: this log is often the longest, and would win again at once. Others go first, once.
+    // After a step-down through its own fault this node skips one timeout. Its log is often the longest, so it
+    // would win again at once.
     if (now < hold_off_until && !hold_off_passed && !is_sole_voter()) {
         hold_off_passed = true;
         return;
@@ -146,12 +147,12 @@ void Raft::State::start_campaign(Ballot ballot, bool transfer) {
     acknowledged = {};
     led_by = ServerId{};
     set_hard_state({term, term, HardState::itself});
-    campaign->own_vote = last_ticket;  // nobody hears of this term before it is on disk
+    campaign->own_vote = last_ticket;  // the new term is sent only after it is on disk
 }
 
 void Raft::State::ask_for_votes() {
     campaign->asked = true;
-    election_at = now + campaign->span;  // a disk that is slow everywhere would end each round before its votes
+    election_at = now + campaign->span;  // restarted, or slow disks would use up every round
     campaign->granted.insert(settings.self.id);
     const auto term = campaign->ballot == Ballot::vote ? hard.term : hard.term.next();
     for (const auto& server : membership.latest().servers) {
@@ -191,20 +192,21 @@ void Raft::State::become_follower(Term term, const char* why) {
 
 void Raft::State::vote_requested(const Received& received, const VoteRequest& ask) {
     auto voter = this->voter();
-    // What this node has heard before it was started is forgotten, and whoever led then may lead still. A vote
-    // that is on disk stays given.
+    // A leader that this node answered before a restart or a change of term may still hold its lease. A vote
+    // that is already on disk stays valid.
     const bool given = hard.vote_term == ask.term && has_vote(voter, received.from);
-    if (now < loyal_until && !given && voter.leader_address.empty()) voter.leader_address = no_address;
+    if (now < old_lease_until && !given && voter.leader_address.empty()) voter.leader_address = no_address;
     const auto before = rejected_candidates.find(received.from.id);
     voter.retried =
         before != rejected_candidates.end() && now - before->second >= 2 * settings.election_timeout;
-    const auto verdict = judge(voter, received.from, ask);
-    const bool no_vote_for_it = verdict == VoteDecision::unknown_member || verdict == VoteDecision::not_a_voter;
-    if (no_vote_for_it && knows_more(voter, ask)) reject_candidate(received.from.id);
-    const bool at_the_door = verdict == VoteDecision::unknown_member || verdict == VoteDecision::leader_alive;
-    if (adopts_term(voter, ask, verdict)) become_follower(ask.term, "a candidate has a higher term");
+    const auto decision = decide_vote(voter, received.from, ask);
+    const bool no_vote_for_it =
+        decision == VoteDecision::unknown_member || decision == VoteDecision::not_a_voter;
+    if (no_vote_for_it && has_newer_log(voter, ask)) reject_candidate(received.from.id);
+    const bool keeps_term = decision == VoteDecision::unknown_member || decision == VoteDecision::leader_alive;
+    if (adopts_term(voter, ask, decision)) become_follower(ask.term, "a candidate has a higher term");
 
-    const bool granted = verdict == VoteDecision::granted;
+    const bool granted = decision == VoteDecision::granted;
     if (granted && ask.ballot == Ballot::vote) {
         const bool repeated = hard.vote_term == ask.term;
         if (!repeated) {
@@ -213,16 +215,16 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& as
         }
         set_hard_state({hard.term, ask.term, received.from.address});
     }
-    if (!granted) out.votes_refused.push_back({received.from, ask.ballot, verdict});
-    const bool echoes = ask.ballot == Ballot::pre_vote && !at_the_door;
+    if (!granted) out.votes_refused.push_back({received.from, ask.ballot, decision});
+    const bool echoes = ask.ballot == Ballot::pre_vote && !keeps_term;
     const auto term = echoes ? std::max(hard.term, ask.term) : hard.term;
     reply(received, VoteReply{ask.ballot, term, granted}, Needs::term);  // the vote is part of the hard state
 }
 
-// Who still asks after two election timeouts, while no leader has spoken, is judged by its log alone.
+// If the candidate still asks after 2E and no leader has been heard, only its log decides the vote.
 void Raft::State::reject_candidate(const ServerId& candidate) {
     if (rejected_candidates.size() >= most_rejected_candidates)
-        rejected_candidates.clear();  // strangers; a member asks again
+        rejected_candidates.clear();  // a real member asks again
     rejected_candidates.try_emplace(candidate, now);
 }
 
@@ -235,7 +237,7 @@ void Raft::State::vote_answered(const Received& received, const Message& reply) 
     bool granted = false;
     if (const auto* vote = std::get_if<VoteReply>(&reply)) granted = vote->granted;
     if (const auto* error = std::get_if<ErrorReply>(&reply)) {
-        // raft-wire 1.10: its transport knows pre-votes, its core does not; nothing else counts as consent.
+        // The peer's transport knows pre-votes, but its Raft version does not. No other error counts as a vote.
         granted =
             campaign->ballot == Ballot::pre_vote && error->text.find("unexpected command") != std::string::npos;
     }
@@ -249,12 +251,12 @@ void Raft::State::vote_lost(Exchange exchange) {
     if (campaign && campaign->waiting.erase(exchange) > 0) split_vote();
 }
 
-// Everybody who can has answered, and the pre-vote was won, so that a rival must have taken the rest: nobody
-// will win this round, and the next need not wait for an election timeout. Go waits. The leader whose silence
-// began all this is not expected to speak now; should it, its vote still counts.
+// If all reachable voters have responded without a majority after a won pre-vote, another candidate has the
+// other votes. No candidate can win this term, so the next round starts early; hashicorp/raft waits for the
+// timeout. The silent old leader is not waited for, but its vote counts if it arrives.
 void Raft::State::split_vote() {
     const bool over = campaign->ballot == Ballot::vote && !campaign->transfer && campaign->asked;
-    const auto is_silent = [&](const auto& asked) { return asked.second == fell_silent; };
+    const auto is_silent = [&](const auto& asked) { return asked.second == silent_leader; };
     if (over && std::all_of(campaign->waiting.begin(), campaign->waiting.end(), is_silent))
         election_at = std::min(election_at, now + random.between(split_least, split_most));
 }

@@ -1,5 +1,4 @@
-// Following: what a member does with a leader's entries (§3.5, raft-wire 5.6), and how it says no without
-// bringing a Go leader's pipeline to a stop (1.7).
+// The follower's handling of appends and heartbeats. See docs/design/raft.md#replication.
 #include <algorithm>
 #include <utility>
 
@@ -16,7 +15,8 @@ bool changes_configuration(EntryType type) {
     return type == EntryType::configuration || type == EntryType::add_peer || type == EntryType::remove_peer;
 }
 
-// What no correct leader sends. Go stores a gap as it comes; we would rather lose the connection.
+// A correct leader sends only well-formed requests. hashicorp/raft stores a gap; this node closes the
+// connection.
 bool well_formed(const AppendRequest& request) {
     auto before = request.prev;
     if (before.index == LogIndex{} && !request.entries.empty()) {
@@ -38,11 +38,11 @@ bool well_formed(const AppendRequest& request) {
 
 void Raft::State::append_requested(const Received& received, const AppendRequest& request) {
     const auto last_before = log.last().index;
-    if (request.term < hard.term) {  // a deposed leader must learn it, whatever was answered here before
+    if (request.term < hard.term) {  // always answered, so that a deposed leader learns the term
         return reply(received, AppendReply{hard.term, last_before, false, false}, Needs::term);
     }
     if (request.term > hard.term || role != Role::follower)
-        become_follower(request.term, "another leader speaks");
+        become_follower(request.term, "another member is leader");
     const bool other = leader.id != received.from.id;
     set_leader(received.from);
     if (other || !request.heartbeat) last_entries_at = now;
@@ -57,18 +57,19 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
         return;
     }
 
-    // Without a predecessor the entries must follow on what is committed, or nothing vouches for the seam.
+    // Without a predecessor the logs cannot be compared, so the entries must directly follow the committed
+    // ones.
     const auto& prev = request.prev;
     const bool seamless = prev.index != LogIndex{} || request.entries.empty() ||
                           request.entries.front().position.index <= commit.next();
     if (!seamless) return refuse_append(received, last_before, true);
     if (prev.index > last_before) return refuse_append(received, last_before, true);
     if (!corrupt.empty() && prev.index >= *corrupt.begin()) {
-        return refuse_append(received, LogIndex{corrupt.begin()->value() - 1}, true);  // reliability 1.3.6
+        return refuse_append(received, LogIndex{corrupt.begin()->value() - 1}, true);
     }
-    const auto known = log.term_at(prev.index);  // unknown: behind our snapshot, so it is committed and agrees
+    const auto known = log.term_at(prev.index);  // unknown: covered by the snapshot, so it matches
     if (known && *known != prev.term) {
-        // The first time as Go says it; a leader that looks further is led past the whole term.
+        // The first hint in a term is that of hashicorp/raft. Later hints skip the whole conflicting term.
         if (std::exchange(searched_in, hard.term) != hard.term)
             return refuse_append(received, last_before, true);
         const auto conflict = log.holds(prev.index) ? log.first_of_term_at(prev.index) : prev.index;
@@ -76,7 +77,7 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     }
 
     if (!store_entries(request)) {
-        out.close_connection.push_back(received.exchange);  // it contradicts what is committed
+        out.close_connection.push_back(received.exchange);  // conflicts with a committed entry
         return;
     }
     const auto verified = request.entries.empty() ? prev.index : request.entries.back().position.index;
@@ -93,15 +94,15 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     reply(received, AppendReply{hard.term, last_before, true, false}, Needs::everything);
 }
 
-// raft-wire 10, first row: a Go leader whose pipeline to us has stopped goes on beating, for ever.
+// A hashicorp/raft leader whose pipeline to this node has stopped keeps sending heartbeats forever.
 void Raft::State::check_starvation() {
     if (last_entries_at == Instant::max() || now - last_entries_at < starvation) return;
     last_entries_at = Instant::max();
     out.starved = true;
 }
 
-// raft-wire 1.7: a refusal on a connection where an append of this term was taken can stop a Go leader's
-// pipeline for ever. A closed connection makes it ask again on a new one, where the answer is harmless.
+// A rejection on a connection that has carried an accepted append of this term can stop a hashicorp/raft
+// leader's pipeline forever. Closing the connection makes it retry on a new one, where a rejection is harmless.
 void Raft::State::refuse_append(const Received& received, LogIndex hint, bool no_retry_backoff) {
     if (std::find(synced.begin(), synced.end(), received.connection) != synced.end()) {
         out.close_connection.push_back(received.exchange);
@@ -110,8 +111,8 @@ void Raft::State::refuse_append(const Received& received, LogIndex hint, bool no
     reply(received, AppendReply{hard.term, hint, false, no_retry_backoff}, Needs::term);
 }
 
-// Keeps what agrees, puts back what could not be read, cuts where the logs part, adds the rest (§3.5). False:
-// the cut would be through what is committed; nothing has changed then.
+// Skips matching entries, replaces unreadable ones, truncates at the first conflict, and appends the rest.
+// Returns false, and changes nothing, if the conflict is with a committed entry.
 bool Raft::State::store_entries(const AppendRequest& request) {
     std::vector<const Entry*> missed;
     auto entry = request.entries.begin();
@@ -137,8 +138,8 @@ bool Raft::State::store_entries(const AppendRequest& request) {
 
     const auto index = entry->position.index;
     if (index <= log.last().index) {
-        // Nobody knows what stood here. Should it be the same entry, then what is cut behind it was
-        // acknowledged.
+        // The unreadable entry may have been the same as the leader's. Then the entries that are cut after it
+        // were acknowledged.
         if (corrupt.count(index) != 0) set_acked_end(std::max(hard.acked_end, log.last()));
         readable_again(index, log.last().index);
         truncate(index);

@@ -17,14 +17,14 @@ void Invariants::check(const Raft::State& after) const {
     const auto& out = after.out;
     const auto& hard = after.hard;
 
-    // Terms never fall; in one term one vote.
+    // The term never decreases, and there is one vote per term.
     CONDUCTOR_CHECK(hard.term >= hard_state_.term);
     const bool had_vote = !hard_state_.vote_candidate.empty() && hard_state_.vote_term == hard.term;
     if (had_vote)
         CONDUCTOR_CHECK(hard.vote_term != hard.term || hard.vote_candidate == hard_state_.vote_candidate);
     if (hard != hard_state_) CONDUCTOR_CHECK(out.write && out.write->hard_state == hard);
 
-    // Commit never falls and never passes the log; what is committed is never cut.
+    // The commit index never decreases and never passes the log. Committed entries are never removed.
     CONDUCTOR_CHECK(after.commit >= commit_);
     CONDUCTOR_CHECK(after.commit <= after.log.last().index);
     CONDUCTOR_CHECK(after.applied <= after.commit);
@@ -55,7 +55,7 @@ void Invariants::check(const Raft::State& after) const {
         CONDUCTOR_CHECK(after.log.last() >= last_ && (!out.write || !out.write->truncate));
     if (leading) CONDUCTOR_CHECK(after.hold == VoteHold::none && !after.stalled);
 
-    // Nothing that is promised rests on more than what was handed to the disk.
+    // A deferred response waits only for a write that has been issued.
     for (const auto& promise : out.send_when_durable) CONDUCTOR_CHECK(promise.kept_by <= after.last_ticket);
     CONDUCTOR_CHECK(after.persisted <= after.last_ticket);
     CONDUCTOR_CHECK(after.durable <= after.log.last().index);

@@ -1,12 +1,12 @@
-// What must hold after every step, whatever came in (reliability 3.2, as far as one node can know). Checked in
-// release too; costs no more than the entries of the step. Pure.
+// The safety rules that one node can check after every step (docs/design/raft.md#invariants). They are checked
+// in release builds too; the cost is proportional to the entries of the step. Pure.
 #pragma once
 
 #include "core/raft/consensus/state.hpp"
 
 namespace conductor::consensus {
 
-/// What is remembered of the state before a step.
+/// Records the state before a step.
 class Invariants {
 public:
     explicit Invariants(const Raft::State& before);

@@ -1,5 +1,5 @@
-// Being leader: how a reign begins and ends, what it may commit, how long its lease runs (§3.6.2, §6.4.1,
-// raft-wire 5.7-5.9, 5.17).
+// The leader: taking office, stepping down, the commit rule and the lease. See
+// docs/design/raft.md#leader-lease.
 #include <algorithm>
 
 #include "core/raft/consensus/quorum.hpp"
@@ -38,7 +38,7 @@ void Raft::State::step_down(const char* why) {
     if (ended.promotion && ended.promotion->change.request_id)
         refuse(*ended.promotion->change.request_id, RejectReason::leadership_lost);
     if (ended.transfer && !ended.transfer->answered) {
-        // Once the target was told, losing the lead is what was asked for.
+        // After TimeoutNow, stepping down is the expected result.
         if (ended.transfer->phase == Transfer::Phase::catching_up) {
             refuse(ended.transfer->request_id, RejectReason::leadership_lost);
         } else {
@@ -49,16 +49,16 @@ void Raft::State::step_down(const char* why) {
     restart_timer();
 }
 
-// raft-wire 5.17.2: after a step-down that this node brought on itself others go first.
+// Lets other members win the next election. See docs/design/raft.md#hold-off-after-a-step-down.
 void Raft::State::hold_off() {
     hold_off_until = now + 3 * settings.election_timeout;
     hold_off_passed = false;
 }
 
-// The lease (§6.4.1): when the last request left that a quorum has answered. Alone: always.
+// The send time of the newest request that a quorum has accepted; max() for a sole voter.
 Instant Raft::State::quorum_contact() const {
     std::vector<Instant> contacts;
-    contacts.reserve(membership.latest().servers.size());  // asked several times a step
+    contacts.reserve(membership.latest().servers.size());  // called several times per step
     for (const auto& server : membership.latest().servers) {
         if (server.suffrage != Suffrage::voter) continue;
         if (server.id == settings.self.id) {
@@ -78,9 +78,9 @@ Instant Raft::State::lease_end() const {
     return proven == Instant::max() ? proven : proven + settings.lease_timeout;
 }
 
-// Votes are no proof: a voter is loyal to a leader that it has heard, not to one that it has chosen. And once
-// the target of a transfer was told to take over, it may win without our hearing of it. Loyalty is lifted for
-// who was told to take over, however late it obeys: what keeps it from winning is an entry that it lacks.
+// Votes give no lease, because voters reject other candidates only after they have heard the leader. There is
+// no lease after TimeoutNow either: voters accept the target however late it campaigns, so it may win
+// unnoticed. After a failed transfer the lease resumes once an entry that the target lacks is committed.
 Instant Raft::State::leading_until() const {
     if (!leader_state || commit < leader_state->announce_after) return Instant::min();
     if (leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up)
@@ -100,7 +100,7 @@ void Raft::State::announce_if_leading() {
     out.elected = Elected{hard.term};
 }
 
-// §3.6.2: only an entry of this term is committed by counting. Ours counts when it is on our disk.
+// Only an entry of this term is committed by counting copies. The leader's copy counts once it is on disk.
 void Raft::State::advance_leader_commit() {
     std::vector<LogIndex> matches;
     for (const auto& server : membership.latest().servers) {
@@ -134,7 +134,8 @@ void Raft::State::sync_peers() {
             known->next = log.last().index.next();
             known->heartbeat_at = now;
         }
-        // Whoever leads next must know who waits for its vote; an operator's word ends the waiting.
+        // `staging` tells a later leader which members wait for their vote. A change by the operator ends that
+        // state.
         const bool votes = server.suffrage == Suffrage::voter;
         if (!votes || !known->voter) known->lost_log = server.suffrage == Suffrage::staging;
         known->voter = votes;
@@ -156,15 +157,15 @@ void Raft::State::drop_removed_peers() {
     leader_state->peers_config_index = membership.latest_index();
 }
 
-bool Raft::State::is_there(const Progress& peer) const {
+bool Raft::State::is_reachable(const Progress& peer) const {
     return peer.contact > now - settings.lease_timeout;
 }
 
-// What the slowest member that is there needs next: a batch, or the snapshot, which holds one payload.
+// The largest next message for a reachable voter that is behind: a batch, or a snapshot of one payload.
 std::uint64_t Raft::State::bytes_due() const {
     std::uint64_t most = 0;
     for (const auto& peer : leader_state->peers) {
-        if (!peer.voter || !is_there(peer) || peer.match > commit) continue;
+        if (!peer.voter || !is_reachable(peer) || peer.match > commit) continue;
         const LogIndex full{peer.next.value() + settings.max_append_entries};
         const auto batch = std::max(log.bytes(peer.next, peer.next),
                                     std::min(log.bytes(peer.next, full), settings.max_append_bytes));
@@ -173,8 +174,8 @@ std::uint64_t Raft::State::bytes_due() const {
     return most;
 }
 
-// raft-wire 5.17.1: heartbeats pass and appends do not. A leader must commit to stay, or feed a majority: after
-// a long absence the member that is needed has much to catch up with.
+// Detects that heartbeats arrive but appends do not (docs/design/raft.md#leader-that-cannot-commit). Progress
+// of a majority counts like a commit, because a needed member may have a long way to catch up.
 void Raft::State::watch_progress() {
     if (durable <= commit) {
         leader_state->stuck_index = {};
@@ -193,7 +194,7 @@ void Raft::State::watch_progress() {
     }
     if (now < leader_state->stuck_until) return;
     if (leader_state->reconnected) {
-        step_down("heartbeats pass, entries do not");
+        step_down("heartbeats arrive, but entries cannot be committed");
         return hold_off();
     }
     for (auto& peer : leader_state->peers) {
@@ -210,14 +211,13 @@ Instant Raft::State::leader_deadline() const {
         if (peer.heartbeats.size() < max_heartbeats_in_flight) next = std::min(next, peer.heartbeat_at);
         const std::size_t room = peer.mode == Mode::stream ? max_bulk_in_flight : 1;
         if (peer.bulk.size() >= room) continue;
-        // As in replicate_to(): a moment named here at which nothing could be sent would keep the shell awake
-        // for nothing.
+        // Must match replicate_to(): a deadline at which nothing can be sent would cause a busy loop.
         const bool due = peer.wants_contact || peer.next <= sendable(peer);
         if (due) next = std::min(next, peer.bulk_at);
         if (peer.bulk.empty()) next = std::min(next, std::max(peer.bulk_at, peer.quiet_at));
     }
     for (const auto& change : leader_state->changes) next = std::min(next, change.until);
-    // A transfer goes before it: a moment at which nothing would be done keeps the shell awake for nothing.
+    // A promotion is not checked during a transfer, so its deadline would cause a busy loop.
     if (leader_state->promotion && !leader_state->transfer)
         next = std::min(next, leader_state->promotion->until);
     if (leader_state->transfer) next = std::min(next, leader_state->transfer->until);

@@ -1,6 +1,6 @@
-// What the protocol remembers of its log: positions, types and sizes of the entries kept, and the snapshot
-// they stand on. No bodies. Positions before the snapshot may be kept or gone; those after it never have gaps.
-// Asking outside the kept range is our own bug where a function does not say otherwise. Pure.
+// The log's metadata: position, type and size of each retained entry, and the latest snapshot. Entry data is
+// not kept here. Entries up to the snapshot may be missing; later entries have no gaps. An index outside the
+// retained range fails a check, unless the function says otherwise. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,12 +15,12 @@ namespace conductor::consensus {
 class Log {
 public:
     Log() = default;
-    /// Entries that end before the snapshot does not count: there would be a gap.
+    /// If the entries end before the snapshot, they are dropped, because they would leave a gap.
     Log(std::optional<SnapshotMark> snapshot, std::vector<EntryFacts> entries);
 
-    /// Of the last entry, or of the snapshot where it is the last thing known, or 0:0.
+    /// The position of the last entry. Without entries it is that of the snapshot, or 0:0.
     [[nodiscard]] Position last() const noexcept;
-    /// The first entry kept; `last().index + 1` where none is.
+    /// The first retained index; `last().index + 1` if there are no entries.
     [[nodiscard]] LogIndex first() const noexcept;
     [[nodiscard]] bool empty() const noexcept { return last().index == LogIndex{}; }
     [[nodiscard]] bool holds(LogIndex index) const noexcept;
@@ -37,12 +37,12 @@ public:
     [[nodiscard]] const std::optional<SnapshotMark>& snapshot() const noexcept { return snapshot_; }
 
     void append(EntryFacts facts);  ///< must follow last()
-    /// The same entry as the one there, told anew: of a kept index, with the same term.
+    /// Replaces the metadata of a retained entry that has the same index and term.
     void put_back(EntryFacts facts);
     void truncate(LogIndex from);  ///< drops `from` and all above
-    /// A snapshot whose end this log holds: entries before `mark.first_kept` go, the rest stays.
+    /// Drops the entries before `mark.first_kept`. The log must contain the snapshot's last entry.
     void compact(const SnapshotMark& mark);
-    /// A snapshot that this log does not lead up to: everything goes.
+    /// Drops all entries, for a snapshot whose last entry is not in this log.
     void replace(const SnapshotMark& mark);
 
 private:
@@ -50,8 +50,8 @@ private:
     std::deque<EntryFacts> entries_;
 };
 
-/// What must stay behind a snapshot up to `last`: at most `entries` and `bytes` of the whole log, never
-/// less than `payloads` commands (reliability 1.3.5), and nothing is dropped that the snapshot lacks.
+/// Limits on the log after a snapshot: at most `entries` and `bytes`, but at least `payloads` commands. Entries
+/// that the snapshot does not cover are always kept.
 struct Retention {
     std::uint64_t entries{0};
     std::uint64_t bytes{0};

@@ -25,7 +25,7 @@ std::size_t count_voters(const Configuration& configuration) {
 }
 
 bool fits_a_snapshot(const Configuration& configuration) {
-    constexpr std::size_t keys = 32;  // and lengths, of one server
+    constexpr std::size_t keys = 32;  // encoded keys and lengths of one server
     std::size_t bytes = 0;
     for (const auto& server : configuration.servers)
         bytes += server.id.text().size() + server.address.size() + keys;
@@ -65,7 +65,7 @@ Configuration changed(Configuration from, Change change, const ServerId& id, con
         case Change::add_nonvoter:
             if (there) {
                 found->address = address;
-                // It waits for its vote no more: what it acknowledges may be at another place now.
+                // Cancel the automatic promotion: its acknowledgements may be from the old address.
                 if (found->suffrage == Suffrage::staging) found->suffrage = Suffrage::nonvoter;
             } else {
                 from.servers.push_back({id, address, Suffrage::nonvoter});
@@ -81,7 +81,7 @@ Configuration changed(Configuration from, Change change, const ServerId& id, con
     return from;
 }
 
-// Only one change may be uncommitted, so the one before it must be committed by now (raft-wire 4.3).
+// Only one change may be uncommitted, so the one before it must be committed by now.
 void Membership::appended(const Configuration& configuration, LogIndex index) {
     committed_ = latest_;
     committed_index_ = latest_index_;

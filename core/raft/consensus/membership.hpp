@@ -1,6 +1,5 @@
-// Who is a member: the latest configuration, which counts from the moment it is in the log, and the committed
-// one, to which a truncation returns (raft-wire 4.2, 4.3). And what a requested change would make of it (4.4).
-// Pure.
+// The cluster's membership. The latest configuration applies as soon as it is in the log. A truncation restores
+// the committed one. See docs/design/raft.md#membership-changes. Pure.
 #pragma once
 
 #include <cstddef>
@@ -16,13 +15,13 @@ namespace conductor::consensus {
 [[nodiscard]] bool is_voter(const Configuration& configuration, const ServerId& id);
 [[nodiscard]] std::size_t count_voters(const Configuration& configuration);
 
-/// Why nobody may run with this configuration, in the words of Go (raft-wire 7.1); nothing if one may.
+/// The error text of hashicorp/raft if the configuration is invalid.
 [[nodiscard]] std::optional<std::string> fault_of(const Configuration& configuration);
 
-/// Whether the store can keep it beside a snapshot: 64 KiB.
+/// Whether the configuration fits into the 64 KiB that the store allows for it in a snapshot.
 [[nodiscard]] bool fits_a_snapshot(const Configuration& configuration);
 
-/// The table of raft-wire 4.4. The result may be invalid, and may equal what was there.
+/// Applies one change. The result may be invalid, and may equal `from`.
 [[nodiscard]] Configuration changed(Configuration from, Change change, const ServerId& id,
                                     const std::string& address);
 

@@ -1,5 +1,5 @@
-// The ten messages of Raft as op-conductor speaks them (raft-wire 3), without header and encoding: who sent
-// a message stands beside it (Sender), and what only Go's decoder needs is added by raft/wire. Pure.
+// The ten Raft messages, without header and encoding. The sender is passed separately (Sender). raft/wire adds
+// the fields that only hashicorp/raft needs. Pure.
 #pragma once
 
 #include <cstdint>
@@ -11,13 +11,13 @@
 
 namespace conductor::consensus {
 
-/// Replicates entries, announces a commit index, or, as heartbeat, does neither (raft-wire 1.8, 3.1).
+/// Replicates entries and announces the commit index. A heartbeat does neither.
 struct AppendRequest {
     Term term;
-    bool heartbeat{false};  ///< in exactly the shape of raft-wire 1.8; prev, entries and commit are zero then
+    bool heartbeat{false};  ///< if set, prev, entries and commit are zero
     Position prev;
-    /// Indices carried: [first, first + count). Outgoing: the shell fetches the bodies from its cache or the
-    /// store, because the protocol keeps only facts. Incoming: `entries` holds them, contiguous from `first`.
+    /// The request carries the indices [first, first + count). In an outgoing request the node loop adds the
+    /// entries from its cache or the store. In an incoming request they are in `entries`.
     LogIndex first;
     std::uint64_t count{0};
     std::vector<Entry> entries;
@@ -33,7 +33,7 @@ struct AppendReply {
 enum class Ballot : std::uint8_t { pre_vote, vote };
 struct VoteRequest {
     Ballot ballot{Ballot::vote};
-    Term term;  ///< of a pre-vote: current term + 1, adopted by nobody
+    Term term;  ///< in a pre-vote: the current term + 1, which no voter adopts
     Position last;
     bool transfer{false};  ///< the election was asked for by the leader (TimeoutNow)
 };
@@ -48,7 +48,7 @@ struct SnapshotRequest {
     Position last;
     Configuration configuration;
     LogIndex configuration_index;
-    Bytes payload;  ///< incoming: whole and decodable, the shell has checked; outgoing: the shell adds it
+    Bytes payload;  ///< the node loop validates an incoming payload and adds an outgoing one
 };
 struct SnapshotReply {
     Term term;
@@ -60,7 +60,7 @@ struct TimeoutNowReply {};
 /// Begins the error with which a member declines TimeoutNow. Leaders match this text.
 inline constexpr const char* not_eligible = "not eligible for leadership: ";
 
-/// An answer whose error string is not empty (raft-wire 1.2); the body behind it is ignored.
+/// A response with an error string. Its body is ignored.
 struct ErrorReply {
     std::string text;
 };
@@ -68,17 +68,17 @@ struct ErrorReply {
 using Message = std::variant<AppendRequest, AppendReply, VoteRequest, VoteReply, SnapshotRequest, SnapshotReply,
                              TimeoutNowRequest, TimeoutNowReply, ErrorReply>;
 
-/// Header of a request: identity and address are opaque texts, compared byte by byte (raft-wire 1.11).
+/// Header of a request: identity and address are opaque texts, compared byte by byte.
 struct Sender {
     ServerId id;
     std::string address;
 };
 
-/// Names one request until its answer: chosen by whoever sends it. A reply carries its request's.
+/// Identifies a request until its response. The sender chooses it, and the response repeats it.
 using Exchange = Ordinal<struct ExchangeTag>;
 
 struct OutgoingMessage {
-    ServerId to;  ///< of a request; a reply finds its way by `exchange` alone
+    ServerId to;  ///< only for requests; a response is routed by `exchange`
     Exchange exchange;
     Message message;
 };

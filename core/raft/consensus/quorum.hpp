@@ -1,4 +1,4 @@
-// Arithmetic of majorities: what enough voters have reached. Pure.
+// Majorities of voters. Pure.
 #pragma once
 
 #include <algorithm>
@@ -7,12 +7,12 @@
 
 namespace conductor::consensus {
 
-/// How many of `voters` make a quorum; 1 of none, so that nobody is ever chosen by nobody.
+/// The size of a quorum. It is 1 for no voters, so an empty configuration elects no leader.
 [[nodiscard]] constexpr std::size_t majority(std::size_t voters) noexcept {
     return voters / 2 + 1;
 }
 
-/// The greatest value that a majority of the voters has reached or passed (raft-wire 5.8). Of nobody: T{}.
+/// The greatest value that a majority of the voters has reached; T{} for no voters.
 template <class T>
 [[nodiscard]] T reached_by_majority(std::vector<T> values) {
     if (values.empty()) return T{};

@@ -11,8 +11,7 @@ namespace conductor::consensus {
 
 namespace {
 
-// Beyond these a number is nonsense, and believing it once would leave no room to count on: no election could
-// follow an absurd term, no entry an absurd index.
+// Larger numbers are rejected. Accepting one near 2^64 would leave no room for further terms or entries.
 constexpr Term greatest_term{std::uint64_t{1} << 62U};
 constexpr LogIndex greatest_index{std::uint64_t{1} << 62U};
 constexpr std::size_t longest_name = 1024;  // a vote is kept with the candidate's address
@@ -54,7 +53,7 @@ Overloaded(F...) -> Overloaded<F...>;
 
 }  // namespace
 
-// ---- the outside ----
+// ---- public interface ----
 
 Raft::Raft(Settings settings, StoredState stored, Instant now)
     : state_{std::make_unique<State>(std::move(settings), std::move(stored), now)} {}
@@ -142,32 +141,32 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
         commit = applied = stored.snapshot->last.index;
         membership.restored(stored.snapshot->configuration, stored.snapshot->configuration_index);
     }
-    // What is said here of entries behind the snapshot may turn out uncommitted: raft-wire 4.3, start-up.
+    // Configurations after the snapshot may turn out to be uncommitted.
     for (const auto& entry : stored.entries) {
         if (entry.configuration && entry.position.index > commit)
             membership.appended(*entry.configuration, entry.position.index);
     }
     log = Log{std::move(stored.snapshot), std::move(stored.entries)};
     durable = log.last().index;
-    // The end of the log is known and its term is not: no term that this node has heard of is too high.
+    // The term of the last entry is unknown, so assume the highest one that it can have.
     if (guessed.count(log.last().index) != 0)
         hard.acked_end = std::max(hard.acked_end, {hard.term, log.last().index});
-    if (settings.give_up_unreadable) hard.acked_end = {};  // nobody is left who could give it back
-    if (voted_for_itself()) left_in = hard.vote_term;
+    if (settings.give_up_unreadable) hard.acked_end = {};  // no member has these entries any more
+    if (voted_for_itself()) self_removal_term = hard.vote_term;
     bytes_since_snapshot = log.bytes(commit.next(), log.last().index);
     snapshot_at = now + random.once_or_twice(settings.snapshot_interval);
     if (hard.vote_term == HardState::held) hold = VoteHold::held;
     if (hard.vote_term == HardState::asking) hold = VoteHold::asking;
     if (hold != VoteHold::none) ignore_leaders();
 
-    if (hard.term != Term{}) loyal_until = now + settings.lease_timeout;
+    if (hard.term != Term{}) old_lease_until = now + settings.lease_timeout;
 
-    // Nobody else can lead, so there is nobody to wait for.
+    // A sole voter need not wait for another leader.
     election_at = is_sole_voter() ? now : now + random_election_timeout();
 }
 
 void Raft::State::handle(const Input& input) {
-    // After a pause of the whole process this comes before any question is answered (raft-wire 5.9.1).
+    // Checked first, so that a process that was frozen serves no request with an expired lease.
     if (leader_state && lease_end() <= now) step_down("no contact with a quorum");
     const auto term_before = hard.term;
     const bool abandoned = leads_after_abandoned_transfer();
@@ -229,15 +228,15 @@ void Raft::State::received(const Received& message) {
     const bool from_leader = std::holds_alternative<AppendRequest>(message.message) ||
                              std::holds_alternative<SnapshotRequest>(message.message);
     if (from_leader && ignores_leaders()) return out.close_connection.push_back(message.exchange);
-    // A leader can only be of another group then, and its log, where it has our indices and terms, another
-    // history. An error is an answer without a term: neither group deposes the other's leader.
+    // A leader that contacts a sole voter belongs to another cluster. Its log may have other entries at the
+    // same indices and terms. An error response carries no term, so neither cluster deposes the other's leader.
     if (is_sole_voter() && !std::holds_alternative<VoteRequest>(message.message))
-        return reply(message, ErrorReply{"the only voter of a group of its own follows nobody"}, Needs::term);
+        return reply(message, ErrorReply{"this node is the only voter of another cluster"}, Needs::term);
 
     if (const auto* append = std::get_if<AppendRequest>(&message.message))
         return append_requested(message, *append);
     if (const auto* vote = std::get_if<VoteRequest>(&message.message)) {
-        if (!waits(message, *vote)) vote_requested(message, *vote);
+        if (!defer_vote(message, *vote)) vote_requested(message, *vote);
         return;
     }
     if (const auto* snap = std::get_if<SnapshotRequest>(&message.message))
@@ -246,9 +245,9 @@ void Raft::State::received(const Received& message) {
 }
 
 void Raft::State::answered(const Received& reply) {
-    if (reply.from.id == fell_silent) fell_silent = {};  // it is back, and its vote may be needed
-    // A larger term ends everything else, in whatever answer it comes (§3.3). The answer to a pre-vote echoes
-    // the term that was asked for, which nobody has.
+    if (reply.from.id == silent_leader) silent_leader = {};  // it is back, and its vote may be needed
+    // A higher term in any response makes this node a follower. A pre-vote response that only echoes the
+    // requested term does not.
     auto seen = Term{};
     if (const auto* append = std::get_if<AppendReply>(&reply.message)) seen = append->term;
     if (const auto* snap = std::get_if<SnapshotReply>(&reply.message)) seen = snap->term;
@@ -256,12 +255,12 @@ void Raft::State::answered(const Received& reply) {
         const bool echo = vote->ballot == Ballot::pre_vote && vote->term == hard.term.next();
         if (!echo) seen = vote->term;
     }
-    if (seen > hard.term) return become_follower(seen, "an answer has a higher term");
+    if (seen > hard.term) return become_follower(seen, "a response has a higher term");
     if (campaign) vote_answered(reply, reply.message);
     if (leader_state) leader_answered(reply);
 }
 
-// ---- what handlers have in common ----
+// ---- helpers of the handlers ----
 
 Write& Raft::State::write() {
     if (!out.write) {
@@ -297,8 +296,8 @@ void Raft::State::seal_write() {
          out.write->snapshot && (!out.write->snapshot_payload || !out.write->snapshot_payload->empty())});
 }
 
-// An answer names a term, so it waits for the disk to hold that term (raft-wire 8.2); a promise waits for
-// everything it stands on, which may be in an earlier write.
+// Every response carries a term, so it waits until that term is on disk. An acknowledgement waits for all
+// writes, because its entries may be part of an earlier one.
 void Raft::State::reply(const Received& request, Message message, Needs needs) {
     OutgoingMessage envelope{request.from.id, request.exchange, std::move(message)};
     const auto ticket = needs == Needs::everything ? last_ticket : hard_ticket;
@@ -323,9 +322,8 @@ void Raft::State::refuse(RequestId ask, RejectReason why, std::string detail) {
 void Raft::State::set_leader(Sender next) {
     if (!next.address.empty()) rejected_candidates.clear();
     if (next.id == leader.id && next.address == leader.address) return;
-    // What ends our following may be of long ago: an answer, an order to take over. It does not end the lease
-    // of the leader that we have answered since.
-    if (!leader.address.empty()) loyal_until = std::max(loyal_until, contact + settings.lease_timeout);
+    // A delayed response or TimeoutNow can make this node forget its leader. That leader's lease still runs.
+    if (!leader.address.empty()) old_lease_until = std::max(old_lease_until, contact + settings.lease_timeout);
     leader = std::move(next);
     if (!leader.id.empty()) led_by = leader.id;
     out.leader = LeaderChanged{leader};
@@ -354,14 +352,15 @@ void Raft::State::truncate(LogIndex from) {
     const LogIndex kept{from.value() - 1};
     log.truncate(from);
     membership.truncated(from);
-    if (membership.latest_index() >= from) recall_membership();
+    if (membership.latest_index() >= from) rebuild_membership();
     durable = std::min(durable, kept);
     for (auto& pending : unpersisted) pending.last = std::min(pending.last, kept);
     write().truncate = from;
 }
 
-// Below an unreadable entry there may be changes that are committed: one step back is not enough.
-void Raft::State::recall_membership() {
+// Rebuilds the membership from snapshot and log. A cut at an unreadable entry can remove several committed
+// changes, so going back by one is not enough.
+void Raft::State::rebuild_membership() {
     const auto& mark = log.snapshot();
     membership = Membership{};
     if (mark) membership.restored(mark->configuration, mark->configuration_index);
@@ -370,14 +369,14 @@ void Raft::State::recall_membership() {
     membership.committed_up_to(commit);
 }
 
-// One index and one term make one entry (§3.5), so what follows it in the log still does, and what was
-// acknowledged is in the log at every moment. Until it is on disk again it does not count for us.
+// Index and term identify an entry, so the later entries stay valid and no acknowledged entry leaves the log.
+// The entry does not count as durable here until it is on disk again.
 void Raft::State::put_back(const Entry& entry) {
     const auto index = entry.position.index;
     const LogIndex below{index.value() - 1};
     log.put_back(facts_of(entry));
     corrupt.erase(index);
-    if (entry.configuration) recall_membership();
+    if (entry.configuration) rebuild_membership();
     durable = std::min(durable, below);
     for (auto& pending : unpersisted) pending.last = std::min(pending.last, below);
     write().put_back.push_back(entry);
@@ -387,8 +386,8 @@ void Raft::State::readable_again(LogIndex from, LogIndex to) {
     for (auto* set : {&corrupt, &guessed}) set->erase(set->lower_bound(from), set->upper_bound(to));
 }
 
-// What is applied, or a snapshot stands for, nobody has to give us again; a member that lacks it gets the
-// snapshot. For the rest somebody else must lead.
+// An applied entry need not be fetched again: a snapshot covers it, and members that lack it get that snapshot.
+// Any other entry must come from another leader.
 void Raft::State::unreadable(LogIndex index) {
     if (!log.holds(index)) return;
     if (const auto& mark = log.snapshot(); mark && index <= mark->last.index) {
@@ -413,7 +412,7 @@ void Raft::State::advance_commit(LogIndex to) {
     membership.committed_up_to(commit);
 }
 
-// ---- what the shell reports and callers ask ----
+// ---- inputs from the node loop and from callers ----
 
 void Raft::State::persisted_up_to(WriteTicket ticket) {
     CONDUCTOR_CHECK(ticket <= last_ticket);
@@ -433,8 +432,8 @@ void Raft::State::persisted_up_to(WriteTicket ticket) {
     if (campaign && !campaign->asked && campaign->own_vote <= persisted) ask_for_votes();
 }
 
-// A vote or a term of another cluster could be forgotten by this, so anything but an untouched store refuses.
-// A term 1 without a vote is what a crash in the middle of an earlier bootstrap leaves behind.
+// Requires an untouched store, because it would overwrite the term and vote of another cluster. Term 1 without
+// a vote is allowed: a crash during an earlier bootstrap leaves that state.
 void Raft::State::bootstrap(const Bootstrap& ask) {
     const auto fault = fault_of(ask.configuration);
     const bool untouched = log.empty() && hard.term <= Term{1} && hard.vote_candidate.empty() &&
@@ -461,7 +460,7 @@ void Raft::State::propose(const Proposed& ask) {
     out.accepted.push_back({ask.request_id, position});
 }
 
-// A leader whose disk hangs would stay leader for ever: its heartbeats need no disk (raft-wire 5.15).
+// A leader whose disk hangs would stay leader for ever: its heartbeats need no disk.
 void Raft::State::store_changed(StoreCondition condition) {
     const bool now_stalled = condition == StoreCondition::stalled;
     if (now_stalled == stalled) return;

@@ -1,11 +1,13 @@
-// All of Raft (Ongaro 2014, cited as §n) as one machine: step(now, input) → output. It decides; replica
-// performs. It reads no clock, socket, disk or entropy: equal settings, state, times and inputs give equal
-// outputs, so every failure replays. It is total: whatever cannot be obeyed is answered, with its reason.
-// Pure; owned by the core thread.
+// Raft as a state machine: step(now, input) → output. It only decides; the node loop in raft/node performs the
+// output. It reads no clock, socket, disk or entropy, so equal settings, state, times and inputs give equal
+// outputs, and every failure can be replayed. It accepts every input: a request that it cannot serve is
+// rejected with a reason. Pure; owned by the core thread.
 //
-// Time comes in with every step instead of as ticks of fixed length: the lease runs from the send time of the
-// request that was answered and must be judged at the moment when someone asks, and an idle node sleeps until
-// next_deadline() (style.md §5 sketches ticks; this is the same idea with a finer beat).
+// Each step gets the time instead of counting ticks. The lease runs from the send time of a request and must be
+// checked at the moment of a query, and an idle node sleeps until next_deadline().
+//
+// docs/design/raft.md describes the behaviour. T, E and L in comments are the heartbeat, election and lease
+// timeouts. "Dissertation" is D. Ongaro, Consensus: Bridging Theory and Practice, 2014.
 #pragma once
 
 #include <chrono>
@@ -24,7 +26,7 @@
 
 namespace conductor::consensus {
 
-/// Names what a caller asked for, until it is accepted or refused. Chosen by the shell, never reused.
+/// Identifies a caller's request until it is accepted or refused. The node loop never reuses one.
 using RequestId = Ordinal<struct RequestIdTag>;
 
 struct Settings {
@@ -36,33 +38,33 @@ struct Settings {
     std::uint64_t snapshot_threshold{8192};   ///< entries since the last snapshot
     std::uint64_t trailing_logs{10240};       ///< entries kept behind a snapshot
     std::uint64_t retain_bytes{1ULL << 30U};  ///< of entry data kept behind a snapshot
-    std::uint64_t trailing_payloads{64};      ///< commands kept whatever the two bounds above say
+    std::uint64_t trailing_payloads{64};      ///< commands kept regardless of the two limits above
     std::uint64_t max_append_entries{64};
     std::uint64_t max_append_bytes{4ULL << 20U};         ///< a batch holds at most this, or one entry
     bool empty_snapshots{false};                         ///< every member understands a snapshot of size 0
     std::uint64_t seed{1};                               ///< of the random waits
     Duration change_timeout{std::chrono::seconds{5}};    ///< how long a change waits for its turn
-    Duration catch_up_timeout{std::chrono::seconds{5}};  ///< of a member that is to become voter, for more
-    Duration catch_up_limit{std::chrono::seconds{25}};   ///< for everything: who asked for it waits
-    bool give_up_unreadable{false};  ///< the operator's word: what cannot be read is lost (reliability 1.3.6)
-    bool add_voter_at_once{false};   ///< as Go: no catching up before the vote (raft-wire 4.4)
+    Duration catch_up_timeout{std::chrono::seconds{5}};  ///< a new voter must make progress within this
+    Duration catch_up_limit{std::chrono::seconds{25}};   ///< a new voter must catch up within this
+    bool give_up_unreadable{false};  ///< `storage.give-up-unreadable`: continue without such entries
+    bool add_voter_at_once{false};   ///< a new voter need not catch up first, as in hashicorp/raft
 };
 
 // ---- inputs ---------------------------------------------------------------------------------------------
 
 struct Tick {};  ///< next_deadline() has come
-/// Names one inbound connection; never reused. 0: unknown, then nothing is remembered about it.
+/// Identifies one inbound connection; never reused. 0 means unknown, and is not tracked.
 using Connection = Ordinal<struct ConnectionTag>;
 struct Received {
-    Exchange exchange;  ///< of a request: the shell's name for it; of a reply: that of our request
+    Exchange exchange;  ///< chosen by the transport for a request; a response repeats ours
     Sender from;
     Message message;
-    Connection connection{};  ///< of a request: a refusal may have to close it (raft-wire 1.7)
+    Connection connection{};  ///< of a request; a rejected append may have to close it
 };
 struct Unanswered {  ///< a request of ours failed: refused, timed out, or its connection broke
     ServerId peer;
     Exchange exchange;
-    std::string cause{};  ///< for a person; goes into the refusal of a transfer
+    std::string cause{};  ///< appears in the error of a failed transfer
     bool unsent{false};   ///< no byte of it can have reached the peer: it was certainly not obeyed
 };
 struct Bootstrap {
@@ -73,7 +75,7 @@ struct Proposed {
     RequestId request_id;
     Bytes command;
 };
-struct ReadIndexRequest {  ///< read-index: answered once leadership at this moment is confirmed (§6.4)
+struct ReadIndexRequest {  ///< answered once the current leadership is confirmed
     RequestId request_id;
 };
 enum class Change : std::uint8_t { add_voter, add_nonvoter, demote_voter, remove_server };
@@ -86,12 +88,12 @@ struct ConfChangeRequest {
 };
 struct TransferLeadershipRequest {
     RequestId request_id;
-    ServerId target;  ///< empty: the voter with the highest next index
+    ServerId target;  ///< empty: the reachable voter with the longest log
 };
 struct Persisted {  ///< the write with this ticket, and all before it, are on disk
     WriteTicket ticket;
 };
-struct Applied {  ///< the shell has applied everything up to `index`; moves what a snapshot may cover
+struct Applied {  ///< all entries up to `index` are applied, so a snapshot may cover them
     LogIndex index;
     bool has_head{false};
     /// If the volume is nearly full: take a snapshot now and drop the entries below this index, regardless of
@@ -99,35 +101,37 @@ struct Applied {  ///< the shell has applied everything up to `index`; moves wha
     LogIndex compact_below{};
 };
 enum class StoreCondition : std::uint8_t { well, stalled };
-struct StoreChanged {  ///< a write hangs, or the probe after a stall succeeded (raft-wire 5.15)
+struct StoreChanged {  ///< a write hangs, or the probe after a stall succeeded
     StoreCondition condition{};
 };
 
-/// The store does not give back an entry that it took: it is put back by whoever leads, or not needed any more.
+/// The store cannot read an entry that it had written. A leader sends it again, or a snapshot covers it.
 struct Unreadable {
     LogIndex index;
 };
 
-/// The leader's host refused connections twice with no contact since (raft-wire 8.1/11): less timeout with
-/// that leader, and no loyalty to it, until it is heard again.
+/// The leader's host refused two connections, and no message has come from the leader since. Until one does,
+/// this node uses a short election timeout, and rejects other candidates for `lease_timeout` after the last
+/// contact instead of `heartbeat_timeout`. See docs/design/raft.md#fast-failover.
 struct LeaderGone {};
-/// Whether this node should lead (conductor.md P-2). While not, it waits longer before it campaigns, and
-/// declines a TimeoutNow once if another member is known to be eligible.
+/// Whether this node should lead. An ineligible node waits longer before it starts an election. It also
+/// declines TimeoutNow once if another member is known to be eligible.
 struct EligibilityChanged {
     bool eligible{true};
-    bool other_eligible{false};  ///< a peer is known that is
+    bool other_eligible{false};  ///< another member is known to be eligible
     std::string why;             ///< "paused", "not ready": goes into the answer
 };
-/// For a node that started empty (raft-wire 5.4.1). `asking` lasts until the shell says something else; `held`
-/// is the answer where any member lists this node, with a vote or without: whoever found out that it forgets
-/// has taken its vote already, perhaps without a quorum. `held` ends when a leader's whole log is stored. Both
-/// outlive a restart: a shell that finds vote_hold() `asking` asks again. A vote asked for while the question
-/// is out waits for the next VoteHoldChanged, which ends it.
+/// Whether a node that started empty may vote (docs/design/rejoin-after-disk-loss.md#states).
+///
+/// `asking` lasts until the next VoteHoldChanged; vote requests wait for that input. `held` applies if any
+/// member lists this node, even as a nonvoter: a leader that noticed the loss may have demoted it in an
+/// uncommitted entry. `held` ends when a leader's log is stored. Both states survive a restart; the daemon then
+/// repeats its query if it finds `asking`.
 enum class VoteHold : std::uint8_t { none, asking, held };
 struct VoteHoldChanged {
     VoteHold hold{};
-    /// Somebody may list this node, or does: no leader gets an answer for a while. Otherwise it answers at
-    /// once, as a member must that is being added (raft-wire 5.9).
+    /// Set if another member may list this node: it then ignores leaders for 2E + L. Otherwise it responds at
+    /// once, as a member that is being added must.
     bool silent{true};
 };
 
@@ -147,7 +151,7 @@ enum class RejectReason : std::uint8_t {
     already_bootstrapped,
     not_a_voter,
     configuration_changed,  ///< prev_index is not the latest; `detail` has both
-    invalid_configuration,  ///< `detail` says what
+    invalid_configuration,  ///< `detail` has the reason
     no_peer,
     self_transfer,
     unknown_peer,
@@ -163,29 +167,29 @@ struct Elected {
     Term term;
 };
 struct SteppedDown {
-    Term term;  ///< the reign that ended
+    Term term;  ///< in which this node was leader
     const char* why{""};
 };
 struct LeaderChanged {
     Sender leader;  ///< empty: none known
 };
 
-/// With a received snapshot the shell takes over its payload before it looks at `commit`, which then covers it.
-/// Hard state first, synced, then the rest in the order of the members; a crash between hard state and
-/// entries leaves a higher term and no entries, which is legal.
+/// One write to the store. The hard state is flushed first, then the other fields are written in their order. A
+/// crash in between leaves a higher term without its entries, which is legal. The node loop restores a received
+/// snapshot before it handles Output::commit, which then covers it.
 struct Write {
     WriteTicket ticket;
     std::optional<HardState> hard_state;
-    /// Own snapshot: the shell adds its head, which is the state at `last`. Received: `payload` is it.
+    /// For a local snapshot the node loop adds its state at `last`. A received one has `snapshot_payload`.
     std::optional<SnapshotMark> snapshot;
     std::optional<Bytes> snapshot_payload;
-    std::vector<Entry> put_back{};     ///< each takes the unreadable one's place, alone: what follows it stays
-    bool discard_log{false};           ///< with a received snapshot: nothing of the old log counts
-    std::optional<LogIndex> truncate;  ///< this index and all above are void
+    std::vector<Entry> put_back{};     ///< each replaces an unreadable entry; later entries stay
+    bool discard_log{false};           ///< with a received snapshot: drop the whole old log
+    std::optional<LogIndex> truncate;  ///< drop this index and all above
     std::vector<Entry> entries;
 };
 
-/// A reply that is a promise, a vote or Success=true, waits for the write that keeps it.
+/// A response that may be sent only after a write is on disk, such as a vote or an acknowledgement.
 struct Promise {
     WriteTicket kept_by;
     OutgoingMessage reply;
@@ -193,7 +197,7 @@ struct Promise {
 
 struct Accepted {
     RequestId request_id;
-    Position position;  ///< wait for exactly this; by index alone another leader's entry would answer
+    Position position;  ///< wait for index and term: another leader's entry may get the same index
 };
 struct Refused {
     RequestId request_id;
@@ -204,7 +208,7 @@ struct ReadReady {
     RequestId request_id;
     LogIndex index;  ///< answer once this is applied
 };
-struct Done {  ///< a transfer that worked
+struct Done {  ///< this node stepped down after it had sent TimeoutNow
     RequestId request_id;
 };
 struct VoteRefused {
@@ -213,40 +217,39 @@ struct VoteRefused {
     VoteDecision why{};
 };
 
-/// What the shell must now do, from top to bottom, without waiting for the disk.
+/// The actions of one step. The node loop performs them from top to bottom, without waiting for the disk.
 struct Output {
     std::optional<SteppedDown> stepped_down;  ///< before any I/O: production stops now
     std::optional<LeaderChanged> leader;
-    std::vector<OutgoingMessage> send_now;   ///< promises nothing the disk lacks: appends, refusals
+    std::vector<OutgoingMessage> send_now;   ///< depend on no pending write
     std::optional<Write> write;              ///< comes back as Persisted
     std::vector<Promise> send_when_durable;  ///< each after its ticket, or never
     std::vector<Accepted> accepted;
     std::vector<Refused> refused;
     std::vector<ReadReady> reads;
     std::vector<Done> done;
-    std::optional<LogIndex> commit;  ///< apply in index order up to here
-    std::optional<Elected> elected;  ///< only now may anyone act as leader
-    std::vector<Exchange>
-        close_connection;             ///< close the connection of this request, unanswered (raft-wire 1.7)
-    std::vector<ServerId> reconnect;  ///< close our bulk connections to it; what was asked there is lost
+    std::optional<LogIndex> commit;          ///< apply in index order up to here
+    std::optional<Elected> elected;          ///< the program may act as leader from now on
+    std::vector<Exchange> close_connection;  ///< of these requests, without a response
+    std::vector<ServerId> reconnect;         ///< close the append connections to these; their requests are lost
     std::vector<VoteRefused> votes_refused;  ///< for the log
-    std::vector<Sender> votes_waiting;       ///< `asking`: their host can be asked whether it lists this node
-    bool starved{false};                     ///< alarm: a leader beats, and has sent nothing else for 2 s
-    std::vector<ServerId> lost_log;          ///< alarm: it lost what it had acknowledged (raft-wire 5.8.1)
+    std::vector<Sender> votes_waiting;       ///< candidates whose host can be asked whether it lists this node
+    bool starved{false};                     ///< the leader has sent only heartbeats for 2 s
+    std::vector<ServerId> lost_log;          ///< members that lost entries which they had acknowledged
 };
 
 // ---- the machine ----------------------------------------------------------------------------------------
 
-/// How long ago another member proved that it is there, and what it is fed next: for whoever watches a group.
+/// The last contact with another member, for monitoring.
 struct Contact {
     ServerId id;
-    Instant at{Instant::min()};    ///< min(): never, in this reign or under this leader
-    std::optional<LogIndex> next;  ///< a leader knows it
+    Instant at{Instant::min()};    ///< min(): none under the current leader
+    std::optional<LogIndex> next;  ///< the next index to send; only on a leader
 };
 
 class Raft {
 public:
-    struct State;  ///< state.hpp, of this folder alone
+    struct State;  ///< defined in state.hpp; private to this folder
     Raft(Settings settings, StoredState stored, Instant now);
     ~Raft();
     Raft(Raft&&) noexcept;
@@ -257,16 +260,15 @@ public:
     /// and all other voters, a silent leader is replaced soon after its lease has expired. See
     /// docs/design/raft.md#silent-leader. This is a setting and causes no output.
     void set_fast_failover_peers(std::set<ServerId> peers);
-    /// When to come back with a Tick at the latest. May lie in the past: then at once.
+    /// The latest time for the next Tick. If it is in the past, a Tick is due now.
     [[nodiscard]] Instant next_deadline() const;
 
     [[nodiscard]] Role role() const;
     [[nodiscard]] Term term() const;
-    /// Whether this node leads, an entry of this reign is committed, and its lease, counted from send times,
-    /// still runs at `now`.
+    /// Whether this node is leader, has committed an entry of its term, and holds its lease at `now`.
     [[nodiscard]] bool holds_lease(Instant now) const;
-    /// Until when holds_lease() stays true if nothing more is heard; the past: it does not lead. For threads
-    /// that must judge the lease when they are asked and may not touch this object.
+    /// The end of holds_lease() if no further response arrives; in the past if this node does not lead. Other
+    /// threads cannot use this object, so they compare their clock with this time.
     [[nodiscard]] Instant leading_until() const;
     [[nodiscard]] const Sender& leader() const;  ///< empty: none known
     [[nodiscard]] Position last() const;
@@ -277,7 +279,7 @@ public:
     [[nodiscard]] std::optional<SnapshotMark> snapshot() const;
     /// The first entry that cannot be read and has not been put back; until then this node does not campaign.
     [[nodiscard]] std::optional<LogIndex> unreadable() const;
-    /// Whether this node withholds its vote because it may have forgotten one; part of *ready*.
+    /// Whether this node withholds its vote because it may have forgotten one. Affects readiness.
     [[nodiscard]] VoteHold vote_hold() const;
     /// A leader's members, or a follower's leader.
     [[nodiscard]] std::vector<Contact> contacts() const;

@@ -24,7 +24,7 @@ public:
         return low +
                Duration{static_cast<Duration::rep>(next() % static_cast<std::uint64_t>((high - low).count()))};
     }
-    /// Uniform in [base, 2 base), the wait that raft-wire calls rand.
+    /// Uniform in [base, 2 × base).
     [[nodiscard]] Duration once_or_twice(Duration base) noexcept { return between(base, 2 * base); }
 
 private:

@@ -1,5 +1,5 @@
-// Reading without an entry (§6.4, raft-wire 8.1/6): a commit index of this term, noted first, then confirmed by
-// a quorum that answers requests which left afterwards.
+// Read-index. The leader notes a commit index of its own term, then waits until a quorum has accepted requests
+// that were sent later. See docs/design/raft.md#reads-without-a-log-entry.
 #include <algorithm>
 
 #include "core/raft/consensus/quorum.hpp"
@@ -13,7 +13,7 @@ void Raft::State::read_asked(const ReadIndexRequest& ask) {
 }
 
 void Raft::State::note_reads() {
-    if (commit < leader_state->noop) return;  // what earlier leaders committed is not known yet
+    if (commit < leader_state->noop) return;  // the commits of earlier leaders are not known yet
     for (auto& read : leader_state->reads) {
         if (read.index) continue;
         read.index = commit;

@@ -1,4 +1,5 @@
-// Feeding the other members: heartbeats, entries, commit indices (§3.5, raft-wire 1.7, 1.8, 5.7).
+// The leader's requests to other members: heartbeats, entries, commit indices and snapshots. See
+// docs/design/raft.md#replication.
 #include <algorithm>
 
 #include "core/raft/consensus/state.hpp"
@@ -10,8 +11,7 @@ namespace {
 constexpr Duration first_back_off = std::chrono::milliseconds{10};
 constexpr Duration bulk_keepalive = std::chrono::seconds{1};
 
-// 10 ms for the first `free` failures, then doubling, never beyond `most`: a member that comes back is fed
-// soon.
+// 10 ms for the first `free` failures, then doubling up to `most`, so that a returning member is served soon.
 Duration back_off(unsigned failures, unsigned free, Duration most) {
     auto wait = first_back_off;
     for (unsigned i = free; i < failures && wait < most; ++i) wait *= 2;
@@ -43,9 +43,8 @@ void Raft::State::replicate_to_all() {
     }
 }
 
-// In exactly the shape that a Go server answers beside its main loop (raft-wire 1.8). They leave on time
-// whether the last was answered or not: a lease runs from when they left, so to wait for slow answers would end
-// it.
+// Sends a heartbeat in the form that hashicorp/raft answers outside its main loop. It does not wait for the
+// previous response: the lease counts from the send time, so waiting for slow responses would end it.
 void Raft::State::heartbeat(Progress& peer) {
     if (peer.heartbeats.size() >= max_heartbeats_in_flight) return;
     const bool due = now >= peer.heartbeat_at;
@@ -65,8 +64,8 @@ void Raft::State::heartbeat(Progress& peer) {
     peer.heartbeat_at = peer.slow_heartbeats ? now + settings.heartbeat_timeout / 10 : next_beat();
 }
 
-// All members' heartbeats leave in rounds, and who fell out of step joins the next: an idle leader then wakes
-// once for all of them. Two of them fit into a lease; Go's are T/10 to 2T/10 apart.
+// Heartbeats to all members are sent in common rounds, so an idle leader wakes once per round. Two rounds fit
+// into a lease. The interval stays within that of hashicorp/raft, T/10 to 2T/10.
 Instant Raft::State::next_beat() {
     const auto shortest = settings.heartbeat_timeout / 10;
     if (leader_state->next_beat < now + shortest)
@@ -89,9 +88,9 @@ void Raft::State::replicate_to(Progress& peer) {
     }
 }
 
-// Entries leave before they are on our disk, but members are changed on it first. And whom a change takes the
-// vote from gets it when it is committed: if only that member kept it, its log would be in front of everybody's
-// who may still win, and it would campaign no more.
+// The last index that may be sent to `peer`. Entries are sent before the local flush, except for a
+// configuration. A member that loses its vote gets that entry only after the commit. If it alone kept the
+// entry, no voter could win against its longer log, and it would not campaign itself.
 LogIndex Raft::State::sendable(const Progress& peer) const {
     const auto members = membership.latest_index();
     const bool loses_vote = members > commit && is_voter(membership.committed(), peer.id) &&
@@ -111,9 +110,9 @@ bool Raft::State::send_append(Progress& peer) {
     append.first = peer.next;
     std::uint64_t bytes = 0;
     auto last = before;
-    // Who has just failed is asked first whether it is there: entries would be read and sent for nothing.
-    const bool only_asks = peer.failures > 0 && peer.mode == Mode::probe && !peer.heal;
-    const auto end = only_asks ? before : sendable(peer);
+    // After a failure, probe without entries, so that none are read and sent to a dead member.
+    const bool empty_probe = peer.failures > 0 && peer.mode == Mode::probe && !peer.heal;
+    const auto end = empty_probe ? before : sendable(peer);
     while (last < end && log.holds(last.next()) && append.count < settings.max_append_entries) {
         const auto size = log.at(last.next()).bytes;
         if (append.count > 0 && bytes + size > settings.max_append_bytes) break;
@@ -121,10 +120,9 @@ bool Raft::State::send_append(Progress& peer) {
         last = last.next();
         ++append.count;
     }
-    // Go applies up to it what it holds, verified or not (5.6/8). A bare question announces nothing: to a
-    // member that holds its vote an append which carries a commit index and nothing else is the end of the log
-    // (5.4.1).
-    append.commit = only_asks ? LogIndex{} : std::min(commit, last);
+    // The commit index is capped, because a hashicorp/raft follower applies its entries up to it without
+    // verifying them. A probe announces none: an empty append with a commit index would end a vote hold.
+    append.commit = empty_probe ? LogIndex{} : std::min(commit, last);
     peer.announced = append.commit;
     const auto exchange = request(peer.id, std::move(append));
     peer.bulk.push_back({exchange, now, before, last, peer.match, peer.heal, last >= commit});
@@ -138,8 +136,8 @@ bool Raft::State::send_snapshot(Progress& peer) {
     const bool sendable = stored_snapshot && (stored_snapshot_has_payload || settings.empty_snapshots) &&
                           stored_snapshot->last.index.next() >= log.first();
     if (!sendable || peer.silent) {
-        // Ours is still on its way to the disk, or stands for no head, which a Go peer cannot restore; or
-        // nobody would take it.
+        // The snapshot is not on disk yet, or is empty, which older op-conductors cannot restore, or the peer
+        // is unreachable.
         peer.failures += 1;
         peer.bulk_at = now + back_off(peer.failures, 1, settings.heartbeat_timeout / 2);
         return false;
@@ -168,20 +166,20 @@ void Raft::State::bulk_failed(Progress& peer) {
     peer.bulk_at = now + back_off(peer.failures, 2, settings.heartbeat_timeout / 2);
 }
 
-// What was asked on the old connection counts no more.
+// Responses to requests on the old connection are ignored from now on.
 void Raft::State::reconnect(Progress& peer) {
     out.reconnect.push_back(peer.id);
     bulk_failed(peer);
     peer.bulk_at = now;
 }
 
-// A refusal proves that the member lives, but it does not make it patient with us: only Success counts.
-void Raft::State::saw(Progress& peer, const Flight& flight) {
+// Call only for successful responses. A member that rejects a request does not restart its election timer.
+void Raft::State::record_contact(Progress& peer, const Flight& flight) {
     peer.contact = std::max(peer.contact, flight.sent_at);
     peer.confirmed = std::max(peer.confirmed, flight.exchange);
 }
 
-// raft-wire 5.8.1. An answer that was merely overtaken was asked for before the acknowledgement arrived.
+// Compares with the match index at the send time, so that a delayed response is not mistaken for a lost log.
 void Raft::State::detect_log_loss(Progress& peer, const Flight& flight, LogIndex last_log) {
     if (last_log >= flight.acknowledged) return;
     bulk_failed(peer);
@@ -198,7 +196,7 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
     const bool forgot = reply.last_log < flight.acknowledged;
     detect_log_loss(peer, flight, reply.last_log);
     if (forgot) return;
-    if (reply.success && reply.term == hard.term) saw(peer, flight);
+    if (reply.success && reply.term == hard.term) record_contact(peer, flight);
     if (!bulk) return;
 
     if (reply.success) {
@@ -214,11 +212,12 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
         return;
     }
 
-    const auto tried = flight.prev.next();  // what is in the stream is further on
+    const auto tried = flight.prev.next();  // peer.next is further ahead while pipelining
     bulk_failed(peer);
     peer.failures = reply.no_retry_backoff ? 0 : peer.failures;
     if (peer.restored != LogIndex{} && flight.prev == peer.restored && !flight.heals) {
-        // It took the snapshot and kept what contradicts it (#697): without a predecessor it finds out itself.
+        // The peer installed the snapshot but kept conflicting entries (hashicorp/raft #697). An append without
+        // a predecessor makes it find the conflict.
         peer.heal = peer.restored < log.last().index;
         peer.next = peer.restored.next();
     } else {
@@ -226,13 +225,13 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
         peer.next = std::max({LogIndex{1}, peer.match.next(), hint});
     }
     const bool moved = peer.next < tried || peer.heal;
-    if (moved) leader_state->stuck_index = {};  // the search goes on, and what it finds takes its time
+    if (moved) leader_state->stuck_index = {};  // the search for the match counts as progress
     if (reply.no_retry_backoff && moved) peer.bulk_at = now;
 }
 
 void Raft::State::snapshot_answered(Progress& peer, const Flight& flight, const SnapshotReply& reply) {
     if (!reply.success) return bulk_failed(peer);
-    saw(peer, flight);
+    record_contact(peer, flight);
     peer.failures = 0;
     peer.bulk_at = now;
     peer.match = std::max(peer.match, flight.last);

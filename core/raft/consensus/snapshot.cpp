@@ -1,4 +1,4 @@
-// Snapshots of our own, and those a leader sends (§5, raft-wire 5.11 and 6).
+// Taking snapshots and installing those of a leader. See docs/design/raft.md#snapshots.
 #include <algorithm>
 #include <iterator>
 
@@ -7,7 +7,7 @@
 
 namespace conductor::consensus {
 
-// Snapshots are taken here only, in the very step that reports what was applied: the state is at `index` then.
+// The node loop's state is at `index` during this step, so a snapshot can be taken now.
 void Raft::State::applied_up_to(const Applied& done) {
     CONDUCTOR_CHECK(done.index <= commit);
     applied = std::max(applied, done.index);
@@ -20,18 +20,18 @@ void Raft::State::maybe_snapshot(LogIndex compact_below) {
     const bool by_time =
         now >= snapshot_at && log.last().index.value() - base.value() >= settings.snapshot_threshold;
     const bool by_size = bytes_since_snapshot > settings.retain_bytes / 4 || compact_below > log.first();
-    const bool mends = !corrupt.empty() && *corrupt.begin() <= applied;
+    const bool covers_damage = !corrupt.empty() && *corrupt.begin() <= applied;
     // A received snapshot of zero bytes is not sent on, so it is replaced as soon as there is a head.
     const bool unsendable = stored_snapshot && stored_snapshot->last.index == base &&
                             !stored_snapshot_has_payload && !settings.empty_snapshots;
-    if (!by_time && !by_size && !mends && !unsendable) return;
+    if (!by_time && !by_size && !covers_damage && !unsendable) return;
     if (applied <= base) return;
-    if (!has_head && !settings.empty_snapshots) return;  // a Go peer could not restore it
-    if (membership.committed_index() > applied) return;  // raft-wire 4.3
+    if (!has_head && !settings.empty_snapshots) return;  // older op-conductors cannot restore it
+    if (membership.committed_index() > applied) return;  // the membership at `applied` is not known
     if (leader_state && leader_state->transfer) return;
     if (leader_state && std::any_of(leader_state->peers.begin(), leader_state->peers.end(),
                                     [](const Progress& peer) { return peer.mode == Mode::snapshot; }))
-        return;  // the payload on its way must stay the newest
+        return;  // a snapshot in flight must stay the newest one
 
     const bool latest = membership.latest_index() <= applied;
     SnapshotMark mark;
@@ -42,7 +42,7 @@ void Raft::State::maybe_snapshot(LogIndex compact_below) {
         std::max(compact_below,
                  first_to_keep(log, applied,
                                {settings.trailing_logs, settings.retain_bytes, settings.trailing_payloads}));
-    mark.first_kept = std::max({keep, log.first(), behind_damage(applied)});
+    mark.first_kept = std::max({keep, log.first(), index_after_damage(applied)});
 
     readable_again({}, applied);
     log.compact(mark);
@@ -51,8 +51,8 @@ void Raft::State::maybe_snapshot(LogIndex compact_below) {
     snapshot_at = now + random.once_or_twice(settings.snapshot_interval);
 }
 
-// Behind the last entry up to `index` that cannot be read: what a snapshot stands for need not be readable.
-LogIndex Raft::State::behind_damage(LogIndex index) const {
+// The index after the last unreadable entry up to `index`, or 0. Entries that a snapshot covers may be dropped.
+LogIndex Raft::State::index_after_damage(LogIndex index) const {
     const auto past = corrupt.upper_bound(index);
     return past == corrupt.begin() ? LogIndex{} : std::prev(past)->next();
 }
@@ -67,12 +67,13 @@ void Raft::State::snapshot_requested(const Received& received, const SnapshotReq
     if (fault) return reply(received, ErrorReply{"unusable snapshot: " + *fault}, Needs::term);
     const bool sound = request.last.index != LogIndex{} && request.last.term <= request.term &&
                        request.configuration_index <= request.last.index;
-    if (!sound) return reply(received, ErrorReply{"unusable snapshot: its indices make no sense"}, Needs::term);
+    if (!sound)
+        return reply(received, ErrorReply{"unusable snapshot: its indices are inconsistent"}, Needs::term);
 
     heard_leader();
-    // We have all that it stands for, and would roll the state back; but what is committed, not applied and
-    // cannot be read any more may come this way.
-    const bool missed = request.last.index > applied && behind_damage(request.last.index) != LogIndex{};
+    // A snapshot at or below the commit index would roll the state back. It is needed only if it covers an
+    // unreadable entry that is not applied yet.
+    const bool missed = request.last.index > applied && index_after_damage(request.last.index) != LogIndex{};
     if (request.last.index <= commit && !missed)
         return reply(received, SnapshotReply{hard.term, true}, Needs::everything);
 
@@ -80,10 +81,10 @@ void Raft::State::snapshot_requested(const Received& received, const SnapshotReq
     const bool known = held && guessed.count(request.last.index) == 0;
     const bool leads_up = known && log.at(request.last.index).position == request.last;
     if (missed && request.last.index <= commit && !leads_up)
-        return out.close_connection.push_back(received.exchange);  // it contradicts what is committed
+        return out.close_connection.push_back(received.exchange);  // conflicts with a committed entry
     SnapshotMark mark{request.last, request.configuration, request.configuration_index, {}};
     mark.first_kept =
-        leads_up ? std::max(log.first(), behind_damage(request.last.index)) : request.last.index.next();
+        leads_up ? std::max(log.first(), index_after_damage(request.last.index)) : request.last.index.next();
 
     auto& store = write();
     store.snapshot = mark;
@@ -97,7 +98,7 @@ void Raft::State::snapshot_requested(const Received& received, const SnapshotReq
             if (const auto& made = log.at(index).configuration) membership.appended(*made, index);
         membership.committed_up_to(commit);
     } else {
-        // Keeping entries that contradict the snapshot would loop for ever (#697).
+        // With conflicting entries the leader would resend the snapshot forever (hashicorp/raft #697).
         if (held && !known) set_acked_end(std::max(hard.acked_end, log.last()));  // as in store_entries()
         log.replace(mark);
         corrupt.clear();

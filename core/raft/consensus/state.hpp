@@ -1,5 +1,5 @@
-// The inside of the machine: everything that Raft remembers between two steps, and its handlers, each file of
-// this folder holding those of one idea. Nobody outside the folder includes this. Pure.
+// The state that Raft keeps between two steps, and its handlers, grouped by the file that defines them. Only
+// this folder includes this header. Pure.
 #pragma once
 
 #include <deque>
@@ -21,8 +21,8 @@ namespace conductor::consensus {
 struct Campaign {
     Ballot ballot{Ballot::pre_vote};
     bool transfer{false};
-    Duration span{};       ///< from when the voters are asked
-    WriteTicket own_vote;  ///< nobody is asked for a vote before this is on disk
+    Duration span{};       ///< timeout of the round, counted from the vote requests
+    WriteTicket own_vote;  ///< votes are requested only after this write is on disk
     bool asked{false};
     std::map<Exchange, ServerId> waiting;  ///< voters that were asked and have not answered
     std::set<ServerId> granted;
@@ -30,12 +30,12 @@ struct Campaign {
 
 struct PendingRead {
     RequestId request_id;
-    std::optional<LogIndex> index;  ///< nothing until an entry of this term is committed (§6.4)
-    Exchange min_request;           ///< only answers to requests from here on confirm it
+    std::optional<LogIndex> index;  ///< nothing until an entry of this term is committed
+    Exchange min_request;           ///< only responses to this and later requests confirm the read
 };
 
 struct PendingChange {
-    std::optional<RequestId> request_id;  ///< nothing: our own, to heal a forgetful member
+    std::optional<RequestId> request_id;  ///< empty: the leader itself queued the change
     Change change{};
     ServerId id;
     std::string address;
@@ -43,47 +43,47 @@ struct PendingChange {
     Instant until;
 };
 
-/// A member on its way from nonvoter to voter (raft-wire 4.4).
+/// A nonvoter that becomes a voter when it has caught up.
 struct Promotion {
     PendingChange change;
-    LogIndex version;       ///< of the configuration that must still be the latest
-    bool added{false};      ///< this call made it a member, and takes it out again on failure
-    Instant until;          ///< it has acknowledged more by then, or is given up
-    Instant last_moment;    ///< however much it acknowledges
-    LogIndex proof{};       ///< who has acknowledged this has caught up
-    LogIndex match{};       ///< what it had acknowledged when `until` was set
-    std::string refusal{};  ///< the last error that it answered
+    LogIndex version;        ///< of the configuration that must still be the latest
+    bool added{false};       ///< this request added the member, so a failure removes it
+    Instant until;           ///< the member must acknowledge more entries by then
+    Instant final_deadline;  ///< overall deadline
+    LogIndex proof{};        ///< the member must acknowledge this index
+    LogIndex match{};        ///< its match index when `until` was set
+    std::string refusal{};   ///< the last error that it answered
 };
 
 struct Transfer {
     enum class Phase : std::uint8_t { catching_up, asked, lost };
     RequestId request_id;
     bool chosen_by_us{false};
-    Instant last_moment;  ///< writes resume then, whatever happens
+    Instant final_deadline;  ///< writes resume at this time at the latest
     ServerId target;
     std::set<ServerId> declined;
     Phase phase{Phase::catching_up};
     bool repeated{false};
     Exchange exchange;
     Instant until;
-    bool answered{false};  ///< the caller has its answer; writes stay shut until the phase ends
+    bool answered{false};  ///< the caller has its result; writes are refused until `until`
 };
 
-/// What only a leader has.
+/// State that exists only while this node is leader.
 struct LeaderState {
     Instant since;
     LogIndex noop;
-    LogIndex announce_after;  ///< nothing is said about leading before this entry of its own is committed
-    bool announced{false};    ///< Elected has been said
+    LogIndex announce_after;  ///< this node reports leadership only once this entry is committed
+    bool announced{false};    ///< Elected has been reported
     std::vector<Progress> peers;
-    LogIndex peers_config_index;  ///< of the configuration whose members `peers` are, and nobody else
+    LogIndex peers_config_index;  ///< `peers` has no member that this configuration lacks
     std::vector<PendingRead> reads;
     std::deque<PendingChange> changes;
     std::optional<Promotion> promotion;
     std::optional<Transfer> transfer;
-    LogIndex matched;  ///< what a majority has on disk, of whatever term
-    /// The oldest entry flushed here and not committed (raft-wire 5.17.1), and `matched` when it was last seen
-    /// to grow.
+    LogIndex matched;  ///< the highest index on a majority of disks, of any term
+    /// For watch_progress(): the oldest entry that is flushed here but not committed, and the value of
+    /// `matched` at the last progress.
     LogIndex stuck_index;
     LogIndex stuck_matched;
     Instant stuck_until{Instant::max()};
@@ -91,10 +91,10 @@ struct LeaderState {
     Instant next_beat{Instant::min()};  ///< the next round of heartbeats
 };
 
-/// An entry range that is on its way to the disk.
+/// A write that is not on disk yet.
 struct Unpersisted {
     WriteTicket ticket;
-    LogIndex last;  ///< of our log when it was handed over, cut back by later truncations
+    LogIndex last;  ///< last log index at the time of the write, lowered by later truncations
     std::optional<SnapshotMark> snapshot;
     bool snapshot_has_payload{false};
 };
@@ -110,20 +110,20 @@ struct HoldRelease {
 struct Raft::State {
     State(Settings settings, StoredState stored, Instant now);
 
-    // ---- what never changes, and the step at hand ----
+    // ---- settings and the current step ----
     Settings settings;
     Random random;
     Instant now;
     Output out;
 
-    // ---- on disk, or on the way there ----
+    // ---- persistent state, including pending writes ----
     Log log;
     Membership membership;
     HardState hard;
     std::set<LogIndex> corrupt;
-    std::set<LogIndex> guessed;  ///< of those, the ones of which not even the term is known
-    /// This node appended the end of its own vote, if it did, as leader of this term or of an earlier one.
-    std::optional<Term> left_in;
+    std::set<LogIndex> guessed;  ///< the corrupt entries whose term is unknown too
+    /// If this node appended its own removal or demotion, it did so as leader of this term or an earlier one.
+    std::optional<Term> self_removal_term;
     WriteTicket last_ticket;
     WriteTicket hard_ticket;  ///< of the last hard state
     WriteTicket persisted;
@@ -135,40 +135,40 @@ struct Raft::State {
     // ---- volatile ----
     Role role{Role::follower};
     Sender leader;
-    /// Who was heard as leader of this term; empty: nobody yet; nothing: the term is as the disk had it, and
-    /// who led in it was forgotten.
+    /// The leader of the current term. An empty id: none seen yet. No value: unknown, because the term dates
+    /// from before the restart.
     std::optional<ServerId> led_by;
-    ServerId fell_silent;  ///< the last leader that timeout ended with, until it or another is heard
+    ServerId silent_leader;  ///< the leader whose silence caused the election, until a leader is heard
     LogIndex commit;
     LogIndex applied;
     bool has_head{false};
     Exchange next_exchange{1};
 
     Instant contact{Instant::min()};
-    Instant election_at;                  ///< when timeout ends
-    Instant loyal_until{Instant::min()};  ///< to a leader of before this start or this term, whoever that was
+    Instant election_at;                      ///< end of the election timeout
+    Instant old_lease_until{Instant::min()};  ///< a former leader's lease may run until then
     bool leader_gone{false};
     std::set<ServerId> fast_failover_peers;
     bool stalled{false};
     bool hold_off_passed{false};
     VoteHold hold{VoteHold::none};
     Instant hold_off_until{Instant::min()};
-    ServerId voted_for;                            ///< who got the last vote that was given in this life
-    Instant ignore_leaders_until{Instant::min()};  ///< while the vote is held, no leader is answered before
-    std::vector<Received> votes_waiting;           ///< asked for while `asking`
-    /// When this ticket is on disk the hold ends, and no vote is given up to that leader's term.
+    ServerId voted_for;                            ///< the last vote since the process started
+    Instant ignore_leaders_until{Instant::min()};  ///< applies only while the vote is held
+    std::vector<Received> votes_waiting;           ///< vote requests received while `asking`
+    /// The hold ends when this write is on disk. No vote is then given up to and including that term.
     std::optional<HoldRelease> hold_release;
     Term true_commit_in;  ///< the leader of this term does not cap the commit index at the end of each append
     EligibilityChanged eligibility;
-    /// Candidates with a newer log that our configuration gives no vote, since when; until a leader speaks.
+    /// Candidates with a newer log that are no voters in our configuration, and the time of their first
+    /// request. Cleared when a leader is heard.
     std::map<ServerId, Instant> rejected_candidates;
     ServerId declined_to;
     Instant declined_until{Instant::min()};
     LogIndex acknowledged;          ///< to the leader of this term
     std::deque<Connection> synced;  ///< connections on which an append of this term succeeded
-    Term searched_in;               ///< a leader of this term has been refused for its predecessor
-    Instant last_entries_at{
-        Instant::max()};  ///< the last append that was no heartbeat; max(): the alarm was raised
+    Term searched_in;               ///< the last term in which an append had a conflicting predecessor
+    Instant last_entries_at{Instant::max()};  ///< last append other than a heartbeat; max() once reported
     Instant snapshot_at;
     std::uint64_t bytes_since_snapshot{0};
 
@@ -177,15 +177,15 @@ struct Raft::State {
 
     // ---- raft.cpp ----
     void handle(const Input& input);
-    void pump();  ///< a leader does whatever has become possible
+    void pump();  ///< runs the leader's pending work after each input
     void tick();
     [[nodiscard]] Instant deadline() const;
     Write& write();
-    void set_hard_state(HardState next);  ///< all but the floor
+    void set_hard_state(HardState next);  ///< leaves acked_end unchanged
     void set_acked_end(Position acked_end);
     void keep(HardState next);
     void seal_write();
-    /// `everything`: the reply is a promise about all that was decided so far; `term`: only its term must hold.
+    /// The writes that a response waits for: the last hard state, or all writes so far.
     enum class Needs : std::uint8_t { term, everything };
     void reply(const Received& request, Message message, Needs needs);
     Exchange request(const ServerId& to, Message message);
@@ -194,7 +194,7 @@ struct Raft::State {
     Position append_own(EntryType type, Bytes data, std::shared_ptr<const Configuration> configuration);
     void append_facts(const Entry& entry);
     void truncate(LogIndex from);
-    void recall_membership();
+    void rebuild_membership();
     void put_back(const Entry& entry);
     void readable_again(LogIndex from, LogIndex to);
     void unreadable(LogIndex index);
@@ -230,14 +230,14 @@ struct Raft::State {
     void eligibility_changed(const EligibilityChanged& change);
 
     // ---- vote_hold.cpp ----
-    [[nodiscard]] bool waits(const Received& received, const VoteRequest& ask);
+    [[nodiscard]] bool defer_vote(const Received& received, const VoteRequest& ask);
     void vote_hold_changed(VoteHoldChanged change);
     void ignore_leaders();
     [[nodiscard]] bool ignores_leaders() const { return hold != VoteHold::none && now < ignore_leaders_until; }
     void release_hold_after(const AppendRequest& request);
     void release_hold();
 
-    // ---- reign.cpp: being leader ----
+    // ---- leader.cpp ----
     void become_leader();
     void step_down(const char* why);
     void hold_off();
@@ -251,10 +251,10 @@ struct Raft::State {
     void sync_peers();
     void drop_removed_peers();
     void watch_progress();
-    [[nodiscard]] bool is_there(const Progress& peer) const;  ///< answered within the lease
+    [[nodiscard]] bool is_reachable(const Progress& peer) const;  ///< answered within the lease
     [[nodiscard]] std::uint64_t bytes_due() const;
 
-    // ---- progress.cpp: feeding one member ----
+    // ---- replication.cpp ----
     [[nodiscard]] Progress* peer(const ServerId& id);
     void heartbeat(Progress& peer);
     [[nodiscard]] Instant next_beat();
@@ -269,10 +269,10 @@ struct Raft::State {
     void snapshot_answered(Progress& peer, const Flight& flight, const SnapshotReply& reply);
     void leader_answered(const Received& reply);
     void leader_unanswered(const Unanswered& lost);
-    void saw(Progress& peer, const Flight& flight);
+    void record_contact(Progress& peer, const Flight& flight);
     void detect_log_loss(Progress& peer, const Flight& flight, LogIndex last_log);
 
-    // ---- replication.cpp: following ----
+    // ---- follower.cpp ----
     void append_requested(const Received& received, const AppendRequest& request);
     void check_starvation();
     void refuse_append(const Received& received, LogIndex hint, bool no_retry_backoff);
@@ -288,7 +288,7 @@ struct Raft::State {
     void serve_changes();
     [[nodiscard]] bool takes_needed_vote(const PendingChange& change) const;
     void expire_changes();
-    [[nodiscard]] bool keeps_up(const Progress& peer) const;  ///< has what was committed within the lease
+    [[nodiscard]] bool keeps_up(const Progress& peer) const;  ///< had all committed entries within L
     [[nodiscard]] bool has_recovered(const Progress& peer) const;
     void restore_votes();
     void begin_change(PendingChange change);
@@ -314,7 +314,7 @@ struct Raft::State {
     // ---- snapshot.cpp ----
     void applied_up_to(const Applied& applied);
     void maybe_snapshot(LogIndex compact_below = {});
-    [[nodiscard]] LogIndex behind_damage(LogIndex index) const;
+    [[nodiscard]] LogIndex index_after_damage(LogIndex index) const;
     void snapshot_requested(const Received& received, const SnapshotRequest& request);
 };
 

@@ -1,4 +1,4 @@
-// Handing leadership over on purpose (§3.10, raft-wire 5.10), and being asked to take it.
+// Leadership transfer, on the leader and on the target. See docs/design/raft.md#transfer.
 #include <algorithm>
 
 #include "core/raft/consensus/state.hpp"
@@ -9,7 +9,7 @@ namespace {
 
 constexpr Duration decline_memory = std::chrono::seconds{10};
 
-// Go passes the text through a format function (raft-wire 5.10.2).
+// hashicorp/raft uses the text as a format string.
 std::string without_percent(std::string text) {
     std::replace(text.begin(), text.end(), '%', ' ');
     return text;
@@ -27,19 +27,19 @@ void Raft::State::transfer_asked(const TransferLeadershipRequest& ask) {
     const auto* known = peer(target);
     if (known == nullptr) return refuse(ask.request_id, RejectReason::unknown_peer, target.text());
     if (!known->voter)
-        return refuse(ask.request_id, RejectReason::not_a_voter);  // it would only cause an outage: 5.10.1
+        return refuse(ask.request_id, RejectReason::not_a_voter);  // it would only cause an outage
 
     Transfer transfer;
     transfer.request_id = ask.request_id;
     transfer.chosen_by_us = ask.target.empty();
     transfer.target = target;
     transfer.until = now + settings.election_timeout;
-    transfer.last_moment = now + 2 * settings.election_timeout;
+    transfer.final_deadline = now + 2 * settings.election_timeout;
     leader_state->transfer = std::move(transfer);
 }
 
-// Who is alive and knows most, in the order of the members. Go takes the highest next index, which of a dead
-// member is a hope.
+// Prefers a reachable voter, then the highest match index, then the order of the configuration. hashicorp/raft
+// takes the highest next index, which is only a guess for a dead member.
 ServerId Raft::State::transfer_target(const std::set<ServerId>& declined) const {
     const Progress* best = nullptr;
     for (const auto& server : membership.latest().servers) {
@@ -47,8 +47,8 @@ ServerId Raft::State::transfer_target(const std::set<ServerId>& declined) const 
                                         [&](const Progress& peer) { return peer.id == server.id; });
         if (found == leader_state->peers.end() || !found->voter || found->lost_log) continue;
         if (declined.count(found->id) != 0) continue;
-        const bool better = best == nullptr ||
-                            std::pair{is_there(*found), found->match} > std::pair{is_there(*best), best->match};
+        const bool better = best == nullptr || std::pair{is_reachable(*found), found->match} >
+                                                   std::pair{is_reachable(*best), best->match};
         if (better) best = &*found;
     }
     return best == nullptr ? ServerId{} : best->id;
@@ -72,7 +72,7 @@ void Raft::State::send_timeout_now() {
     auto& transfer = *leader_state->transfer;
     transfer.exchange = request(transfer.target, TimeoutNowRequest{});
     transfer.phase = Transfer::Phase::asked;
-    transfer.until = std::min(now + settings.election_timeout, transfer.last_moment);
+    transfer.until = std::min(now + settings.election_timeout, transfer.final_deadline);
     // A keep-alive behind TimeoutNow would hide the age of that request from a frozen target, and hold back the
     // no-op of give_transfer_up().
     if (auto* target = peer(transfer.target)) target->quiet_at = transfer.until;
@@ -83,8 +83,8 @@ void Raft::State::transfer_failed(RejectReason why, std::string detail) {
     leader_state->transfer.reset();
 }
 
-// The order may still be on its way, and so may what its target asked the voters for; neither can be called
-// back. It travels in front of our entries, so whoever obeys it later lacks the one appended now.
+// TimeoutNow and the target's vote requests may still be in flight. TimeoutNow precedes later entries on the
+// same connection, so a target that obeys late lacks the no-op appended here and cannot win.
 void Raft::State::give_transfer_up() {
     transfer_failed(RejectReason::transfer_timeout, {});
     leader_state->announce_after = append_own(EntryType::noop, {}, nullptr).index;
@@ -113,13 +113,13 @@ bool Raft::State::transfer_answered(const Received& reply) {
     if (transfer.chosen_by_us || !declined || transfer.repeated) {
         next_target(error->text);
     } else {
-        transfer.repeated = true;  // who names a target means it: a repetition is obeyed (raft-wire 5.10.2)
+        transfer.repeated = true;  // a named target obeys the second request
         send_timeout_now();
     }
     return true;
 }
 
-// Nobody will obey the last one.
+// Called only if the current target will certainly not start an election.
 void Raft::State::next_target(const std::string& why) {
     auto& transfer = *leader_state->transfer;
     transfer.declined.insert(transfer.target);
@@ -128,10 +128,11 @@ void Raft::State::next_target(const std::string& why) {
         return transfer_failed(RejectReason::timeout_now_failed, transfer.target.text() + ": " + why);
     transfer.target = next;
     transfer.phase = Transfer::Phase::catching_up;
-    transfer.until = std::min(now + settings.election_timeout, transfer.last_moment);
+    transfer.until = std::min(now + settings.election_timeout, transfer.final_deadline);
 }
 
-// Once it has left it may have been obeyed, so nobody acts as leader here until that would have shown.
+// If TimeoutNow was sent, the target may have obeyed. This node then holds no lease until the transfer times
+// out.
 bool Raft::State::transfer_unanswered(const Unanswered& lost) {
     if (!leader_state->transfer || leader_state->transfer->phase != Transfer::Phase::asked) return false;
     auto& transfer = *leader_state->transfer;
@@ -150,9 +151,8 @@ void Raft::State::timeout_now(const Received& received) {
         const char* why = is_voter(membership.latest(), settings.self.id) ? "not ready" : "not a voter";
         return reply(received, ErrorReply{std::string{not_eligible} + why}, Needs::term);
     }
-    // Its order was late, or it has not heard yet: to take over now would depose somebody whom it does not
-    // speak for, and whose lease may run, however long ago we heard of him. Who leads hands over to nobody
-    // whom it has not fed in its term.
+    // The sender has been deposed: a real leader replicates to the target before a transfer. Obeying would
+    // depose the current leader, whose lease may still run, however long ago this node heard it.
     const bool another_leads = led_by && !received.from.id.empty() && *led_by != received.from.id;
     if (another_leads)
         return reply(received, ErrorReply{std::string{not_eligible} + "another member leads"}, Needs::term);
@@ -163,7 +163,7 @@ void Raft::State::timeout_now(const Received& received) {
         return reply(received, ErrorReply{not_eligible + without_percent(eligibility.why)}, Needs::term);
     }
     reply(received, TimeoutNowReply{}, Needs::term);
-    start_campaign(Ballot::vote, true);  // no pre-vote: the leader itself asks to be deposed (§3.10)
+    start_campaign(Ballot::vote, true);  // no pre-vote: the leader itself asks to be deposed
 }
 
 }  // namespace conductor::consensus

@@ -1,5 +1,5 @@
-// The nouns of Raft: positions, entries, configurations, what a disk must hold. Values only; they know no
-// encoding (raft/wire) and no place (storage). Pure.
+// The value types of Raft: positions, entries, configurations and persistent state. Their encoding is in
+// raft/wire, their storage in raft/storage. Pure.
 #pragma once
 
 #include <array>
@@ -14,15 +14,15 @@
 
 namespace conductor::consensus {
 
-/// A place in a log. Ordered as §3.6.1 compares logs: by term first, then by index.
+/// A position in a log. Ordered by term, then by index, as elections compare logs.
 struct Position {
     Term term;
     LogIndex index;
     friend auto operator<=>(const Position&, const Position&) = default;
 };
 
-/// raft-wire 4.2. `staging` counts as nonvoter: its vote was taken because it had lost what it had
-/// acknowledged, and it gets it back when it has caught up. Go's library produces it no more.
+/// `staging` is a nonvoter that lost acknowledged entries and becomes a voter again when it has caught up.
+/// hashicorp/raft no longer writes this value.
 enum class Suffrage : std::uint8_t { voter = 0, nonvoter = 1, staging = 2 };
 
 struct Server {
@@ -38,7 +38,7 @@ struct Configuration {
     friend bool operator==(const Configuration&, const Configuration&) = default;
 };
 
-/// raft-wire 4.1. Values are those on the wire.
+/// The values are those on the wire.
 enum class EntryType : std::uint8_t {
     command = 0,
     noop = 1,
@@ -48,7 +48,7 @@ enum class EntryType : std::uint8_t {
     configuration = 5,
 };
 
-/// When a leader appended an entry, as the bytes of its msgpack object (raft-wire 2.3): received stamps are
+/// When a leader appended an entry, as the bytes of its msgpack object: received stamps are
 /// kept as they came, and nothing in the protocol reads them. Default: Go's zero time.
 struct Stamp {
     std::array<std::uint8_t, 24> bytes{0xaf, 0x01, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
@@ -65,7 +65,7 @@ struct Entry {
     /// Command: the SSZ envelope. Configuration: its encoding where it was received, empty where this
     /// node made it (the wire encodes `configuration` then). Otherwise empty.
     Bytes data;
-    /// Set iff this entry changes the configuration (types 2, 3 and 5); decoded by whoever read the entry.
+    /// Set exactly for types 2, 3 and 5. The entry's decoder fills it.
     std::shared_ptr<const Configuration> configuration;
     Stamp appended_at;
     Bytes extensions;  ///< always empty in op-conductor; kept as received
@@ -75,12 +75,12 @@ struct Entry {
     }
 };
 
-/// What must be on disk before any answer that follows from it leaves (§3.8, raft-wire 5.13). The vote is
-/// for an address, as in Go, and holds in `vote_term` only.
+/// State that must be on disk before any response that depends on it is sent. As in hashicorp/raft, a vote is
+/// for an address, and is valid in `vote_term` only.
 struct HardState {
-    /// As `vote_term`: the vote is held, because this node may have forgotten one (raft-wire 5.4.1).
+    /// As `vote_term`: the vote is held, because this node may have forgotten one.
     static constexpr Term held{~std::uint64_t{0}};
-    /// As `vote_term`: whether it may have forgotten one is being asked.
+    /// As `vote_term`: this node is asking other members whether it may have forgotten a vote.
     static constexpr Term asking{~std::uint64_t{0} - 1};
     /// As `vote_candidate`: this node, which may have another address after a restart.
     static constexpr const char* itself = "=";
@@ -88,13 +88,13 @@ struct HardState {
     Term term;
     Term vote_term;
     std::string vote_candidate;  ///< empty: no vote given yet
-    /// The end of what was acknowledged, while the log may be shorter because something unreadable in it is
-    /// being put back (reliability 1.3.6). 0:0: the log has all of it.
+    /// The last acknowledged position, while the log is shorter because it was cut at an unreadable entry. 0:0
+    /// if the log has all acknowledged entries.
     Position acked_end{};
     friend bool operator==(const HardState&, const HardState&) = default;
 };
 
-/// What a snapshot stands for; the payload itself is the shell's.
+/// The metadata of a snapshot. The node loop has its payload.
 struct SnapshotMark {
     Position last;                 ///< last entry covered
     Configuration configuration;   ///< the committed one
@@ -103,23 +103,22 @@ struct SnapshotMark {
     friend bool operator==(const SnapshotMark&, const SnapshotMark&) = default;
 };
 
-/// One entry as the log remembers it; bodies stay with the shell (cache and store).
+/// The metadata of an entry. Its data is in the node loop's cache and in the store.
 struct EntryFacts {
     Position position;
     EntryType type{EntryType::command};
-    std::uint64_t bytes{0};  ///< of `data`; what batching, retention and the simulator charge for
+    std::uint64_t bytes{0};                              ///< size of `data`, for batching and retention
     std::shared_ptr<const Configuration> configuration;  ///< as in Entry
 };
 
-/// What the store found at start. Entries are contiguous and in order.
+/// The state that the store recovered at the start. Entries are contiguous and in order.
 struct StoredState {
     HardState hard_state;
     std::optional<SnapshotMark> snapshot;
     bool snapshot_has_payload{false};  ///< false: none, or one of size 0, which means "no head"
     std::vector<EntryFacts> entries;
-    std::vector<LogIndex> corrupt;  ///< unreadable, above the snapshot: fetch again, until then never campaign
-    /// Those of `corrupt` of which not even the term is known: the term that `entries` has is a guess, not
-    /// above the true one.
+    std::vector<LogIndex> corrupt;  ///< unreadable entries after the snapshot; they block own elections
+    /// The corrupt entries whose term is unknown too. Their term in `entries` is a lower bound.
     std::vector<LogIndex> guessed{};
 };
 

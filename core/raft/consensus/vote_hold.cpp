@@ -6,12 +6,11 @@
 
 namespace conductor::consensus {
 
-// raft-wire 5.4.1. The mark is kept where the vote is, so that a restart in the middle does not lift it: by
-// then a leader may have told this node its term, and it does not look empty any more.
+// The hold is stored in place of the vote, so that it survives a restart. By then the node may have adopted a
+// leader's term, and no longer looks empty.
 void Raft::State::vote_hold_changed(VoteHoldChanged change) {
     const auto next = change.hold;
-    if (next == VoteHold::asking && hold == VoteHold::held)
-        return;  // a later question does not undo the answer
+    if (next == VoteHold::asking && hold == VoteHold::held) return;  // a later query does not end the hold
     const bool marked = hard.vote_term == HardState::held || hard.vote_term == HardState::asking;
     if (next == VoteHold::none || (next == VoteHold::asking && !change.silent))
         ignore_leaders_until = Instant::min();
@@ -27,27 +26,27 @@ void Raft::State::vote_hold_changed(VoteHoldChanged change) {
         vote_requested(one, std::get<VoteRequest>(one.message));
 }
 
-// The question is answered within a fraction of a second, and a candidate that asks once should have its vote
-// where nobody knows this node (raft-wire 5.4.1).
-bool Raft::State::waits(const Received& received, const VoteRequest& ask) {
+// Defers a vote request while the other members are queried, which takes a fraction of a second. If none lists
+// this node, the candidate gets the vote without asking again.
+bool Raft::State::defer_vote(const Received& received, const VoteRequest& ask) {
     constexpr std::size_t most_waiting = 8;
     if (hold != VoteHold::asking || votes_waiting.size() >= most_waiting) return false;
-    if (judge(voter(), received.from, ask) != VoteDecision::held) return false;
+    if (decide_vote(voter(), received.from, ask) != VoteDecision::held) return false;
     votes_waiting.push_back(received);
     out.votes_waiting.push_back(received.from);
     return true;
 }
 
-// A leader that was deposed with a vote or an acknowledgement which this node forgot must not live on by what
-// it hears from it now. Every candidacy ends within 2E and a lease within L, so whoever still leads after both
-// has had a majority without this node, and that since it began to be mute. What this node forgot would take a
-// majority of the same members at a higher term: so there is none, and such a leader has all that was
-// committed.
+// Before it lost its disk, this node may have voted for a newer leader or acknowledged its entries. Its
+// responses must not keep an older leader in office, so it ignores all leaders for 2E + L.
 //
-// Silence alone does it. An acknowledgement could commit an entry that the leader which our forgotten vote made
-// does not have. A refusal, too, is contact to a leader of Go's (raft-wire 5.7): it would lead on through this
-// wait without a majority, and of it nothing of the above is true. And a member that never ran looks the same
-// as one that was wiped; what it is fed could tell them apart, but nobody is fed who gives no answer.
+// A candidacy ends within 2E and a lease within L. A leader that survives both has had a majority without this
+// node. A newer leader would have needed a majority of the same members, so none exists, and the surviving
+// leader has all committed entries.
+//
+// The node sends no response at all. An acknowledgement could commit an entry that the newer leader lacks, and
+// hashicorp/raft counts even a rejection as contact. A new member that is already listed waits too: only the
+// log could tell it from a wiped one, and a silent member receives no log.
 void Raft::State::ignore_leaders() {
     ignore_leaders_until = now + 2 * settings.election_timeout + settings.lease_timeout;
 }
@@ -76,8 +75,8 @@ void Raft::State::release_hold_after(const AppendRequest& request) {
     release_hold();
 }
 
-// The vote of that leader's term may have been given before it was forgotten, so nobody gets it, in this life
-// or the next: not that leader either, which has won without it.
+// This node may have voted in the leader's term before it lost its disk. It therefore stores a vote that
+// matches no candidate, not even that leader.
 void Raft::State::release_hold() {
     if (!hold_release || hold_release->stored > persisted) return;
     hold = VoteHold::none;

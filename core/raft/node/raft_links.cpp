@@ -105,7 +105,7 @@ std::optional<Suspect> RaftLinks::suspect(const ServerId& id) const {
 LeaderWatch::Dependencies RaftLinks::watch_deps() {
     return {[this](const ServerId& id) { return suspect(id); }, &refuses_connections,
             [this](const ServerId& id, const Suspect& gone) {
-                logging::info("the leader's host refuses connections, its time is shortened",
+                logging::info("the leader's host refuses connections, starting the election early",
                               {{"leader", id}, {"addr", gone.address}, {"event", "leader_gone"}});
                 raft_node_->leader_gone(id);
             }};
@@ -159,7 +159,7 @@ void RaftLinks::post(consensus::OutgoingMessage envelope, RequestBody body) {
                                        std::move(body.payload));
     }
     asio::post(core_, [this, id = envelope.to, exchange = envelope.exchange] {
-        if (!stopped_) raft_node_->unanswered({id, exchange, "it is no member", true});
+        if (!stopped_) raft_node_->unanswered({id, exchange, "not a member", true});
     });
 }
 
@@ -190,7 +190,7 @@ bool RaftLinks::is_another(const ServerId& asked, std::string_view answers) {
     if (member == servers.end() || member->suffrage != consensus::Suffrage::voter) return true;
     if (const auto peer = peers_.find(asked);
         peer != peers_.end() && !std::exchange(peer->second.doubled, true))
-        logging::warn("another member answers for this one, one disk counts for two",
+        logging::warn("this member's address leads to another member, so one node counts as two voters",
                       {{"id", asked}, {"other", answers}, {"event", "member_doubled"}});
     return false;
 }

@@ -24,12 +24,12 @@ using consensus::Message;
 
 namespace {
 
-// Until descriptors are free again.
+// The wait after a failed accept, usually for free descriptors.
 constexpr std::chrono::milliseconds accept_pause{100};
-// How long a peer that has sent its last byte may still wait for answers.
-constexpr std::chrono::milliseconds farewell{10000};
-constexpr std::size_t refusals_said = 64;
-// A sender's address stands at the very beginning of what Go sends; later it is not searched for.
+// How long a half-closed connection stays open for pending responses.
+constexpr std::chrono::milliseconds half_close_limit{10000};
+constexpr std::size_t max_logged_refusals = 64;
+// hashicorp/raft sends its address first, so only this many bytes are searched for it.
 constexpr std::size_t address_comes_within = 4096;
 
 // A leader appends no entry during a transfer, and abandons the transfer after an election timeout.
@@ -74,7 +74,7 @@ std::uint16_t Acceptor::port() const {
 asio::awaitable<void> Acceptor::stop() {
     error_code ignored;
     listener_.close(ignored);
-    // A copy: closing lets connections leave the map.
+    // Copied, because closed connections are removed from the map.
     const auto all = inbound_;
     for (const auto& [id, peer] : all) peer->close("this node stops");
     co_await tasks_.stop();
@@ -83,12 +83,12 @@ asio::awaitable<void> Acceptor::stop() {
 }
 
 asio::awaitable<void> Acceptor::accept() {
-    LogRateLimiter complaint;
+    LogRateLimiter log_limit;
     while (listener_.is_open()) {
         auto [error, socket] = co_await listener_.async_accept(asio::as_tuple(asio::use_awaitable));
         if (error == asio::error::operation_aborted) co_return;
         if (error) {
-            if (complaint.due(now()))
+            if (log_limit.due(now()))
                 logging::error("connections are not accepted",
                                {{"server", "raft"}, {"err", error.message()}, {"event", "accept_failed"}});
             asio::steady_timer pause{executor_, accept_pause};
@@ -108,21 +108,21 @@ asio::awaitable<void> Acceptor::accept() {
         auto peer = std::make_shared<Inbound>(Connection{++last_connection_}, std::move(socket));
         inbound_.emplace(peer->id(), peer);
         if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
-        judge(peer, {}, {});
+        identify(peer, {}, {});
         tasks_.spawn(executor_, peer->send_answers());
         tasks_.spawn(executor_, serve(peer));
     }
 }
 
-// Once for each address: a member dials again for ever, and a scanner's many must not fill the log.
+// Logs each address once, and only the first 64: a member redials forever, and a scanner has many addresses.
 void Acceptor::refused(const asio::ip::address& from) {
-    if (refused_.size() >= refusals_said || !refused_.insert(from).second) return;
+    if (refused_.size() >= max_logged_refusals || !refused_.insert(from).second) return;
     logging::warn("raft connection refused, it comes from outside raft.allow-cidr",
                   {{"from", plain(from).to_string()}, {"event", "raft_not_allowed"}});
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
-    while (co_await peer->owes_less(options_.max_owed_requests, options_.max_owed_bytes)) {
+    while (co_await peer->wait_until_below(options_.max_owed_requests, options_.max_owed_bytes)) {
         const auto whole = co_await next_request(peer);
         if (!whole) break;
         auto request = wire::decode_request(*whole);
@@ -136,7 +136,7 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
             undecodable(peer, asked.error().text);
             break;
         }
-        judge(peer, asked->from.id.text(), asked->from.address);
+        identify(peer, asked->from.id.text(), asked->from.address);
         peer->sender = asked->from.id;
         auto bytes = whole->size();
         if (rpc == wire::Rpc::install_snapshot) {
@@ -149,9 +149,9 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
         deliver(peer, rpc, std::move(*asked), bytes);
     }
     left(peer);
-    if (peer->ended && !peer->owed().empty()) {
-        peer->expect_bytes_within(farewell);
-        static_cast<void>(co_await peer->owes_less(1, 1));
+    if (peer->ended && !peer->pending().empty()) {
+        peer->expect_bytes_within(half_close_limit);
+        static_cast<void>(co_await peer->wait_until_below(1, 1));
     }
     peer->close("closed by the peer");
     forget(peer);
@@ -169,37 +169,38 @@ asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
             co_return std::nullopt;
         }
         if (*end) {
-            peer->calm();
+            peer->clear_time_limit();
             co_return peer->received.take(**end);
         }
         if (peer->received.size() >= options_.max_message_bytes) {
             undecodable(peer, "request larger than the limit");
             co_return std::nullopt;
         }
-        if (peer->received.size() == 0) {  // between messages a connection may rest as long as it likes
+        if (peer->received.size() == 0) {  // no time limit between messages
             if (!co_await peer->read_more()) co_return std::nullopt;
             continue;
         }
         if (!std::exchange(begun, true)) peer->expect_bytes_within(options_.unidentified_timeout);
-        if (peer->stranger && looked_at < address_comes_within) {
+        if (peer->unidentified && looked_at < address_comes_within) {
             looked_at = std::min(peer->received.size(), address_comes_within);
             const auto sender = wire::sender_so_far(Bytes{nullptr, peer->received.span().first(looked_at)});
-            judge(peer, sender.id, sender.address);
+            identify(peer, sender.id, sender.address);
         }
         if (!co_await read_inside_message(peer)) co_return std::nullopt;
     }
 }
 
-// Members may take their time as long as something comes; a stranger has one span for the whole message.
+// For a member the time limit restarts with each read. An unidentified peer has one limit for the whole
+// message.
 asio::awaitable<bool> Acceptor::read_inside_message(Peer peer) {
     if (!make_room(peer)) co_return false;
-    if (!peer->stranger) peer->expect_bytes_within(options_.member_time_limit);
+    if (!peer->unidentified) peer->expect_bytes_within(options_.member_time_limit);
     co_return co_await peer->read_more();
 }
 
-// Whether the connection may take more memory; strangers share theirs.
+// Whether the receive buffer may grow. Unidentified peers share one memory limit.
 bool Acceptor::make_room(const Peer& peer) {
-    if (!peer->stranger) return true;
+    if (!peer->unidentified) return true;
     const auto wanted = peer->received.capacity() + peer->received.growth();
     while (const auto biggest = unidentified_.holds(peer->id(), wanted)) {
         evict(*biggest);
@@ -208,13 +209,13 @@ bool Acceptor::make_room(const Peer& peer) {
     return true;
 }
 
-// Reads everything before any answer, kept or not, or the next request would begin inside the snapshot.
+// Reads the whole snapshot even if it is rejected. Otherwise the next request would begin inside it.
 asio::awaitable<std::optional<Bytes>> Acceptor::read_snapshot(Peer peer, std::uint64_t bytes, bool keep) {
     if (bytes > options_.max_message_bytes) {
         undecodable(peer, "snapshot larger than the limit");
         co_return std::nullopt;
     }
-    if (peer->stranger) peer->expect_bytes_within(options_.unidentified_timeout);
+    if (peer->unidentified) peer->expect_bytes_within(options_.unidentified_timeout);
     auto missing = static_cast<std::size_t>(bytes);
     while (!keep && missing > peer->received.size()) {
         missing -= peer->received.size();
@@ -223,23 +224,23 @@ asio::awaitable<std::optional<Bytes>> Acceptor::read_snapshot(Peer peer, std::ui
     }
     while (missing > peer->received.size())
         if (!co_await read_inside_message(peer)) co_return std::nullopt;
-    peer->calm();
+    peer->clear_time_limit();
     if (keep) co_return peer->received.take(missing);
     peer->received.drop(missing);
     co_return Bytes{};
 }
 
-void Acceptor::judge(const Peer& peer, const std::string& id, const std::string& address) {
+void Acceptor::identify(const Peer& peer, const std::string& id, const std::string& address) {
     const auto known = events_.knows(id, address);
-    if (known == !peer->stranger) return;
-    peer->stranger = !known;
+    if (known == !peer->unidentified) return;
+    peer->unidentified = !known;
     if (known) return unidentified_.leave(peer->id());
     if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
 }
 
 void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes) {
     const Exchange exchange{++last_exchange_};
-    peer->owe({exchange, rpc, bytes, std::nullopt});
+    peer->add_pending({exchange, rpc, bytes, std::nullopt});
     if (asked.refusal) return peer->answer(exchange, wire::encode(*asked.refusal));
 
     // A process that was frozen can find an old TimeoutNow in its socket. Obeying it would depose the leader.
@@ -257,8 +258,8 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
     const auto peer = owner_of(exchange);
     asked_.erase(exchange);
     if (!peer) return;
-    const auto* owed = peer->find(exchange);
-    if (owed != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, owed->rpc, message)));
+    const auto* pending = peer->find(exchange);
+    if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
 }
 
 void Acceptor::close_connection(Exchange exchange) {
@@ -272,23 +273,24 @@ Acceptor::Peer Acceptor::owner_of(Exchange exchange) const {
     return place == inbound_.end() ? nullptr : place->second;
 }
 
-// Nothing more is read; what was asked before is still answered, as by Go, which takes one after the other.
+// Stops reading. Earlier requests are still answered, as hashicorp/raft does.
 void Acceptor::undecodable(const Peer& peer, const std::string& why) {
     if (peer->closed()) return;
     ++stats_.undecodable;
     peer->ended = true;
-    // Who cannot read a member's entries falls behind for ever. Said once, for they come again.
-    if (peer->stranger || peer->sender.empty() || std::exchange(unread_, why) == why)
+    // A node that cannot decode a member's entries never catches up. The member retries, so log each reason
+    // once.
+    if (peer->unidentified || peer->sender.empty() || std::exchange(unread_, why) == why)
         return logging::debug("raft connection closed", {{"why", why}});
-    logging::warn("a raft member sends what this node cannot read",
+    logging::warn("cannot decode a request from a raft member",
                   {{"id", peer->sender.text()}, {"why", why}, {"event", "raft_unreadable"}});
 }
 
-void Acceptor::evict(Connection who) {
+void Acceptor::evict(Connection id) {
     ++stats_.unidentified_closed;
-    unidentified_.leave(who);
-    if (const auto place = inbound_.find(who); place != inbound_.end())
-        place->second->close("too many strangers");
+    unidentified_.leave(id);
+    if (const auto place = inbound_.find(id); place != inbound_.end())
+        place->second->close("too many unidentified connections");
 }
 
 void Acceptor::left(const Peer& peer) {
@@ -301,7 +303,7 @@ void Acceptor::left(const Peer& peer) {
 
 void Acceptor::forget(const Peer& peer) {
     unidentified_.leave(peer->id());
-    for (const auto& owed : peer->owed()) asked_.erase(owed.exchange);
+    for (const auto& pending : peer->pending()) asked_.erase(pending.exchange);
     inbound_.erase(peer->id());
 }
 

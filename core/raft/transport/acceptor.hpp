@@ -1,8 +1,8 @@
-// Where other members reach us: accepts, decodes, asks the protocol, and sends its answers back in the order of
-// the requests. Takes any number of connections with any mix of requests, and closes none for being idle:
-// pooled ones are silent for hours (raft-wire 1.4). What it cannot decode it closes without an answer.
+// The server side of the Raft port. It decodes requests, passes them on, and sends the responses in request
+// order. It accepts any mix of requests on any number of connections. Idle connections stay open, because
+// hashicorp/raft pools them for hours. An undecodable request closes its connection without a response.
 //
-// Executor: one thread or a strand; all members there, callbacks too.
+// All calls and callbacks run on one thread or strand.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -31,7 +31,7 @@ struct AcceptorOptions {
     AllowList allowed;
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
     std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
-    std::size_t max_owed_requests{64};                      ///< of a connection; it is read no further beyond
+    std::size_t max_owed_requests{64};                      ///< reading pauses at this many pending responses
     std::size_t max_owed_bytes{64 << 20};
     /// A TimeoutNow that has waited this long in the socket is declined. Leaders abandon a transfer after 1 s
     /// by default; a conductord leader that is still waiting repeats the request.
@@ -44,10 +44,10 @@ struct AcceptorEvents {
     std::function<void(consensus::Connection, consensus::Exchange, const consensus::Sender&,
                        consensus::Message)>
         on_request;
-    /// Whether a header names a member or the leader we follow; where there is no configuration, always. An id
-    /// that has not come yet is empty.
+    /// Whether the sender is a member or the current leader; always true without a configuration. `id` is empty
+    /// if it has not been received yet.
     std::function<bool(const std::string& id, const std::string& address)> knows;
-    /// The last connection on which this server has asked something has ended; it may come back at any time.
+    /// The last connection on which this server sent requests has closed. The server may reconnect at any time.
     std::function<void(const ServerId&)> on_left;
 };
 
@@ -67,13 +67,13 @@ public:
     ///   errors  of the system; invalid_argument: `host` is no address
     [[nodiscard]] Result<void> listen(const std::string& host, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const;
-    /// Who answers, where the address follows from the port that listen() got. In the same turn of the
-    /// executor: no connection has been served yet.
+    /// Sets the header of responses, if the address depends on the port that listen() got. Call it in the same
+    /// handler as listen(), before any connection is served.
     void introduce(consensus::Sender self) { self_ = std::move(self); }
 
-    /// The answer to a request; without effect where its connection has ended.
+    /// Sends the response to a request. Does nothing if the connection has closed.
     void reply(consensus::Exchange exchange, const consensus::Message& message);
-    /// Closes the request's connection, with everything it is still owed.
+    /// Closes the request's connection and drops its pending responses.
     void close_connection(consensus::Exchange exchange);
 
     [[nodiscard]] std::size_t connections() const noexcept { return inbound_.size(); }
@@ -92,10 +92,10 @@ private:
     boost::asio::awaitable<std::optional<Bytes>> read_snapshot(Peer peer, std::uint64_t bytes, bool keep);
     boost::asio::awaitable<bool> read_inside_message(Peer peer);
     [[nodiscard]] bool make_room(const Peer& peer);
-    void judge(const Peer& peer, const std::string& id, const std::string& address);
+    void identify(const Peer& peer, const std::string& id, const std::string& address);
     void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes);
     void undecodable(const Peer& peer, const std::string& why);
-    void evict(consensus::Connection who);
+    void evict(consensus::Connection id);
     void left(const Peer& peer);
     void forget(const Peer& peer);
     [[nodiscard]] Peer owner_of(consensus::Exchange exchange) const;
@@ -109,8 +109,8 @@ private:
     std::map<consensus::Exchange, consensus::Connection> asked_;
     UnidentifiedPeers unidentified_;
     AcceptorStats stats_;
-    std::set<boost::asio::ip::address> refused_;  ///< and logged
-    std::string unread_;                          ///< what was wrong with a member's request, as logged last
+    std::set<boost::asio::ip::address> refused_;  ///< already logged
+    std::string unread_;                          ///< the last logged decoding error of a member's request
     std::uint64_t last_connection_{0};
     std::uint64_t last_exchange_{0};
     TaskGroup tasks_;

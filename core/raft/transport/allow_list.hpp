@@ -1,4 +1,4 @@
-// `raft.allow-cidr`: whose connections are looked at at all. Values; any thread.
+// The networks from which the Raft port accepts connections (`raft.allow-cidr`). A value; any thread.
 #pragma once
 
 #include <boost/asio/ip/address.hpp>
@@ -12,10 +12,10 @@ namespace conductor::transport {
 
 class AllowList {
 public:
-    /// Everybody.
+    /// Admits all addresses.
     AllowList() = default;
-    /// `10.0.0.0/8`, `fd00::/8`, or a single address; none: everybody.
-    ///   errors  naming the text that is no network
+    /// Each text is `10.0.0.0/8`, `fd00::/8` or a single address. An empty list admits all addresses. The error
+    /// names the invalid text.
     [[nodiscard]] static Result<AllowList, ErrorText> parse(const std::vector<std::string>& networks);
 
     /// An IPv4 address that arrived on an IPv6 socket counts as IPv4.

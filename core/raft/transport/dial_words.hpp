@@ -1,5 +1,5 @@
-// What Go's net package says of an address or a connection that will not do, because clients and operators
-// match on it. Pure.
+// The error texts of Go's net package for invalid addresses and failed connections. Clients and operators match
+// them. Pure.
 #pragma once
 
 #include <boost/system/error_code.hpp>
@@ -7,9 +7,9 @@
 
 namespace conductor::transport {
 
-/// Why `address` is no `host:port`; empty: it is one.
+/// Why `address` is not a valid `host:port`; empty if it is valid.
 [[nodiscard]] std::string fault_of(const std::string& address);
-/// Why `address` was not reached: `lookup host: no such host`, or the address and what failed there.
+/// Why the connection failed: `lookup host: no such host`, or the address and the system's error.
 [[nodiscard]] std::string words_for(const std::string& address, const boost::system::error_code& error);
 /// The same as a whole sentence, `dial tcp …`.
 [[nodiscard]] std::string failed_dial(const std::string& address, const boost::system::error_code& error);

@@ -76,9 +76,9 @@ asio::awaitable<void> Inbound::sleep(asio::steady_timer& timer) {
     co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
 }
 
-asio::awaitable<bool> Inbound::owes_less(std::size_t requests, std::size_t bytes) {
-    const auto much = [&] { return owed_.size() >= requests || owed_bytes_ >= bytes; };
-    while (!closed_ && !owed_.empty() && much()) co_await sleep(room_);
+asio::awaitable<bool> Inbound::wait_until_below(std::size_t requests, std::size_t bytes) {
+    const auto much = [&] { return pending_.size() >= requests || pending_bytes_ >= bytes; };
+    while (!closed_ && !pending_.empty() && much()) co_await sleep(room_);
     co_return !closed_;
 }
 
@@ -87,11 +87,11 @@ asio::awaitable<void> Inbound::send_answers() {
     while (!closed_) {
         std::vector<Bytes> due;
         std::vector<asio::const_buffer> buffers;
-        while (!owed_.empty() && owed_.front().answer) {
-            due.push_back(std::move(*owed_.front().answer));
+        while (!pending_.empty() && pending_.front().answer) {
+            due.push_back(std::move(*pending_.front().answer));
             buffers.emplace_back(due.back().data(), due.back().size());
-            owed_bytes_ -= owed_.front().bytes;
-            owed_.pop_front();
+            pending_bytes_ -= pending_.front().bytes;
+            pending_.pop_front();
         }
         if (due.empty()) {
             co_await sleep(answers_);
@@ -105,19 +105,19 @@ asio::awaitable<void> Inbound::send_answers() {
     }
 }
 
-void Inbound::owe(Owed owed) {
-    owed_bytes_ += owed.bytes;
-    owed_.push_back(std::move(owed));
+void Inbound::add_pending(PendingResponse pending) {
+    pending_bytes_ += pending.bytes;
+    pending_.push_back(std::move(pending));
 }
 
-const Inbound::Owed* Inbound::find(Exchange exchange) const {
-    const auto place = std::ranges::find(owed_, exchange, &Owed::exchange);
-    return place == owed_.end() ? nullptr : &*place;
+const Inbound::PendingResponse* Inbound::find(Exchange exchange) const {
+    const auto place = std::ranges::find(pending_, exchange, &PendingResponse::exchange);
+    return place == pending_.end() ? nullptr : &*place;
 }
 
 void Inbound::answer(Exchange exchange, Bytes bytes) {
-    const auto place = std::ranges::find(owed_, exchange, &Owed::exchange);
-    if (place == owed_.end() || place->answer) return;
+    const auto place = std::ranges::find(pending_, exchange, &PendingResponse::exchange);
+    if (place == pending_.end() || place->answer) return;
     place->answer = std::move(bytes);
     answers_.cancel();
 }

@@ -1,5 +1,5 @@
-// One accepted connection: requests in, answers out in the order of the requests, however they become ready
-// (raft-wire 1.4). For acceptor.cpp alone. One executor.
+// One accepted connection. Responses are sent in request order, even if they become ready in another order.
+// Used only by the acceptor, on its executor.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -20,7 +20,7 @@ namespace conductor::transport {
 class Inbound : public std::enable_shared_from_this<Inbound> {
 public:
     /// A request that waits for its answer.
-    struct Owed {
+    struct PendingResponse {
         consensus::Exchange exchange;
         wire::Rpc rpc{};
         std::size_t bytes{0};
@@ -33,31 +33,31 @@ public:
     [[nodiscard]] bool closed() const noexcept { return closed_; }
     [[nodiscard]] const std::string& why() const noexcept { return why_; }
     void close(std::string why);
-    /// Closes the connection unless called again, or calm(), in time.
+    /// Closes the connection after `limit`, unless this function or clear_time_limit() is called before.
     void expect_bytes_within(std::chrono::milliseconds limit);
-    void calm() { time_limit_.cancel(); }
+    void clear_time_limit() { time_limit_.cancel(); }
 
     /// One more read into `received`; false once the connection is closed, by either side.
     boost::asio::awaitable<bool> read_more();
-    /// Whether the other side has hung up, whatever of it is still to be read.
+    /// Whether the peer has closed its side, even if unread data remains.
     [[nodiscard]] bool left();
     /// Time since the kernel last received data on this connection; 0 if it does not report that.
     [[nodiscard]] std::chrono::milliseconds since_last_byte();
-    /// Waits until fewer than these are owed; false once the connection is closed.
-    boost::asio::awaitable<bool> owes_less(std::size_t requests, std::size_t bytes);
-    /// Sends answers as they fall due; ends with the connection.
+    /// Waits until the pending requests are below both limits. Returns false if the connection is closed.
+    boost::asio::awaitable<bool> wait_until_below(std::size_t requests, std::size_t bytes);
+    /// Sends responses as they become ready, until the connection closes.
     boost::asio::awaitable<void> send_answers();
 
-    void owe(Owed owed);
-    /// Null where nothing is owed under that name.
-    [[nodiscard]] const Owed* find(consensus::Exchange exchange) const;
+    void add_pending(PendingResponse pending);
+    /// Null if the request is not pending.
+    [[nodiscard]] const PendingResponse* find(consensus::Exchange exchange) const;
     void answer(consensus::Exchange exchange, Bytes bytes);
-    [[nodiscard]] const std::deque<Owed>& owed() const noexcept { return owed_; }
+    [[nodiscard]] const std::deque<PendingResponse>& pending() const noexcept { return pending_; }
 
     ReceiveBuffer received;
     ServerId sender;  ///< of its last request
-    bool stranger{true};
-    bool ended{false};  ///< the other side has sent the last byte that is read
+    bool unidentified{true};
+    bool ended{false};  ///< no further request will be read
 
 private:
     boost::asio::awaitable<void> sleep(boost::asio::steady_timer& timer);
@@ -67,8 +67,8 @@ private:
     boost::asio::steady_timer time_limit_;
     boost::asio::steady_timer answers_;  // wakes the writer
     boost::asio::steady_timer room_;     // wakes the reader
-    std::deque<Owed> owed_;
-    std::size_t owed_bytes_{0};
+    std::deque<PendingResponse> pending_;
+    std::size_t pending_bytes_{0};
     bool closed_{false};
     std::string why_;
 };

@@ -27,17 +27,17 @@ using consensus::Message;
 
 namespace {
 
-// One that goes and one for a leader that was elected again meanwhile.
+// One in flight, and one more if the leader was re-elected meanwhile.
 constexpr std::size_t max_snapshots = 2;
-constexpr std::size_t snapshot_time_scale = 262144;  // bytes for which Go grants one time-out (raft-wire 1.6)
+constexpr std::size_t snapshot_time_scale = 262144;  // hashicorp/raft allows one timeout per 256 KiB
 constexpr std::size_t max_answer_bytes = 1 << 20;
 
-// Their times are the evidence that a peer lives, so one that is late must not keep the next from leaving; a Go
-// peer reads ahead and answers in order.
+// The lease depends on heartbeats, so a late response must not delay the next one. A hashicorp/raft peer reads
+// ahead and responds in order.
 constexpr std::size_t heartbeats_in_flight = 4;
 
-// An answer that takes longer than a lease, or than a candidacy, serves nobody any more. What is silent for so
-// long is half open as likely as not, and each leader that is elected would lose its lease over it again.
+// A response that takes longer than a lease or a candidacy is useless. Such a connection is often half-open,
+// and would cost each new leader its lease.
 RpcConnectionOptions for_heartbeats(RpcConnectionOptions options) {
     options.in_flight = heartbeats_in_flight;
     options.answer_limit /= 5;  // 1 s
@@ -55,11 +55,11 @@ struct Outcome {
     std::string why;
 };
 
-asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const Question& question, const ServerId& peer,
-                                       const LinkEvents& events) {
+asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingRequest& outgoing,
+                                       const ServerId& peer, const LinkEvents& events) {
     Outcome outcome;
     std::vector<asio::const_buffer> buffers;
-    for (const auto& piece : question.bytes) buffers.emplace_back(piece.data(), piece.size());
+    for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
     const auto [error, written] =
         co_await asio::async_write(socket, buffers, asio::as_tuple(asio::use_awaitable));
     static_cast<void>(written);
@@ -77,13 +77,13 @@ asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const Question& ques
             co_return outcome;
         }
         received.grew(bytes);
-        const auto framed = decoder.advance(question.rpc, Bytes{nullptr, received.span()});
+        const auto framed = decoder.advance(outgoing.rpc, Bytes{nullptr, received.span()});
         if (!framed) {
             outcome.why = "answer: " + framed.error().text;
             co_return outcome;
         }
         if (!*framed) continue;
-        outcome.reply = hear(peer, question.rpc, (*framed)->message, events).message;
+        outcome.reply = decode_reply(peer, outgoing.rpc, (*framed)->message, events).message;
         co_return outcome;
     }
     outcome.why = "answer: longer than a mebibyte";
@@ -102,53 +102,53 @@ PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, conse
       heartbeats_{executor_, tasks_, peer_, for_heartbeats(options_), events_},
       elections_{executor_, tasks_, peer_, for_elections(options_), events_},
       bulk_{executor_, tasks_, peer_, options_, events_} {
-    // The first end of a connection means that the peer's process has ended: the others are dead too, and would
-    // cost a failed request each to find out.
-    const auto distrust_all = [this] {
-        heartbeats_.distrust();
-        elections_.distrust();
-        bulk_.distrust();
+    // If one connection breaks, the peer's process has probably ended. Close the idle ones too, or each would
+    // cost a failed request.
+    const auto close_idle = [this] {
+        heartbeats_.close_if_idle();
+        elections_.close_if_idle();
+        bulk_.close_if_idle();
     };
-    heartbeats_.on_broken(distrust_all);
-    elections_.on_broken(distrust_all);
-    bulk_.on_broken(distrust_all);
+    heartbeats_.on_broken(close_idle);
+    elections_.on_broken(close_idle);
+    bulk_.on_broken(close_idle);
 }
 
 void PeerLink::send(Exchange exchange, const Message& request, std::span<const wire::EncodedEntry> entries,
                     Bytes payload) {
     if (const auto* append = std::get_if<consensus::AppendRequest>(&request)) {
-        // An acknowledged append without its entries would count as a copy that nobody has.
+        // An acknowledged append without its entries would count as a copy that does not exist.
         CONDUCTOR_CHECK(append->count == entries.size());
         CONDUCTOR_CHECK(entries.empty() || entries.front().facts.position.index == append->first);
     }
     const auto fields = wire::request_of(self_, request, payload.size());
-    Question question;
-    question.exchange = exchange;
-    question.rpc = wire::rpc_of(fields);
+    OutgoingRequest outgoing;
+    outgoing.exchange = exchange;
+    outgoing.rpc = wire::rpc_of(fields);
     const auto* append = std::get_if<wire::AppendEntries>(&fields);
-    question.bytes =
+    outgoing.bytes =
         append != nullptr && !entries.empty() ? wire::encode(*append, entries) : wire::encode(fields);
-    if (!payload.empty()) question.bytes.push_back(std::move(payload));
-    question.size = wire::size_of(question.bytes);
+    if (!payload.empty()) outgoing.bytes.push_back(std::move(payload));
+    outgoing.size = wire::size_of(outgoing.bytes);
 
-    if (append != nullptr) return ask(append->entries_are_nil ? heartbeats_ : bulk_, std::move(question));
-    if (question.rpc == wire::Rpc::timeout_now) {
-        question.repeatable = false;             // would start two elections
-        return ask(bulk_, std::move(question));  // in front of the entries that come after it
+    if (append != nullptr) return ask(append->entries_are_nil ? heartbeats_ : bulk_, std::move(outgoing));
+    if (outgoing.rpc == wire::Rpc::timeout_now) {
+        outgoing.repeatable = false;             // would start two elections
+        return ask(bulk_, std::move(outgoing));  // later entries must not overtake it
     }
-    if (question.rpc != wire::Rpc::install_snapshot) return ask(elections_, std::move(question));
+    if (outgoing.rpc != wire::Rpc::install_snapshot) return ask(elections_, std::move(outgoing));
 
     if (snapshots_under_way_ >= max_snapshots) return give_up_soon(exchange, "snapshots are under way already");
     ++snapshots_under_way_;
-    if (!tasks_.spawn(executor_, carry_snapshot(std::move(question)))) --snapshots_under_way_;
+    if (!tasks_.spawn(executor_, send_snapshot(std::move(outgoing)))) --snapshots_under_way_;
 }
 
-void PeerLink::ask(RpcConnection& lane, Question question) {
-    const auto exchange = question.exchange;
-    if (!lane.ask(std::move(question))) give_up_soon(exchange, "the queue to this peer is full");
+void PeerLink::ask(RpcConnection& connection, OutgoingRequest outgoing) {
+    const auto exchange = outgoing.exchange;
+    if (!connection.ask(std::move(outgoing))) give_up_soon(exchange, "the queue to this peer is full");
 }
 
-// Not from inside send(): whoever sends is in the middle of something.
+// Reports the failure later, because the caller of send() is not reentrant.
 void PeerLink::give_up_soon(Exchange exchange, std::string why) {
     const auto tell = [](LinkEvents events, Exchange lost, std::string reason) -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
@@ -158,24 +158,24 @@ void PeerLink::give_up_soon(Exchange exchange, std::string why) {
     tasks_.spawn(executor_, tell(events_, exchange, std::move(why)));
 }
 
-asio::awaitable<void> PeerLink::carry_snapshot(Question question) {
+asio::awaitable<void> PeerLink::send_snapshot(OutgoingRequest outgoing) {
     Outcome outcome;
     auto socket = co_await dial(peer_.address, options_.dial_limit);
     if (!socket) {
         outcome.why = failed_dial(peer_.address, socket.error());
     } else {
-        question.sent = Sent::perhaps;
-        const auto scale = static_cast<int>(std::max<std::size_t>(1, question.size / snapshot_time_scale));
+        outgoing.sent = Sent::perhaps;
+        const auto scale = static_cast<int>(std::max<std::size_t>(1, outgoing.size / snapshot_time_scale));
         auto finished =
-            co_await within(options_.answer_limit * scale, exchange_once(*socket, question, peer_.id, events_));
+            co_await within(options_.answer_limit * scale, exchange_once(*socket, outgoing, peer_.id, events_));
         if (finished) outcome = std::move(*finished);
         if (!finished) outcome.why = "no answer in time";
     }
     --snapshots_under_way_;
     if (outcome.reply) {
-        events_.on_reply(question.exchange, *outcome.reply);
+        events_.on_reply(outgoing.exchange, *outcome.reply);
     } else {
-        events_.on_unanswered(question.exchange, outcome.why, question.sent);
+        events_.on_unanswered(outgoing.exchange, outcome.why, outgoing.sent);
     }
 }
 

@@ -1,9 +1,8 @@
-// Everything we say to one peer. Three lanes: heartbeats on a connection of their own, because what waits
-// behind a payload comes too late; elections; appends, and the order to take over, which no later entry
-// may overtake. A snapshot has a connection for itself, which is closed behind it (raft-wire 1.5). Payloads are
-// never copied: the pieces of an entry go to the socket as they are.
+// The client side towards one peer (docs/formats/wire.md#connections). It has three connections: heartbeats,
+// which must not wait behind a payload; votes; and appends with TimeoutNow, which no later entry may overtake.
+// Each snapshot uses a new connection. Payloads go to the socket without a copy.
 //
-// Executor: one thread or a strand; all members there, callbacks too, never from inside a call.
+// All calls and callbacks run on one thread or strand. A callback never runs inside a call.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -28,19 +27,19 @@ public:
     ///   before  `request` is a request; `entries` are an append's, `payload` is a snapshot's
     void send(consensus::Exchange exchange, const consensus::Message& request,
               std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
-    /// For the next dial; what is open stays until it breaks (raft-wire 5.12), or refuses.
+    /// Applies to the next dial. An open connection stays until it breaks or returns an error.
     void set_address(std::string address) { peer_.address = std::move(address); }
     [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }
-    /// Closes the connection that carries appends (raft-wire 5.17.1).
+    /// Closes the connection that carries appends.
     void reopen_bulk() { bulk_.reopen(); }
 
     /// Ends all connections. Nothing may be sent any more.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> carry_snapshot(Question question);
-    void ask(RpcConnection& lane, Question question);
-    /// Of what was never sent.
+    boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
+    void ask(RpcConnection& connection, OutgoingRequest outgoing);
+    /// Fails a request that was never sent.
     void give_up_soon(consensus::Exchange exchange, std::string why);
 
     boost::asio::any_io_executor executor_;

@@ -10,7 +10,7 @@ namespace conductor::transport {
 
 namespace {
 
-// Enough for whatever is no payload; a connection that rests holds no more.
+// Enough for any message without a payload. An idle connection holds no more than this.
 constexpr std::size_t first_capacity = 16 << 10;
 
 }  // namespace
@@ -21,8 +21,7 @@ std::size_t ReceiveBuffer::growth() const noexcept {
     return std::max(capacity_, large_ > capacity_ ? large_ - capacity_ : 0);
 }
 
-// Large blocks of memory are moved by the kernel, page by page: while 100 MB arrive heartbeats must not wait
-// for copies of them.
+// realloc() remaps large blocks instead of copying them, so a message of 100 MB does not delay heartbeats.
 void ReceiveBuffer::reallocate(std::size_t capacity) {
     auto* const memory = static_cast<std::uint8_t*>(std::realloc(memory_.get(), capacity));
     if (memory == nullptr) throw std::bad_alloc{};
@@ -43,7 +42,7 @@ void ReceiveBuffer::grew(std::size_t bytes) {
 
 Bytes ReceiveBuffer::take(std::size_t bytes) {
     CONDUCTOR_CHECK(bytes <= size_);
-    if (bytes > first_capacity) large_ = bytes + bytes / 8;  // the next block is seldom of exactly that size
+    if (bytes > first_capacity) large_ = bytes + bytes / 8;  // headroom for a slightly larger block
     if (bytes < capacity_ / 2) {
         auto message = Bytes::copy_of(span().first(bytes));
         drop(bytes);

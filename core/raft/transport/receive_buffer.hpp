@@ -1,6 +1,5 @@
-// Where the bytes of one connection arrive. Grows with what came, never with what was announced, and hands a
-// large message over without copying it: the message keeps the memory, the buffer goes on with new one.
-// One owner at a time.
+// The receive buffer of one connection. It grows with the received bytes, never with an announced length. A
+// large message takes over the buffer's memory without a copy. One owner at a time.
 #pragma once
 
 #include <cstdint>
@@ -14,8 +13,8 @@ namespace conductor::transport {
 
 class ReceiveBuffer {
 public:
-    /// Room for at least one byte; twice as much as before whenever it is full, or at once as much as the last
-    /// large message of this connection took, so that blocks are not copied while they come.
+    /// Space for at least one byte. A full buffer doubles, or grows at once to the size of the last large
+    /// message, so that blocks are not copied while they arrive.
     [[nodiscard]] std::span<std::uint8_t> room();
     /// Bytes that room() would add to capacity().
     [[nodiscard]] std::size_t growth() const noexcept;

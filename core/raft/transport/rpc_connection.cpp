@@ -19,10 +19,10 @@ using boost::system::error_code;
 
 namespace {
 
-// No answer comes near this; who sends more speaks something else.
+// Far above any real response. A peer that sends more speaks another protocol.
 constexpr std::size_t max_pipelined_answer_bytes = 1 << 20;
-// The slowest link that we count on, 1 MB/s. A limit that knew nothing of the size would cut a large entry off
-// and send it again for ever.
+// The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
+// forever.
 constexpr std::size_t bytes_per_ms = 1000;
 
 // By default Asio writes at most 64 KiB per system call.
@@ -32,11 +32,12 @@ std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
 
 }  // namespace
 
-DecodedReply hear(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer, const LinkEvents& events) {
-    const auto who = wire::answerer(answer);
-    DecodedReply heard{wire::understand(asked, answer), !who.empty() && who != peer.text()};
-    if (heard.stranger && answer.error.empty() && events.is_another && events.is_another(who))
-        heard.message = consensus::ErrorReply{"this is " + std::string{who}};
+DecodedReply decode_reply(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer,
+                          const LinkEvents& events) {
+    const auto id = wire::answerer(answer);
+    DecodedReply heard{wire::understand(asked, answer), !id.empty() && id != peer.text()};
+    if (heard.unidentified && answer.error.empty() && events.is_another && events.is_another(id))
+        heard.message = consensus::ErrorReply{"this is " + std::string{id}};
     return heard;
 }
 
@@ -53,8 +54,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
         socket.close(ignored);
     }
 
-    // Closes the connection unless told otherwise in time, which is `limit` and what the oldest question needs
-    // to travel.
+    // Closes the connection if no response arrives within `limit` plus the transfer time of the oldest request.
     void expect_answer_within(std::chrono::milliseconds limit) {
         deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms});
         deadline.async_wait([weak = weak_from_this()](const error_code& error) {
@@ -64,7 +64,7 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     }
     void time_out() {
         close("no answer in time");
-        worn = false;
+        has_responded = false;
     }
 
     const std::string address;
@@ -72,11 +72,11 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
     asio::steady_timer deadline;
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
-    std::deque<Question> in_flight;
+    std::deque<OutgoingRequest> in_flight;
     bool closed{false};
-    bool hung_up{false};   // by the peer
-    bool mistaken{false};  // perhaps: its last answer was a refusal, or a stranger's
-    bool worn{false};  // has answered before, so that its end may be a restart of the peer and nothing worse
+    bool hung_up{false};        // by the peer
+    bool wrong_peer{false};     // the last response was an error or came from another member
+    bool has_responded{false};  // has carried a response, so a break may be just a restart of the peer
     std::string why;
 };
 
@@ -91,10 +91,10 @@ RpcConnection::RpcConnection(asio::any_io_executor executor, TaskGroup& tasks, c
     tasks_.spawn(executor_, work());
 }
 
-bool RpcConnection::ask(Question question) {
-    if (!queue_.empty() && queued_bytes_ + question.size > options_.queued_bytes) return false;
-    queued_bytes_ += question.size;
-    queue_.push_back(std::move(question));
+bool RpcConnection::ask(OutgoingRequest outgoing) {
+    if (!queue_.empty() && queued_bytes_ + outgoing.size > options_.queued_bytes) return false;
+    queued_bytes_ += outgoing.size;
+    queue_.push_back(std::move(outgoing));
     wake_.cancel();
     return true;
 }
@@ -102,11 +102,11 @@ bool RpcConnection::ask(Question question) {
 void RpcConnection::reopen() {
     if (!connection_) return;
     connection_->close("closed to be opened again");
-    connection_->worn = false;
+    connection_->has_responded = false;
     wake_.cancel();
 }
 
-void RpcConnection::distrust() {
+void RpcConnection::close_if_idle() {
     if (!connection_ || !connection_->in_flight.empty()) return;
     connection_->close("another connection to this peer ended");
     wake_.cancel();
@@ -126,10 +126,10 @@ asio::awaitable<void> RpcConnection::work() {
         if (!socket) {
             const auto why = failed_dial(address, socket.error());
             queued_bytes_ = 0;
-            for (const auto& question : std::exchange(queue_, {})) give_up(question, why);
+            for (const auto& outgoing : std::exchange(queue_, {})) give_up(outgoing, why);
             continue;
         }
-        if (address != peer_.address) continue;  // since the dial began
+        if (address != peer_.address) continue;  // changed during the dial
         connection_ = std::make_shared<Connection>(std::move(*socket), address);
         tasks_.spawn(executor_, read(connection_));
         co_await write(connection_);
@@ -140,24 +140,24 @@ asio::awaitable<void> RpcConnection::work() {
 // Returns when the connection is no longer of use.
 asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connection) {
     while (!connection->closed) {
-        // Who was dialled by mistake may refuse, or answer for somebody else, for ever.
-        const bool moved = connection->mistaken && connection->address != peer_.address;
+        // The process at the old address may return errors, or respond as another member, forever.
+        const bool moved = connection->wrong_peer && connection->address != peer_.address;
         if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
         if (queue_.empty() || moved || connection->in_flight.size() >= options_.in_flight) {
             co_await sleep();
             continue;
         }
-        auto& question = connection->in_flight.emplace_back(std::move(queue_.front()));
+        auto& outgoing = connection->in_flight.emplace_back(std::move(queue_.front()));
         queue_.pop_front();
-        queued_bytes_ -= question.size;
-        question.sent = Sent::perhaps;  // and stays so when it is asked once more
+        queued_bytes_ -= outgoing.size;
+        outgoing.sent = Sent::perhaps;  // also during a retry
         if (connection->in_flight.size() == 1) connection->expect_answer_within(options_.answer_limit);
 
         std::vector<asio::const_buffer> buffers;
-        buffers.reserve(question.bytes.size());
-        for (const auto& piece : question.bytes) buffers.emplace_back(piece.data(), piece.size());
-        // An early answer may end the question while it is still being written.
-        const auto kept = question.bytes;
+        buffers.reserve(outgoing.bytes.size());
+        for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
+        // An early response may destroy the request while it is still being written.
+        const auto kept = outgoing.bytes;
         const auto [error, written] = co_await asio::async_write(connection->socket, buffers, &next_write_size,
                                                                  asio::as_tuple(asio::use_awaitable));
         static_cast<void>(written);
@@ -172,23 +172,23 @@ asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection
             asio::buffer(room.data(), room.size()), asio::as_tuple(asio::use_awaitable));
         if (connection->closed) break;
         if (error) {
-            // Who hangs up before he has read everything resets the connection.
+            // A peer that closes with unread data resets the connection.
             connection->hung_up = error == asio::error::eof || error == asio::error::connection_reset;
             connection->close(error == asio::error::eof ? "closed by the peer" : error.message());
             if (broke_) broke_();
             break;
         }
         connection->received.grew(bytes);
-        if (!take_answers(*connection)) connection->worn = false;
+        if (!take_answers(*connection)) connection->has_responded = false;
     }
     wake_.cancel();
 }
 
-// False: what came is no answer, and the connection is closed.
+// Returns false, after closing the connection, if the bytes are not a valid response.
 bool RpcConnection::take_answers(Connection& connection) {
     while (connection.received.size() != 0) {
         if (connection.in_flight.empty()) {
-            connection.close("an answer that nobody asked for");
+            connection.close("response without a request");
             return false;
         }
         const auto rpc = connection.in_flight.front().rpc;
@@ -202,12 +202,12 @@ bool RpcConnection::take_answers(Connection& connection) {
             connection.close("answer: longer than a mebibyte");
             return false;
         }
-        const auto [message, stranger] = hear(peer_.id, rpc, (*framed)->message, events_);
-        connection.mistaken = stranger || std::holds_alternative<consensus::ErrorReply>(message);
+        const auto [message, unidentified] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
+        connection.wrong_peer = unidentified || std::holds_alternative<consensus::ErrorReply>(message);
         connection.received.drop((*framed)->consumed);
         const auto exchange = connection.in_flight.front().exchange;
         connection.in_flight.pop_front();
-        connection.worn = true;
+        connection.has_responded = true;
         if (connection.in_flight.empty()) {
             connection.deadline.cancel();
         } else {
@@ -220,28 +220,28 @@ bool RpcConnection::take_answers(Connection& connection) {
     return true;
 }
 
-// What the connection still owed is asked once more, or given up.
+// Retries the unanswered requests of a closed connection once, or fails them.
 void RpcConnection::settle(Connection& connection) {
-    const auto again = connection.worn && connection.received.size() == 0;
-    std::deque<Question> owed = std::exchange(connection.in_flight, {});
-    std::deque<Question> lost;
-    for (auto question = owed.rbegin(); question != owed.rend(); ++question) {
-        if (!again || !question->repeatable) {
-            lost.push_front(std::move(*question));
+    const auto again = connection.has_responded && connection.received.size() == 0;
+    std::deque<OutgoingRequest> pending = std::exchange(connection.in_flight, {});
+    std::deque<OutgoingRequest> lost;
+    for (auto outgoing = pending.rbegin(); outgoing != pending.rend(); ++outgoing) {
+        if (!again || !outgoing->repeatable) {
+            lost.push_front(std::move(*outgoing));
             continue;
         }
-        question->repeatable = false;
-        queued_bytes_ += question->size;
-        queue_.push_front(std::move(*question));
+        outgoing->repeatable = false;
+        queued_bytes_ += outgoing->size;
+        queue_.push_front(std::move(*outgoing));
     }
-    for (auto& question : lost) {
-        if (connection.hung_up) question.sent = Sent::hung_up;
-        give_up(question, connection.why);
+    for (auto& outgoing : lost) {
+        if (connection.hung_up) outgoing.sent = Sent::hung_up;
+        give_up(outgoing, connection.why);
     }
 }
 
-void RpcConnection::give_up(const Question& question, const std::string& why) {
-    events_.on_unanswered(question.exchange, why, question.sent);
+void RpcConnection::give_up(const OutgoingRequest& outgoing, const std::string& why) {
+    events_.on_unanswered(outgoing.exchange, why, outgoing.sent);
 }
 
 }  // namespace conductor::transport

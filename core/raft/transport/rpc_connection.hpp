@@ -1,10 +1,8 @@
-// One connection to a peer and what queues for it. Requests leave in order, a bounded number of them ahead of
-// their answers, and answers are matched by order alone, because the wire has nothing else
-// (raft-wire 1.5, 1.7). A connection that breaks under requests it had carried before is replaced once, without
-// the protocol noticing: all requests that pass here are idempotent, and a pooled connection dies at every
-// restart of a peer.
+// One outgoing connection and its request queue. A limited number of requests is pipelined. Responses are
+// matched by order, because the wire has no request ids. If a connection breaks that has worked before, its
+// idempotent requests are sent once more on a new one: every restart of a peer breaks such a connection.
 //
-// All members on the one executor; callbacks come there, never from inside a call.
+// All calls and callbacks run on one executor. A callback never runs inside a call.
 #pragma once
 
 #include <boost/asio/any_io_executor.hpp>
@@ -23,7 +21,7 @@
 
 namespace conductor::transport {
 
-/// What is known of a request without an answer.
+/// How far an unanswered request got.
 enum class Sent {
     never,    ///< no byte of it can have reached the peer
     perhaps,  ///< it may have been obeyed
@@ -34,29 +32,29 @@ struct LinkEvents {
     /// An answer, also one that is an error string.
     std::function<void(consensus::Exchange, const consensus::Message&)> on_reply;
     std::function<void(consensus::Exchange, const std::string& why, Sent sent)> on_unanswered;
-    /// Whether this id, which is not the peer's, is known to be somebody else's: what he answers is a refusal.
-    /// May be empty.
+    /// Optional. Whether this id, which is not the peer's, belongs to another member. A response with that id
+    /// then counts as an error.
     std::function<bool(std::string_view id)> is_another;
 };
 
 struct DecodedReply {
     consensus::Message message;
-    bool stranger{false};  ///< not the peer itself has answered
+    bool unidentified{false};  ///< the response carries another id than the peer's
 };
 
-/// An answer to what `peer` was asked, as the protocol is to see it.
-[[nodiscard]] DecodedReply hear(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer,
-                                const LinkEvents& events);
+/// Converts a response for consensus, and checks that it comes from `peer`.
+[[nodiscard]] DecodedReply decode_reply(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer,
+                                        const LinkEvents& events);
 
 struct RpcConnectionOptions {
     std::chrono::milliseconds dial_limit{5000};
-    /// From sending, or from the answer before (raft-wire 1.6), and a second more for each MB of the question.
+    /// Counted from the send or from the previous response, plus 1 s for each MB of the request.
     std::chrono::milliseconds answer_limit{5000};
     std::size_t in_flight{2};            ///< more appends turn into latency at a Go peer (raft #541)
     std::size_t queued_bytes{64 << 20};  ///< one request is always taken
 };
 
-struct Question {
+struct OutgoingRequest {
     consensus::Exchange exchange;
     wire::Rpc rpc{};
     wire::Pieces bytes;
@@ -67,20 +65,20 @@ struct Question {
 
 class RpcConnection {
 public:
-    /// The address of `peer` may change at any time; what is open stays until it breaks (raft-wire 5.12), or
-    /// until a request is refused there.
+    /// The address of `peer` may change at any time. An open connection stays until it breaks or returns an
+    /// error.
     RpcConnection(boost::asio::any_io_executor executor, TaskGroup& tasks, const consensus::Sender& peer,
                   RpcConnectionOptions options, LinkEvents events);
     RpcConnection(const RpcConnection&) = delete;
     RpcConnection& operator=(const RpcConnection&) = delete;
 
     /// False: the queue is full.
-    [[nodiscard]] bool ask(Question question);
-    /// Closes the connection; what it carried counts as unanswered.
+    [[nodiscard]] bool ask(OutgoingRequest outgoing);
+    /// Closes the connection. Its requests in flight count as unanswered.
     void reopen();
-    /// Closes it if nothing is under way: another connection to this peer has just died.
-    void distrust();
-    /// `broke` runs when a connection of this lane ends by itself.
+    /// Closes the connection if it is idle. Called when another connection to this peer has broken.
+    void close_if_idle();
+    /// `broke` runs when the peer or the network ends the connection.
     void on_broken(std::function<void()> broke) { broke_ = std::move(broke); }
 
 private:
@@ -91,7 +89,7 @@ private:
     boost::asio::awaitable<void> sleep();
     [[nodiscard]] bool take_answers(Connection& connection);
     void settle(Connection& connection);
-    void give_up(const Question& question, const std::string& why);
+    void give_up(const OutgoingRequest& outgoing, const std::string& why);
 
     boost::asio::any_io_executor executor_;
     TaskGroup& tasks_;
@@ -99,7 +97,7 @@ private:
     RpcConnectionOptions options_;
     LinkEvents events_;
     std::function<void()> broke_;
-    std::deque<Question> queue_;
+    std::deque<OutgoingRequest> queue_;
     std::size_t queued_bytes_{0};
     std::shared_ptr<Connection> connection_;
     boost::asio::steady_timer wake_;

@@ -6,14 +6,14 @@ namespace conductor::transport {
 
 using consensus::Connection;
 
-std::optional<Connection> UnidentifiedPeers::enter(Connection who) {
-    held_.emplace(who, 0);
+std::optional<Connection> UnidentifiedPeers::enter(Connection id) {
+    held_.emplace(id, 0);
     if (held_.size() <= limits_.sockets) return std::nullopt;
     return held_.begin()->first;
 }
 
-std::optional<Connection> UnidentifiedPeers::holds(Connection who, std::size_t bytes) {
-    const auto place = held_.find(who);
+std::optional<Connection> UnidentifiedPeers::holds(Connection id, std::size_t bytes) {
+    const auto place = held_.find(id);
     if (place == held_.end()) return std::nullopt;
     bytes_ = bytes_ - place->second + bytes;
     place->second = bytes;
@@ -21,8 +21,8 @@ std::optional<Connection> UnidentifiedPeers::holds(Connection who, std::size_t b
     return std::ranges::max_element(held_, {}, [](const auto& held) { return held.second; })->first;
 }
 
-void UnidentifiedPeers::leave(Connection who) {
-    const auto place = held_.find(who);
+void UnidentifiedPeers::leave(Connection id) {
+    const auto place = held_.find(id);
     if (place == held_.end()) return;
     bytes_ -= place->second;
     held_.erase(place);

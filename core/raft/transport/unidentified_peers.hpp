@@ -1,7 +1,6 @@
-// What connections of nobody in particular may cost together (raft-wire 1.4): 256 sockets and 64 MiB. A
-// connection is a stranger's until a header names a member or the leader; whoever is over the bound is shown
-// the door by age or by size, so that a member who has not yet spoken is not refused for strangers' sake. One
-// executor.
+// The shared limits for connections that have not yet named a member or the leader: 256 sockets and 64 MiB.
+// Above a limit the oldest or largest connection is closed, so a member's new connection is never refused
+// because of others. One executor.
 #pragma once
 
 #include <cstddef>
@@ -21,19 +20,19 @@ class UnidentifiedPeers {
 public:
     explicit UnidentifiedPeers(UnidentifiedPeerLimits limits) : limits_{limits} {}
 
-    /// A new connection. Who must go for it: the oldest one.
-    [[nodiscard]] std::optional<consensus::Connection> enter(consensus::Connection who);
-    /// `who` now holds that many bytes. Who must go: the one with most, perhaps `who`.
-    [[nodiscard]] std::optional<consensus::Connection> holds(consensus::Connection who, std::size_t bytes);
-    /// Closed, or known by now.
-    void leave(consensus::Connection who);
+    /// Adds a connection. Returns the oldest one if it must be closed.
+    [[nodiscard]] std::optional<consensus::Connection> enter(consensus::Connection id);
+    /// Records a connection's memory. Returns the largest one, perhaps the same, if it must be closed.
+    [[nodiscard]] std::optional<consensus::Connection> holds(consensus::Connection id, std::size_t bytes);
+    /// Removes a connection that was closed or identified.
+    void leave(consensus::Connection id);
 
     [[nodiscard]] std::size_t sockets() const noexcept { return held_.size(); }
     [[nodiscard]] std::size_t bytes() const noexcept { return bytes_; }
 
 private:
     UnidentifiedPeerLimits limits_;
-    std::map<consensus::Connection, std::size_t> held_;  // numbered in the order of their coming
+    std::map<consensus::Connection, std::size_t> held_;  // ordered by age
     std::size_t bytes_{0};
 };
 

@@ -1,5 +1,4 @@
-// The writing half of wire_message.hpp. Keys stand in the order in which Go sorts them; the vectors of the
-// specification and the recordings hold every line of this file in place.
+// Encodes the messages of message.hpp. Tests compare the bytes with recordings of hashicorp/raft.
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -15,7 +14,7 @@ namespace {
 // Copying less than this is cheaper than one more piece in a gathered write.
 constexpr std::size_t worth_sharing = 4096;
 
-// Collects small bytes and lets large ones pass by reference.
+// Copies small pieces into one buffer and keeps large ones by reference.
 class Gathering {
 public:
     [[nodiscard]] Writer& writer() noexcept { return writer_; }

@@ -18,7 +18,7 @@ using consensus::Suffrage;
 
 namespace {
 
-// As Go declares them, for values that come without keys.
+// Go's declaration order, for structs that are encoded as arrays.
 constexpr std::array<std::string_view, 6> entry_fields{"Index", "Term",       "Type",
                                                        "Data",  "Extensions", "AppendedAt"};
 constexpr std::array<std::string_view, 3> server_fields{"Suffrage", "ID", "Address"};
@@ -28,8 +28,8 @@ bool changes_configuration(EntryType type) {
     return type == EntryType::configuration || type == EntryType::add_peer || type == EntryType::remove_peer;
 }
 
-// Go's legacy form is taken from a fixstr only, the standard timestamp from any string or extension −1
-// (raft-wire 2.2); what time it names matters to nobody.
+// Whether Go can decode the object as a time. It reads the legacy form only from a fixstr, and the standard
+// timestamp from any string or from extension −1. The value is never used.
 bool is_time(const msgpack::Head& head, ByteSpan object) {
     const auto standard = head.value == 4 || head.value == 8 || head.value == 12;
     if (head.kind == msgpack::Kind::nil) return true;
@@ -51,7 +51,7 @@ Stamp read_stamp(msgpack::Reader& reader) {
     const auto object = reader.object();
     if (!reader.ok()) return stamp;
     if (!is_time(*head, object.span()) || object.size() > stamp.bytes.size()) {
-        reader.fail("AppendedAt has no form of a time");
+        reader.fail("AppendedAt is not a valid time");
         return stamp;
     }
     stamp.bytes.fill(0);
@@ -90,7 +90,7 @@ Result<Configuration, ErrorText> configuration_in(const Entry& entry) {
 
 }  // namespace
 
-// The whole voter set as addresses, which were the identities then.
+// The legacy format lists only the addresses of the voters, which also serve as ids.
 Result<Configuration, ErrorText> decode_peers(const Bytes& encoded) {
     msgpack::Reader reader{encoded};
     Configuration configuration;

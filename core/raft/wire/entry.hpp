@@ -1,6 +1,6 @@
-// Log entries and configurations as hashicorp/raft encodes them (raft-wire 2, 4): the half of the wire that
-// the store shares, because entries lie on disk exactly as they travel. Go's msgpack profile byte for byte in
-// what is written, tolerant in what is read. Pure.
+// Log entries and configurations in the encoding of hashicorp/raft (docs/formats/wire.md#entries). The store
+// uses the same encoding on disk. Output equals Go's byte for byte; input may have any form that Go reads.
+// Pure.
 #pragma once
 
 #include <array>
@@ -27,14 +27,14 @@ struct EncodedEntry {
 /// Data is nil (c0) for types that carry none; a configuration entry without bytes is encoded here.
 [[nodiscard]] EncodedEntry encode_entry(const consensus::Entry& entry);
 
-/// One whole entry and nothing behind it.
-///   errors  what Go's decoder refuses (raft-wire 2.2), an unknown type, an undecodable configuration
+/// Decodes exactly one entry. Fails on input that Go's decoder rejects, an unknown type, or an undecodable
+/// configuration.
 [[nodiscard]] Result<consensus::Entry, ErrorText> decode_entry(Bytes encoded);
 
 [[nodiscard]] Bytes encode_configuration(const consensus::Configuration& configuration);
 [[nodiscard]] Result<consensus::Configuration, ErrorText> decode_configuration(ByteSpan encoded);
 
-/// Go's legacy binary time, UTC, as a leader of ours stamps its entries (raft-wire 2.3).
+/// Go's legacy binary time in UTC, which a leader puts into its entries.
 [[nodiscard]] consensus::Stamp stamp_of(std::chrono::system_clock::time_point when);
 
 }  // namespace conductor::wire

@@ -1,4 +1,4 @@
-// Pieces that entries and messages share. For core/raft/wire*.cpp alone. Pure.
+// Helpers shared by the encoders and decoders. Private to this folder. Pure.
 #pragma once
 
 #include "core/base/bytes.hpp"
@@ -11,7 +11,7 @@ namespace conductor::wire {
 void write_bytes(msgpack::Writer& writer, const Bytes& bytes);
 /// A legacy voter list: in entries of types 2 and 3 and in snapshots of version 0.
 [[nodiscard]] Result<consensus::Configuration, ErrorText> decode_peers(const Bytes& encoded);
-/// One entry out of a longer message; a failure is the reader's.
+/// Reads one entry inside a message. Errors are recorded in the reader.
 [[nodiscard]] consensus::Entry read_entry(msgpack::Reader& reader);
 
 /// Calls `visit(key, member)` for each field of a message, in the sorted order in which Go writes them. A

@@ -33,7 +33,7 @@ struct ValueReader {
     }
 };
 
-// Keys of requests as Go declares them, for values that come without keys.
+// Go's declaration order, for requests that are encoded as arrays.
 constexpr std::array<std::string_view, 3> header_fields{"ProtocolVersion", "ID", "Addr"};
 constexpr std::array<std::string_view, 9> append_fields{
     "ProtocolVersion",  "ID", "Addr", "Term", "Leader", "PrevLogEntry", "PrevLogTerm", "Entries",

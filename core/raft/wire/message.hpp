@@ -1,6 +1,6 @@
-// The ten messages of hashicorp/raft v1.7.3 field by field (raft-wire 1, 3): what Go encoded decodes and
-// encodes to the same bytes again, nil and empty kept apart. What the fields mean is wire_protocol.hpp's.
-// Pure; one owner at a time.
+// The ten messages of hashicorp/raft v1.7.3, field by field (docs/formats/wire.md#stream). Decoding and
+// encoding a Go message gives the same bytes, so nil and empty are kept apart. protocol.hpp converts them for
+// consensus. Pure; one owner at a time.
 #pragma once
 
 #include <cstdint>
@@ -127,18 +127,18 @@ using Pieces = std::vector<Bytes>;
 template <class Message>
 struct Framed {
     Message message;
-    std::size_t consumed{0};  ///< bytes of the message; what follows is the next one's, or a snapshot's
+    std::size_t consumed{0};  ///< length of the message; the next message or snapshot data follows
 };
 
 /// Takes one request from bytes that arrive piece by piece.
 class RequestDecoder {
 public:
-    /// Where the request ends that `received` begins with, type byte included; for who decodes it later, from
-    /// a buffer of the right size. Nothing, and errors, as advance().
+    /// The length of the first request in `received`, with its type byte. Lets the caller decode it later from
+    /// a buffer of the right size. Empty results and errors are as in advance().
     [[nodiscard]] Result<std::optional<std::size_t>, ErrorText> find_end(ByteSpan received);
-    /// `received` begins with the type byte and holds all that came since. Nothing: more is needed; call
-    /// again with the same bytes and more. After a message the decoder expects the next one.
-    ///   errors  why the connection must be closed; the decoder is of no more use
+    /// `received` begins with the type byte. An empty result means that the request is incomplete: call again
+    /// with the same bytes and more. After a message the decoder expects the next one. After an error the
+    /// connection must be closed, and the decoder is unusable.
     [[nodiscard]] Result<std::optional<Framed<Request>>, ErrorText> advance(const Bytes& received);
 
 private:
@@ -148,7 +148,7 @@ private:
 /// One whole request, as find_end() has measured it.
 [[nodiscard]] Result<Request, ErrorText> decode_request(const Bytes& whole);
 
-/// Takes the answers to requests of ours, each with the type that was asked.
+/// Decodes responses. The caller passes the type of the request, because a response has no type byte.
 class ReplyDecoder {
 public:
     /// As RequestDecoder::advance.
@@ -159,8 +159,7 @@ private:
     msgpack::Extent body_;
 };
 
-/// Who sends, as far as the bytes of an unfinished request tell: Go puts the address first. Empty texts
-/// where nothing is known yet.
+/// The sender of an incomplete request; Go writes the address first. Fields not yet received are empty.
 struct SenderSoFar {
     std::string id;
     std::string address;

@@ -19,7 +19,7 @@ std::uint64_t sign_extend(std::uint64_t value, std::size_t bytes) {
     return static_cast<std::uint64_t>(static_cast<std::int64_t>(value << unused) >> unused);
 }
 
-// Markers whose number or length stands in the bytes behind them.
+// A marker that is followed by a number or a length.
 struct Shape {
     Kind kind{Kind::invalid};
     std::size_t bytes{0};  // of the number or length
@@ -75,7 +75,7 @@ std::optional<Head> small_head(std::uint8_t marker) {
     }
 }
 
-// Bytes of an object that stand behind its head and are no objects themselves.
+// The raw bytes after an object's head, not counting nested objects.
 std::uint64_t body_of(const Head& head) {
     const auto has_body = head.kind == Kind::raw || head.kind == Kind::ext || head.kind == Kind::real;
     return has_body ? head.value : 0;
@@ -207,7 +207,7 @@ Result<std::optional<std::size_t>, ErrorText> Extent::find(ByteSpan received) {
         if (at_ >= received.size()) return more;
         const auto head = read_head(received.subspan(at_));
         if (!head) return more;
-        if (head->kind == Kind::invalid) return ErrorText{"byte c1 is no msgpack"};
+        if (head->kind == Kind::invalid) return ErrorText{"byte c1 is not valid msgpack"};
         at_ += head->size + body_of(*head);
         --open_.back();
         if (const auto children = children_of(*head); children != 0) {
@@ -278,7 +278,7 @@ std::int64_t Reader::signed_number() {
 bool Reader::boolean() {
     const auto found = head("a boolean");
     if (found.kind == Kind::nil) return false;
-    // Of numbers Go takes the fixints 0 and 1 alone.
+    // Go also accepts the fixints 0 and 1.
     const auto digit = found.kind == Kind::number && found.size == 1 && found.value <= 1;
     const auto fits = found.kind == Kind::boolean || digit;
     if (!fits) fail("expected a boolean");

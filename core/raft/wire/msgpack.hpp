@@ -1,6 +1,5 @@
-// msgpack as Go's codec speaks it with hashicorp/raft (raft-wire 2): the old raw family in what is written,
-// every form in what is read. Reading allocates nothing for a declared length, and nesting ends at 1024.
-// Pure; one owner at a time.
+// The msgpack dialect of hashicorp/raft. The writer uses the old raw family; the reader accepts every form. The
+// reader allocates nothing for a declared length, and limits nesting to 1024. Pure; one owner at a time.
 #pragma once
 
 #include <cstdint>
@@ -44,7 +43,7 @@ private:
     std::vector<std::uint8_t> bytes_;
 };
 
-/// What the first bytes of an object say.
+/// The type of an object, as its first byte gives it.
 enum class Kind : std::uint8_t { nil, boolean, number, real, raw, ext, array, map, invalid };
 struct Head {
     Kind kind{Kind::invalid};
@@ -70,9 +69,8 @@ private:
     bool begun_{false};
 };
 
-/// Reads objects one after the other. The first failure sticks: what is read after it is zero, and loops end.
-/// What is built from the bytes may take three times their number: small objects that would cost more are
-/// nobody's honest message.
+/// Reads consecutive objects. After the first failure all reads return zero and loops end. The decoded values
+/// may take three times the input size in memory; no real message needs more.
 class Reader {
 public:
     explicit Reader(Bytes source) noexcept : source_{std::move(source)}, budget_{spare + 3 * source_.size()} {}
@@ -80,7 +78,7 @@ public:
     [[nodiscard]] bool ok() const noexcept { return !failure_; }
     [[nodiscard]] ErrorText failure() const { return failure_.value_or(ErrorText{}); }
     void fail(std::string why);
-    /// Announces memory about to be taken; fails when there is none left, so ask ok() before taking it.
+    /// Accounts for an allocation, and fails if the budget is used up. Check ok() before allocating.
     void charge(std::size_t bytes);
     [[nodiscard]] bool at_end() const noexcept { return at_ == source_.size(); }
 
@@ -94,14 +92,13 @@ public:
     [[nodiscard]] std::string text() { return std::string{as_text(bytes().span())}; }
     /// Elements that follow; 0 for nil, which also sets `nil`.
     [[nodiscard]] std::size_t array(bool* nil = nullptr);
-    /// One whole object as it lies there.
+    /// The encoded bytes of the next object.
     [[nodiscard]] Bytes object();
     void skip() { static_cast<void>(object()); }
     [[nodiscard]] std::optional<Head> peek() const;
 
-    /// A struct: a map, or its values alone, in the order in which Go declares the fields, `declared`; where
-    /// that is empty, a map. `on_field(key)` reads the value and returns true, or returns false to have it
-    /// skipped.
+    /// Reads a struct: a map, or an array of values in the order of `declared` if that is not empty.
+    /// `on_field(key)` reads the value and returns true, or returns false to skip it.
     template <class OnField>
     void fields(std::span<const std::string_view> declared, OnField on_field) {
         const auto found = peek();

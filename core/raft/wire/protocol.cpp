@@ -16,7 +16,7 @@ namespace {
 
 constexpr const char* wrong_protocol = "operation not supported with current protocol version";
 
-// Where the header names no address the deprecated copy of it counts, as in Go (raft-wire 5.4, 5.6).
+// Where the header names no address the deprecated copy of it counts, as in Go.
 template <class Kind>
 Sender sender_of(const Kind& message) {
     auto address = message.header.address;
@@ -39,8 +39,8 @@ std::optional<Reply> header_check(const Request& request) {
     return refuse(wrong_protocol, {});
 }
 
-// Go stores a gap; nobody of ours may. A predecessor of zero means "no check", and a leader that heals a
-// follower's log (raft-wire 5.11) starts above 1 then, so only the sequence itself counts there.
+// Rejects gaps, which hashicorp/raft would store. A predecessor of 0 means "no check": a leader that repairs a
+// follower after a snapshot then starts at any index.
 std::optional<ErrorText> sequence_error(const AppendEntries& message) {
     auto previous = message.prev_index.value();
     for (const auto& entry : message.entries) {
@@ -177,7 +177,7 @@ ReplyBody blank_body(const Header& header, Rpc asked) {
     check_failed("rpc is one of five", __FILE__, __LINE__);
 }
 
-// Which replies answer which request.
+// The consensus messages that body_for() and request_for() accept.
 template <class Kind>
 constexpr bool is_reply =
     std::is_same_v<Kind, consensus::AppendReply> || std::is_same_v<Kind, consensus::VoteReply> ||

@@ -1,5 +1,5 @@
-// What the fields of the wire mean to the protocol, and back (raft-wire 1.8, 1.9, 3): heartbeats are told
-// apart, versions checked, entries proved contiguous, configurations decoded. Pure.
+// Converts between wire messages and consensus messages. It recognises heartbeats, checks versions, checks that
+// entries are contiguous, and decodes configurations. Pure.
 #pragma once
 
 #include <optional>
@@ -11,29 +11,28 @@
 
 namespace conductor::wire {
 
-/// Ours: one constant header for everything this node sends.
+/// The header of every message that this node sends.
 [[nodiscard]] Header header_of(const consensus::Sender& self);
 
-/// The shape in which Go answers before its header check and beside its main loop.
+/// Whether hashicorp/raft would answer this append outside its main loop, without checking the header.
 [[nodiscard]] bool is_heartbeat(const AppendEntries& message);
 
-/// A request as the protocol sees it.
+/// A request for consensus.
 struct DecodedRequest {
     consensus::Sender from;
     consensus::Message message;       ///< a SnapshotRequest still without its payload
     std::uint64_t snapshot_bytes{0};  ///< that follow on the connection and must be read before any answer
-    std::optional<Reply> refusal;     ///< the answer is this, and the protocol is not asked
+    std::optional<Reply> refusal;     ///< if set, send this response without involving consensus
 };
 
-/// Says what a request asks. Entries keep sharing the bytes they arrived in.
-///   errors  why the connection must be closed: entries not contiguous or not behind their predecessor, an
-///           undecodable configuration, a negative size
+/// Converts a request; entries keep sharing the receive buffer. The connection must be closed on an error: a
+/// gap before or between the entries, an undecodable configuration, or a negative size.
 [[nodiscard]] Result<DecodedRequest, ErrorText> understand(Request request);
 
-/// An answer as the protocol sees it; an error string becomes ErrorReply, a nil body without one too.
+/// Converts a response. An error string or a nil body becomes ErrorReply.
 [[nodiscard]] consensus::Message understand(Rpc asked, const Reply& reply);
 
-/// Whose id stands in the header of an answer; empty: Go leaves it out of two kinds. Lasts as long as `reply`.
+/// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
 [[nodiscard]] std::string_view answerer(const Reply& reply);
 
 /// A request of ours without bodies: an append's entries and a snapshot's payload are added by the caller.

@@ -17,8 +17,8 @@ namespace {
 
 const Tuning beside_node{false, {}, {}, {}, true};
 
-/// Under Go's load, one of its appends after the other is lost on the way; every time all must have caught up
-/// within `timeout`. A wedge lasts for ever; a starved machine is late now and then.
+/// Drops single appends of a busy Go leader. After each, all members must catch up within the limit. The limit
+/// is generous, because a stopped pipeline never recovers.
 void lose_appends(int rounds, std::chrono::seconds time_limit) {
     Mixed group{{Kind::go, Kind::ours}, beside_node};
     REQUIRE(group.form() == "");
@@ -37,7 +37,7 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
     auto theirs = go.log();
     auto ours = group.at(1).log();
     REQUIRE((!theirs.empty() && !ours.empty()));
-    // Below its newest snapshot each keeps as much as it likes.
+    // Members retain different amounts below their snapshots.
     const auto first = std::max(theirs.front().index, ours.front().index);
     for (auto* log : {&theirs, &ours})
         std::erase_if(*log, [&](const auto& line) { return line.index < first; });
@@ -45,7 +45,7 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
     CHECK(same);
 }
 
-/// Who stands where, and what each said last.
+/// The state and last log lines of each member.
 std::string standing(Mixed& group) {
     std::string out;
     for (std::size_t i = 0; i < group.size(); ++i) {
@@ -57,7 +57,7 @@ std::string standing(Mixed& group) {
     return out;
 }
 
-/// A follower of ours dies under Go's load and comes back, again and again: Go must never stop feeding it.
+/// Repeatedly kills and restarts a conductord follower. The busy Go leader must keep replicating to it.
 void die_under_load(std::chrono::milliseconds span) {
     Mixed group{{Kind::go, Kind::ours, Kind::ours}, beside_node};
     REQUIRE(group.form() == "");
@@ -118,7 +118,7 @@ void random_rounds(const std::vector<Kind>& kinds, int rounds) {
         else
             victim.signal(SIGSTOP);
         const bool stopped = !cut && fault != 0;
-        // Whoever has stopped answers nobody.
+        // A frozen member cannot respond.
         std::this_thread::sleep_for(std::chrono::milliseconds{random() % 1500});
         if (stopped) victim.signal(SIGCONT);
         REQUIRE(group.commit_many(3) == "");
@@ -142,7 +142,7 @@ void idle(std::chrono::milliseconds span) {
 
 }  // namespace
 
-TEST_CASE("an append lost on a connection in step makes us close it, and Go goes on within seconds",
+TEST_CASE("a lost append closes the pipelined connection, and Go continues within seconds",
           "[integration][interop][fault][C-12][C-48]") {
     NEEDS_GO();
     lose_appends(10, 5s);
@@ -154,24 +154,23 @@ TEST_CASE("two thousand lost appends never wedge Go's pipeline", "[.][slow][inte
     lose_appends(given != nullptr ? std::atoi(given) : 2000, 30s);
 }
 
-TEST_CASE("Go never stops feeding a member of ours that dies and comes back under load",
+TEST_CASE("Go keeps replicating to a conductord that restarts under load",
           "[integration][interop][fault][C-13]") {
     NEEDS_GO();
     die_under_load(0s);
 }
 
-TEST_CASE("nor does it in ten minutes", "[.][slow][interop][fault][C-13]") {
+TEST_CASE("Go keeps replicating through ten minutes of restarts", "[.][slow][interop][fault][C-13]") {
     NEEDS_GO();
     die_under_load(10min);
 }
 
-TEST_CASE("nobody campaigns while one of ours leads and nothing happens",
-          "[integration][interop][fault][C-56]") {
+TEST_CASE("an idle conductord leader causes no election", "[integration][interop][fault][C-56]") {
     NEEDS_GO();
     idle(5s);
 }
 
-TEST_CASE("nor in twenty seconds", "[.][slow][interop][fault][C-56]") {
+TEST_CASE("an idle conductord leader causes no election in twenty seconds", "[.][slow][interop][fault][C-56]") {
     NEEDS_GO();
     idle(20s);
 }
@@ -193,8 +192,7 @@ TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fa
     CHECK(soon >= 10);
 }
 
-TEST_CASE("a member of ours that was away deposes nobody when it returns",
-          "[integration][interop][fault][C-33][C-35]") {
+TEST_CASE("a returning conductord does not depose the leader", "[integration][interop][fault][C-33][C-35]") {
     NEEDS_GO();
     Mixed group{{Kind::go, Kind::go, Kind::ours}};
     REQUIRE(group.form() == "");
@@ -208,7 +206,7 @@ TEST_CASE("a member of ours that was away deposes nobody when it returns",
     REQUIRE(group.commit_many(3) == "");
     CHECK(group.leader() == 0);
 
-    // And where it is the others who are gone, it asks and asks, and raises no term.
+    // If the others are unreachable, its pre-votes do not raise the term.
     for (const std::size_t i : {0U, 1U}) group.at(i).signal(SIGSTOP);
     std::this_thread::sleep_for(5s);
     CHECK(group.at(2).term() == term);
@@ -217,7 +215,7 @@ TEST_CASE("a member of ours that was away deposes nobody when it returns",
     CHECK(group.compare() == "");
 }
 
-TEST_CASE("a leader of ours is none any more when Go's voters are silent, nor when it was silent itself",
+TEST_CASE("a conductord leader steps down when the Go voters are frozen, or after it was frozen",
           "[integration][interop][fault][C-54][C-90]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go, Kind::go}};

@@ -11,8 +11,8 @@
 
 namespace conductor::test {
 
-/// Builds gopeer, once in this process. Empty, or why this machine cannot: no Go, an old one, no module. Throws
-/// where everything is at hand and it does not build.
+/// Builds gopeer once per process. Returns the reason if Go is missing or too old, or the module is
+/// unavailable. Throws if the build itself fails.
 [[nodiscard]] const std::string& why_no_go_peer();
 
 class GoPeer final : public Member {
@@ -43,10 +43,10 @@ public:
     [[nodiscard]] std::string transfer() override { return command("/transfer"); }
     [[nodiscard]] std::string transfer_to(const Place& who) override { return change("/transfer", who); }
 
-    /// A member of its state (gopeer/control.go); empty: no answer.
+    /// A field of its state (gopeer/control.go); empty without a response.
     [[nodiscard]] std::string state(const std::string& name);
     [[nodiscard]] std::uint64_t figure(const std::string& name);
-    /// Any command; empty, or what it said instead.
+    /// Sends a command. Returns the error text, empty on success.
     [[nodiscard]] std::string command(const std::string& path, std::string_view body = {});
     /// `count` payloads from height `first` on, one behind the other, without waiting in between.
     [[nodiscard]] std::string load(const RecordedBlock& like, std::uint64_t first, std::uint64_t count);

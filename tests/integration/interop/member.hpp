@@ -1,5 +1,5 @@
-// One member of a group of both kinds, as these tests see it: conductord, or hashicorp/raft behind gopeer.
-// Calls block; what changes something returns an empty text, or what the member said instead. One thread.
+// One member of a mixed cluster: conductord, or hashicorp/raft in gopeer. Calls block. Commands return their
+// error text, empty on success. One thread.
 #pragma once
 
 #include <chrono>
@@ -33,7 +33,7 @@ struct Tuning {
     std::optional<std::chrono::milliseconds> snapshot_interval;
     std::optional<std::uint64_t> snapshot_threshold;
     std::optional<std::uint64_t> trailing_logs;
-    bool beside_node{false};  ///< ours: of a simnode. Without one it ends after five minutes.
+    bool beside_node{false};  ///< gives conductord a simnode; without one it exits after five minutes
 };
 
 class Member {
@@ -62,7 +62,7 @@ public:
     [[nodiscard]] virtual std::string leader_id() = 0;
     /// "Voter id address" a line, in order.
     [[nodiscard]] virtual std::string configuration() = 0;
-    /// Kills a conductord, whose log has one owner; asks a gopeer that runs.
+    /// Reads the log. A conductord is killed first, because its log has one owner.
     [[nodiscard]] virtual std::vector<LogLine> log() = 0;
 
     [[nodiscard]] virtual std::string commit(const RecordedBlock& block) = 0;

@@ -15,7 +15,7 @@ std::string row(const char* suffrage, const Place& who) {
     return suffrage + (" " + who.id) + " " + who.address + "\n";
 }
 
-/// Whether all who are asked soon have this configuration.
+/// Waits until these members have this configuration.
 bool all_have(const std::vector<Member*>& members, const std::string& configuration) {
     return eventually(time_limit, [&] {
         for (auto* member : members)
@@ -40,17 +40,17 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     REQUIRE(leader.add_voter(subject.place()) == "");
     CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
     CHECK(leader.add_nonvoter(subject.place()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));  // C-72
+    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
     REQUIRE(commit() == "");
     REQUIRE(leader.demote(subject.id()) == "");
     CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.place())));
-    CHECK(leader.demote("nobody") == "");  // C-73
+    CHECK(leader.demote("nobody") == "");
     CHECK(leader.remove("nobody") == "");
     REQUIRE(leader.remove(subject.id()) == "");
     CHECK(all_have({&leader}, first));
     REQUIRE(commit() == "");
 
-    // Out of the group it keeps still for longer than any election time-out.
+    // The removed member must cause no election, even after the longest election timeout.
     const auto term = leader.term();
     std::this_thread::sleep_for(3500ms);
     CHECK(leader.leads());
@@ -69,8 +69,9 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
 
 }  // namespace
 
-TEST_CASE("a member of ours with an ID of 33 bytes is added, promoted, demoted, removed and added again by Go",
-          "[integration][interop][membership][C-22][C-36][C-67][C-72][C-73]") {
+TEST_CASE(
+    "a conductord member with an ID of 33 bytes is added, promoted, demoted, removed and added again by Go",
+    "[integration][interop][membership][C-22][C-36][C-67][C-72][C-73]") {
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
@@ -104,7 +105,7 @@ TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][i
     CHECK(group.compare() == "");
 }
 
-TEST_CASE("a leader of ours refuses a change in the words of hashicorp/raft",
+TEST_CASE("a conductord leader refuses a change with the error text of hashicorp/raft",
           "[integration][interop][membership][C-71][C-83]") {
     NEEDS_GO();
     Mixed group{{Kind::go, Kind::ours}};
@@ -127,7 +128,7 @@ TEST_CASE("a leader of ours refuses a change in the words of hashicorp/raft",
     }
 }
 
-TEST_CASE("the last voter stays in its group, in the words of hashicorp/raft",
+TEST_CASE("the last voter stays in its group, with the error text of hashicorp/raft",
           "[integration][interop][membership][C-74]") {
     NEEDS_GO();
     const TempDir work{"interop-last-voter"};
@@ -143,7 +144,7 @@ TEST_CASE("the last voter stays in its group, in the words of hashicorp/raft",
     CHECK(ours.leads());
 }
 
-TEST_CASE("a leader of ours removes itself, answers afterwards, and is taken in again without a restart",
+TEST_CASE("a conductord leader removes itself, answers afterwards, and is taken in again without a restart",
           "[integration][interop][membership][C-75]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go, Kind::go}};

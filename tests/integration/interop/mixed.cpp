@@ -29,7 +29,7 @@ std::map<std::string, std::string> environment_of(const Tuning& tuning,
     return more;
 }
 
-/// Go's legacy binary time (raft-wire 2.3).
+/// Go's legacy binary time.
 std::int64_t unix_ns(const consensus::Stamp& stamp) {
     const auto bytes = stamp.span();
     if (bytes.size() < 16 || bytes[0] < 0xaf) throw std::runtime_error("a stamp of another form");
@@ -224,7 +224,7 @@ std::string Mixed::form() {
     if (leader() != 0) return "the first does not lead";
     for (std::size_t i = 1; i < size(); ++i)
         if (auto refusal = at(0).add_voter(at(i).place()); !refusal.empty()) return at(i).id() + ": " + refusal;
-    // Ours came up empty, and hold their votes for some 100 ms, until they have all that the leader has.
+    // A new conductord holds its vote until it has the leader's log.
     for (std::size_t i = 1; i < size(); ++i)
         if (!at(i).is_go() && !ours(i).daemon().process().line_with("event=vote_free", time_limit))
             return at(i).id() + " holds its vote";
@@ -238,7 +238,7 @@ std::size_t Mixed::leader() {
             if (at(i).runs() && at(i).leads()) found = i;
         return found < size();
     });
-    if (found == size()) throw std::runtime_error("nobody leads");
+    if (found == size()) throw std::runtime_error("no member leads");
     return found;
 }
 
@@ -300,7 +300,7 @@ std::string Mixed::compare() {
         const auto lines = member->log();
         std::uint64_t before = 0;
         for (const auto& line : lines) {
-            // Others make Go panic; a hole lies behind a snapshot alone.
+            // Other types make Go panic. Only a snapshot may leave a gap.
             if (line.type != 0 && line.type != 1 && line.type != 4 && line.type != 5)
                 return member->id() + " has an entry of another type: " + describe(line);
             if (lines.front().index == 1 && line.index != ++before)
@@ -310,7 +310,7 @@ std::string Mixed::compare() {
             if (!fresh && !(place->second == line))
                 return member->id() + " has\n" + describe(line) + "\nothers\n" + describe(place->second);
         }
-        // What a snapshot covers is gone, which may be all; everything behind it must be there.
+        // A snapshot may have removed any number of entries.
         if (lines.empty() || lines.front().index > 1) continue;
         for (const auto& [digest, height] : missing)
             return member->id() + " lacks the acknowledged block " + std::to_string(height);

@@ -1,4 +1,4 @@
-// Groups of conductord and hashicorp/raft on loopback, what is asked of either, and whether all hold the same.
+// Clusters of conductord and hashicorp/raft on loopback, with a comparison of their logs.
 #pragma once
 
 #include <memory>
@@ -26,7 +26,7 @@ public:
     [[nodiscard]] std::string output() override { return daemon_.process().output(); }
 
     [[nodiscard]] bool leads() override;
-    // Both as of its last second: levels are shown once a second.
+    // Both come from metrics, which are updated once a second.
     [[nodiscard]] std::uint64_t term() override;
     [[nodiscard]] std::uint64_t head_number() override {
         return figure("op_conductor_unsafe_head_number{source=\"fsm\"}");
@@ -59,10 +59,10 @@ enum class Kind { ours, go };
 
 class Mixed {
 public:
-    /// The first of them is to bootstrap. Nobody runs yet.
+    /// The first member will bootstrap. None is started yet.
     explicit Mixed(const std::vector<Kind>& kinds, const Tuning& tuning = {});
 
-    /// Starts all; the first takes the others in as voters. Empty, or what went wrong.
+    /// Starts all members and adds them as voters. Returns the error text, empty on success.
     [[nodiscard]] std::string form();
 
     [[nodiscard]] Member& at(std::size_t which) { return *members_.at(which); }
@@ -70,21 +70,21 @@ public:
     [[nodiscard]] GoPeer& go(std::size_t which) { return dynamic_cast<GoPeer&>(at(which)); }
     [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 
-    /// Who says that it leads, once somebody does; throws where nobody does within ten seconds.
+    /// Waits for a leader. Throws after ten seconds.
     [[nodiscard]] std::size_t leader();
     /// Hands over until `successor` leads; empty, or the last answer.
     [[nodiscard]] std::string make_leader(std::size_t successor);
-    /// A block of some size above all former ones through whoever leads, again until it is acknowledged. Empty,
-    /// or the last answer.
+    /// Commits the next block through the current leader, with retries. Returns the last error, empty on
+    /// success.
     [[nodiscard]] std::string commit(std::size_t bytes = 0);
     [[nodiscard]] std::string commit_many(int count, std::size_t bytes = 0);
     [[nodiscard]] std::uint64_t newest() const noexcept { return number_; }
     [[nodiscard]] RecordedBlock next_block(std::size_t bytes = 0);
 
-    /// Whether all who run have the newest block as their head soon.
+    /// Waits until all running members have the newest block as head.
     [[nodiscard]] bool agree(std::chrono::milliseconds limit = std::chrono::seconds{20});
-    /// agree(), and then kills ours: empty where the logs, as far as they overlap, are the same entry for
-    /// entry, and every acknowledged block is in each; otherwise what differs.
+    /// Calls agree(), kills the conductords and compares the logs. They must be equal where they overlap, and
+    /// contain every acknowledged block. Returns the first difference, or an empty text.
     [[nodiscard]] std::string compare();
 
     [[nodiscard]] const std::filesystem::path& work() const noexcept { return work_.path(); }

@@ -1,4 +1,5 @@
-// Groups of conductord and hashicorp/raft: whoever leads, everybody ends with the same log and head.
+// In a cluster of conductord and hashicorp/raft all members end with the same log and head, under either kind
+// of leader.
 #include <array>
 #include <catch2/catch.hpp>
 #include <random>
@@ -43,19 +44,19 @@ void all_that_a_group_does(const std::vector<Kind>& kinds) {
 
 }  // namespace
 
-TEST_CASE("two of hashicorp/raft and one of ours end with the same log, whoever led, handed over or died",
+TEST_CASE("two hashicorp/raft members and one conductord keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78][C-84]") {
     NEEDS_GO();
     all_that_a_group_does({Kind::ours, Kind::go, Kind::go});
 }
 
-TEST_CASE("one of hashicorp/raft and two of ours end with the same log, whoever led, handed over or died",
+TEST_CASE("one hashicorp/raft member and two conductords keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78]") {
     NEEDS_GO();
     all_that_a_group_does({Kind::go, Kind::ours, Kind::ours});
 }
 
-TEST_CASE("and so where a member of the other kind began", "[.][slow][interop]") {
+TEST_CASE("logs stay equal if the other kind of member bootstraps", "[.][slow][interop]") {
     NEEDS_GO();
     all_that_a_group_does(
         GENERATE(std::vector{Kind::go, Kind::ours, Kind::go}, std::vector{Kind::ours, Kind::go, Kind::ours}));

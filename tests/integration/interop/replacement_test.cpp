@@ -12,20 +12,20 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::size_t seats = 3;
+constexpr std::size_t cluster_size = 3;
 
-class Seats {
+class RollingCluster {
 public:
-    Seats() : node_{{conductord_program().parent_path() / "simnode", work_.path(), "node", {}}} {
+    RollingCluster() : node_{{conductord_program().parent_path() / "simnode", work_.path(), "node", {}}} {
         node_.start();
         REQUIRE(node_.serves());
-        for (std::size_t i = 0; i < seats; ++i) {
+        for (std::size_t i = 0; i < cluster_size; ++i) {
             held_.push_back(make(Kind::go, i, {i == 0, {}, {}, {}}));
             REQUIRE(held_.back()->start());
             addresses_.push_back(held_.back()->address());
         }
         REQUIRE(eventually(time_limit, [&] { return held_[0]->leads(); }));
-        for (std::size_t i = 1; i < seats; ++i) REQUIRE(held_[0]->add_voter(held_[i]->place()) == "");
+        for (std::size_t i = 1; i < cluster_size; ++i) REQUIRE(held_[0]->add_voter(held_[i]->place()) == "");
     }
 
     Member& leader() {
@@ -45,20 +45,20 @@ public:
         }
     }
 
-    void replace(std::size_t seat, Kind by) {
-        const auto place = held_[seat]->place();
+    void replace(std::size_t index, Kind by) {
+        const auto place = held_[index]->place();
         INFO(place.id << " becomes " << (by == Kind::go ? "op-conductor" : "conductord"));
-        if (held_[seat]->leads()) REQUIRE(held_[seat]->transfer() == "");
-        REQUIRE(eventually(time_limit, [&] { return &leader() != held_[seat].get(); }));
+        if (held_[index]->leads()) REQUIRE(held_[index]->transfer() == "");
+        REQUIRE(eventually(time_limit, [&] { return &leader() != held_[index].get(); }));
         REQUIRE(leader().remove(place.id) == "");
-        held_[seat]->kill();
+        held_[index]->kill();
         commit(3);
-        held_[seat] = make(by, seat, {});
-        REQUIRE(held_[seat]->start());
-        REQUIRE(held_[seat]->address() == place.address);
+        held_[index] = make(by, index, {});
+        REQUIRE(held_[index]->start());
+        REQUIRE(held_[index]->address() == place.address);
         REQUIRE(leader().add_nonvoter(place) == "");
         commit(3);
-        REQUIRE(eventually(time_limit, [&] { return held_[seat]->head_number() == number_; }));
+        REQUIRE(eventually(time_limit, [&] { return held_[index]->head_number() == number_; }));
         REQUIRE(leader().add_voter(place) == "");
         commit(3);
     }
@@ -77,10 +77,10 @@ public:
 private:
     static constexpr std::uint64_t before_first = 1'000'000;
 
-    std::unique_ptr<Member> make(Kind kind, std::size_t seat, const Tuning& tuning) {
-        const auto id = "seq-" + std::to_string(seat + 1);
+    std::unique_ptr<Member> make(Kind kind, std::size_t index, const Tuning& tuning) {
+        const auto id = "seq-" + std::to_string(index + 1);
         const auto work = work_.path() / (id + "-" + std::to_string(++made_));
-        const auto address = seat < addresses_.size() ? addresses_[seat] : std::string{"127.0.0.1:0"};
+        const auto address = index < addresses_.size() ? addresses_[index] : std::string{"127.0.0.1:0"};
         if (kind == Kind::go) return std::make_unique<GoPeer>(id, work, tuning, address);
         return std::make_unique<Ours>(
             id, work, tuning,
@@ -103,9 +103,9 @@ private:
 TEST_CASE("a group of op-conductors becomes one of conductords, member by member, and goes back",
           "[integration][interop][membership][S-54]") {
     NEEDS_GO();
-    Seats group;
+    RollingCluster group;
     group.commit(5);
-    for (const std::size_t seat : {0U, 2U, 1U}) group.replace(seat, Kind::ours);
-    for (const std::size_t seat : {1U, 0U, 2U}) group.replace(seat, Kind::go);
+    for (const std::size_t index : {0U, 2U, 1U}) group.replace(index, Kind::ours);
+    for (const std::size_t index : {1U, 0U, 2U}) group.replace(index, Kind::go);
     group.compare();
 }

@@ -15,7 +15,7 @@ namespace {
 const Tuning snapshots_often{{}, 100ms, 20, 1};
 constexpr std::size_t two_mebibytes = 2U << 20U;
 
-/// Commits until whoever leads has cut its log, so that index 1 is gone; ours keeps 64 payloads in any case.
+/// Commits until the leader has compacted index 1 away. conductord always keeps 64 payloads.
 void compact(Mixed& group, int blocks = 150) {
     REQUIRE(group.commit_many(blocks) == "");
     REQUIRE(group.commit(two_mebibytes) == "");
@@ -30,7 +30,7 @@ std::uint64_t first_index(Member& member) {
 
 }  // namespace
 
-TEST_CASE("an empty member of hashicorp/raft comes up from our snapshot and goes on behind it",
+TEST_CASE("an empty hashicorp/raft member installs our snapshot and the entries after it",
           "[integration][interop][snapshot][C-51][C-59]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go}, snapshots_often};
@@ -47,7 +47,7 @@ TEST_CASE("an empty member of hashicorp/raft comes up from our snapshot and goes
     CHECK(first_index(group.go(1)) > 1);
 }
 
-TEST_CASE("an empty member of ours comes up from Go's snapshot and goes on behind it",
+TEST_CASE("an empty conductord installs Go's snapshot and the entries after it",
           "[integration][interop][snapshot][C-58]") {
     NEEDS_GO();
     Mixed group{{Kind::go, Kind::ours}, snapshots_often};
@@ -59,7 +59,7 @@ TEST_CASE("an empty member of ours comes up from Go's snapshot and goes on behin
     REQUIRE(group.commit_many(10) == "");
     REQUIRE(group.agree());
 
-    // What it got is on its disk.
+    // The snapshot survives a restart.
     group.at(1).kill();
     REQUIRE(group.at(1).start());
     REQUIRE(group.commit_many(10) == "");
@@ -67,8 +67,7 @@ TEST_CASE("an empty member of ours comes up from Go's snapshot and goes on behin
     CHECK(first_index(group.at(1)) > 1);
 }
 
-TEST_CASE("a tail that nobody committed is cut from a member of hashicorp/raft",
-          "[integration][interop][C-52]") {
+TEST_CASE("an uncommitted tail is removed from a hashicorp/raft member", "[integration][interop][C-52]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::ours, Kind::go}};
     REQUIRE(group.form() == "");
@@ -87,9 +86,8 @@ TEST_CASE("a tail that nobody committed is cut from a member of hashicorp/raft",
     CHECK(group.compare() == "");
 }
 
-TEST_CASE(
-    "a member of hashicorp/raft whose tail conflicts with the snapshot is healed, not fed snapshots for ever",
-    "[integration][interop][snapshot][C-65]") {
+TEST_CASE("a hashicorp/raft member whose tail conflicts with the snapshot is repaired",
+          "[integration][interop][snapshot][C-65]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::ours, Kind::go}, snapshots_often};
     REQUIRE(group.form() == "");
@@ -109,8 +107,7 @@ TEST_CASE(
     CHECK(group.compare() == "");
 }
 
-TEST_CASE("our own tail that conflicts with Go's snapshot goes whole",
-          "[integration][interop][snapshot][C-63]") {
+TEST_CASE("a tail that conflicts with Go's snapshot is discarded", "[integration][interop][snapshot][C-63]") {
     NEEDS_GO();
     Mixed group{{Kind::ours, Kind::go, Kind::go}, snapshots_often};
     REQUIRE(group.form() == "");
@@ -118,7 +115,7 @@ TEST_CASE("our own tail that conflicts with Go's snapshot goes whole",
     REQUIRE(group.agree());
     for (const std::size_t i : {1U, 2U}) REQUIRE(group.go(i).command("/fault?isolate=1") == "");
     for (std::uint64_t i = 0; i < 5; ++i) {
-        // Entries that nobody else will ever see, while the lease lasts; the calls are abandoned.
+        // Append entries that no other member receives, while the lease lasts.
         const auto client = group.ours(0).daemon().client(50ms);
         Account account;
         CHECK(account.commit(*client, small_block(9'000'000 + i)) != "");

@@ -1,4 +1,4 @@
-// Leadership handed over between conductord and hashicorp/raft, and what happens where it cannot be.
+// Successful and failing leadership transfers between conductord and hashicorp/raft.
 #include <signal.h>
 
 #include <catch2/catch.hpp>
@@ -23,7 +23,7 @@ TEST_CASE("handed over, each kind of member leads in the next term, with and wit
         const auto term = group.go(1).term();
         REQUIRE((turn < 3 ? group.at(from).transfer_to(group.at(to).place()) : group.at(from).transfer()) ==
                 "");
-        CHECK(eventually(900ms, [&] { return group.at(to).leads(); }));  // no time-out has a part in it
+        CHECK(eventually(900ms, [&] { return group.at(to).leads(); }));  // faster than an election timeout
         CHECK(eventually(2s, [&] { return group.at(to).term() == term + 1; }));
         CHECK(group.go(1).term() == term + 1);
         REQUIRE(group.commit() == "");

@@ -1,5 +1,4 @@
-// What one of ours promised or declined, beside hashicorp/raft: a vote that outlives a kill, a hand-over to a
-// paused member.
+// conductord with hashicorp/raft: a vote survives a kill, and a paused member declines a transfer.
 #include <netinet/in.h>
 #include <signal.h>
 #include <sys/socket.h>
@@ -43,8 +42,8 @@ std::optional<wire::Reply> ask_once(const Member& member, wire::Rpc rpc, const w
     return reply;
 }
 
-/// Asks for a vote as that member would after TimeoutNow; whether it was granted. One of ours whose log is not
-/// open yet closes.
+/// Requests a vote as after TimeoutNow, and returns whether it was granted. conductord closes the connection
+/// until its log is open.
 bool votes_for(const Member& voter, const Place& candidate, std::uint64_t term) {
     consensus::VoteRequest ask;
     ask.term = Term{term};
@@ -82,7 +81,7 @@ TEST_CASE("a vote of ours outlives SIGKILL right after it was given", "[integrat
 }
 
 TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on as leader",
-          "[integration][interop][transfer][C-88][P-2]") {
+          "[integration][interop][transfer][C-88]") {
     NEEDS_GO();
     const TempDir work{"interop-paused"};
     SimnodeProcess node{{conductord_program().parent_path() / "simnode",
@@ -117,7 +116,7 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
         return cells.find("\"health\":\"healthy\"") != std::string::npos &&
                cells.find("\"ready\":true") != std::string::npos;
     }));
-    REQUIRE(paused.daemon().process().line_with("this node votes again", time_limit));  // it came up empty
+    REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it came up empty
 
     const auto term = leader.term();
     const auto said = leader.transfer_to(paused.place());

@@ -25,7 +25,7 @@ std::uint64_t digest(ByteSpan bytes) noexcept {
 
 std::uint64_t digest(const Bytes& bytes) {
     struct Known {
-        Bytes bytes;  // kept, so that nothing else comes to stand where they are
+        Bytes bytes;  // keeps the memory from being reused
         std::uint64_t digest;
     };
     static std::array<Known, 64> last;

@@ -1,4 +1,4 @@
-// Blocks of a simulated chain: real envelopes of the smallest size, named by what they stand on.
+// Blocks of a simulated chain: minimal real envelopes whose hash depends on their parent.
 #pragma once
 
 #include <cstdint>
@@ -10,7 +10,7 @@ namespace conductor::sim {
 /// Equal arguments give equal bytes; any difference, another hash.
 [[nodiscard]] Bytes make_block(BlockNumber number, const BlockHash& parent, std::uint64_t salt);
 [[nodiscard]] std::uint64_t digest(ByteSpan bytes) noexcept;
-/// The same, and remembers the last few: everybody who writes or applies a block asks about the same bytes.
+/// The digest of a block. Recent results are cached, because all members ask for the same bytes.
 [[nodiscard]] std::uint64_t digest(const Bytes& bytes);
 
 }  // namespace conductor::sim

@@ -20,12 +20,12 @@ std::string at(consensus::Position position) {
 
 std::uint64_t content_of(const consensus::Entry& entry) {
     const auto type = static_cast<std::uint64_t>(entry.type);
-    // Whoever made it has no bytes of it yet.
+    // The leader that created a configuration has not encoded it yet.
     if (entry.configuration) return digest(byte_view(consensus::go_text(*entry.configuration))) + type;
     return digest(entry.data) + type;
 }
 
-void Checker::leads(Who who, Term term, const LogView& log) {
+void Checker::leads(MemberIndex who, Term term, const LogView& log) {
     const auto [known, fresh] = leaders_.try_emplace(term, who);
     if (known->second != who) broken("election safety", "two leaders in term " + std::to_string(term.value()));
     if (!fresh) return;
@@ -39,13 +39,14 @@ void Checker::leads(Who who, Term term, const LogView& log) {
     }
 }
 
-void Checker::writes(Who /*who*/, consensus::Position before, const std::vector<consensus::Entry>& entries) {
+void Checker::writes(MemberIndex /*who*/, consensus::Position before,
+                     const std::vector<consensus::Entry>& entries) {
     for (const auto& entry : entries) {
         const auto content = content_of(entry);
         const std::pair place{entry.position.index.value(), entry.position.term.value()};
         const auto [known, fresh] = written_.try_emplace(place, Written{content, before});
         if (known->second.content != content) broken("log matching", "two entries at " + at(entry.position));
-        // What stands before is unknown behind a snapshot.
+        // After a snapshot the predecessor is unknown.
         const bool comparable = before.term != Term{} && known->second.before.term != Term{};
         if (comparable && known->second.before != before)
             broken("log matching", "before " + at(entry.position) + " stand " + at(before) + " and " +
@@ -54,40 +55,40 @@ void Checker::writes(Who /*who*/, consensus::Position before, const std::vector<
     }
 }
 
-void Checker::votes(Who who, Term term, const std::string& candidate) {
+void Checker::votes(MemberIndex who, Term term, const std::string& candidate) {
     const auto [known, fresh] = votes_.try_emplace(std::pair{who, term}, candidate);
     if (known->second != candidate)
         broken("vote durability", "two votes in term " + std::to_string(term.value()) + ": for " + candidate +
                                       " and " + known->second);
 }
 
-void Checker::follows(Who who, Term term, Who leader) const {
+void Checker::follows(MemberIndex who, Term term, MemberIndex leader) const {
     if (who == leader) return;
     const auto known = leaders_.find(term);
     if (known == leaders_.end() || known->second != leader)
         broken("leader of the term",
-               "somebody is obeyed in term " + std::to_string(term.value()) + " who was not elected in it");
+               "a member is followed in term " + std::to_string(term.value()) + " that did not win it");
 }
 
 void Checker::finds(const consensus::Entry& entry) const {
     const auto known = written_.find({entry.position.index.value(), entry.position.term.value()});
     if (known == written_.end() || known->second.content != content_of(entry))
-        broken("no invention", "a disk holds at " + at(entry.position) + " what nobody wrote");
+        broken("no invention", "a disk holds at " + at(entry.position) + " an entry that was never written");
 }
 
-void Checker::names(Who who, Term term) {
+void Checker::names(MemberIndex who, Term term) {
     auto& named = members_[who].named;
     if (term < named) broken("vote durability", "a term went back to " + std::to_string(term.value()));
     named = term;
 }
 
-void Checker::boots(Who who, const consensus::HardState& hard_state) {
+void Checker::boots(MemberIndex who, const consensus::HardState& hard_state) {
     if (hard_state.term < members_[who].named)
         broken("vote durability", "after a restart the term is " + std::to_string(hard_state.term.value()) +
                                       ", and " + std::to_string(members_[who].named.value()) + " was said");
 }
 
-void Checker::applies(Who who, Term term, const consensus::Entry& entry, std::uint64_t head,
+void Checker::applies(MemberIndex who, Term term, const consensus::Entry& entry, std::uint64_t head,
                       BlockNumber head_number) {
     auto& member = members_[who];
     const auto index = entry.position.index;
@@ -98,7 +99,7 @@ void Checker::applies(Who who, Term term, const consensus::Entry& entry, std::ui
         broken("state-machine safety",
                "one applies " + at(entry.position) + ", another " + at(known->second.position));
     if (fresh && entry.type == consensus::EntryType::command && proposed_.count(digest(entry.data)) == 0)
-        broken("no invention", "nobody proposed " + at(entry.position));
+        broken("no invention", "no client proposed " + at(entry.position));
     const auto [state, first] = heads_.try_emplace(index, head);
     if (state->second != head) broken("state-machine safety", "two heads behind " + at(entry.position));
     if (head_number < member.head) broken("monotonic head", "the head fell at " + at(entry.position));
@@ -106,10 +107,10 @@ void Checker::applies(Who who, Term term, const consensus::Entry& entry, std::ui
     member.head = head_number;
 }
 
-void Checker::restores(Who who, LogIndex index, std::uint64_t head, BlockNumber head_number) {
+void Checker::restores(MemberIndex who, LogIndex index, std::uint64_t head, BlockNumber head_number) {
     if (index != LogIndex{}) {
         const auto known = heads_.find(index);
-        if (known == heads_.end()) broken("no invention", "a snapshot of what nobody has applied");
+        if (known == heads_.end()) broken("no invention", "a snapshot covers an unapplied entry");
         if (known->second != head)
             broken("state-machine safety", "a snapshot has another head at " + std::to_string(index.value()));
     }
@@ -117,10 +118,9 @@ void Checker::restores(Who who, LogIndex index, std::uint64_t head, BlockNumber 
     members_[who].head = head_number;
 }
 
-// What stays below the head is acknowledged without being taken, as by Go (conductor.md 3.5.4): I-7 excepts it,
-// whatever its parent. A member that leads again while a stop is on its way to its sequencer, or while it is
-// paused, answers for such a block.
-void Checker::acknowledges(Who /*who*/, Term term, consensus::Position position, const Block& block,
+// A block below the head is acknowledged but does not become the head, as in op-conductor, regardless of its
+// parent. This happens if a member leads again while it is paused or is still stopping its sequencer.
+void Checker::acknowledges(MemberIndex /*who*/, Term term, consensus::Position position, const Block& block,
                            const Block& head, std::size_t copies, std::size_t voters) {
     if (2 * copies <= voters)
         broken("durability", "an answer rests on " + std::to_string(copies) + " of " + std::to_string(voters) +

@@ -1,5 +1,5 @@
-// The rules that no single member can check (reliability.md §3.2), kept incrementally: each call costs no more
-// than what the step brought. A broken rule throws Violation.
+// The safety rules that concern several members. They are checked incrementally, at a cost proportional to the
+// step. A broken rule throws Violation.
 #pragma once
 
 #include <cstdint>
@@ -18,38 +18,37 @@ namespace conductor::sim {
 
 class Checker {
 public:
-    using Who = std::size_t;
+    using MemberIndex = std::size_t;
     explicit Checker(std::size_t members) : members_(members) {}
 
-    /// A step of `who` is done, and it leads in this term; `covers` says what its log has at an index, nothing
-    /// where a snapshot stands for it.
+    /// leads() is called after each step of a leader. The view gives its log; empty if a snapshot covers the
+    /// index.
     using LogView = std::function<std::optional<consensus::Position>(LogIndex)>;
-    void leads(Who who, Term term, const LogView& log);
-    /// Entries that `who` hands to its disk, and the position before the first of them.
-    void writes(Who who, consensus::Position before, const std::vector<consensus::Entry>& entries);
-    /// A vote leaves `who`, its own for itself too.
-    void votes(Who who, Term term, const std::string& candidate);
-    /// In this term `leader` is the leader to `who`.
-    void follows(Who who, Term term, Who leader) const;
-    /// Something that names a term leaves `who`.
-    void names(Who who, Term term);
-    void boots(Who who, const consensus::HardState& hard_state);
+    void leads(MemberIndex who, Term term, const LogView& log);
+    /// The member writes these entries after the position `before`.
+    void writes(MemberIndex who, consensus::Position before, const std::vector<consensus::Entry>& entries);
+    /// The member sends a vote, or requests votes after voting for itself.
+    void votes(MemberIndex who, Term term, const std::string& candidate);
+    /// The member follows `leader` in this term.
+    void follows(MemberIndex who, Term term, MemberIndex leader) const;
+    /// The member sends a message with this term.
+    void names(MemberIndex who, Term term);
+    void boots(MemberIndex who, const consensus::HardState& hard_state);
     /// A member that starts has this on disk, and can read it.
     void finds(const consensus::Entry& entry) const;
-    void wiped(Who who) { members_[who] = {}; }
-    /// `who` is no member any more, by an entry that is committed: the votes that it gave as one decide
-    /// nothing.
-    void parted(Who who) {
+    void wiped(MemberIndex who) { members_[who] = {}; }
+    /// The member's removal is committed, so its earlier votes no longer matter.
+    void parted(MemberIndex who) {
         std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == who; });
     }
 
-    /// Somebody asks the group to keep this.
+    /// A client proposes the command with this digest.
     void proposes(std::uint64_t command) { proposed_.insert(command); }
-    /// `who`, in `term`, applies an entry; `head` digests its state behind it.
-    void applies(Who who, Term term, const consensus::Entry& entry, std::uint64_t head,
+    /// The member applies an entry. `head` is the digest of its state afterwards.
+    void applies(MemberIndex who, Term term, const consensus::Entry& entry, std::uint64_t head,
                  BlockNumber head_number);
-    /// A restart or a snapshot put the state of `who` at this index.
-    void restores(Who who, LogIndex index, std::uint64_t head, BlockNumber head_number);
+    /// A restart or a snapshot sets the member's state to this index.
+    void restores(MemberIndex who, LogIndex index, std::uint64_t head, BlockNumber head_number);
 
     struct Block {
         BlockNumber number;
@@ -57,11 +56,11 @@ public:
         BlockHash parent;
     };
     /// A commit is acknowledged, with this head behind its entry; `copies` of `voters` disks hold the entry.
-    void acknowledges(Who who, Term term, consensus::Position position, const Block& block, const Block& head,
-                      std::size_t copies, std::size_t voters);
-    /// How many blocks are out that became the head.
+    void acknowledges(MemberIndex who, Term term, consensus::Position position, const Block& block,
+                      const Block& head, std::size_t copies, std::size_t voters);
+    /// The number of acknowledged blocks that became the head.
     [[nodiscard]] std::uint64_t acknowledged() const noexcept { return acknowledged_; }
-    /// Of all blocks that are out, the highest.
+    /// The highest acknowledged block.
     [[nodiscard]] BlockNumber newest_block() const noexcept { return newest_block_; }
     [[nodiscard]] std::uint64_t elections() const noexcept { return leaders_.size(); }
     [[nodiscard]] LogIndex committed() const { return agreed_.empty() ? LogIndex{} : agreed_.rbegin()->first; }
@@ -75,7 +74,7 @@ private:
     struct Agreed {
         consensus::Position position;
         std::uint64_t content;
-        Term by;  ///< of whoever said so first
+        Term by;  ///< term of the first member that applied it
     };
     struct Written {
         std::uint64_t content;
@@ -88,20 +87,20 @@ private:
     };
 
     std::vector<Member> members_;
-    std::map<Term, Who> leaders_;
+    std::map<Term, MemberIndex> leaders_;
     std::map<LogIndex, Agreed> agreed_;
     std::map<LogIndex, std::uint64_t> heads_;
     std::unordered_map<std::pair<std::uint64_t, std::uint64_t>, Written, PlaceHash> written_;
-    std::map<std::pair<Who, Term>, std::string> votes_;
+    std::map<std::pair<MemberIndex, Term>, std::string> votes_;
     std::unordered_set<std::uint64_t> proposed_;
     std::map<std::pair<BlockNumber, BlockHash>, BlockHash>
-        siblings_;  ///< number and parent: the one that is out
+        siblings_;  ///< the acknowledged block for each number and parent
     BlockNumber newest_block_;
     Term newest_leader_;
     std::uint64_t acknowledged_{0};
 };
 
-/// Digests what an entry says: type, data and members.
+/// A digest of the entry's type, data and configuration.
 [[nodiscard]] std::uint64_t content_of(const consensus::Entry& entry);
 
 }  // namespace conductor::sim

@@ -1,5 +1,5 @@
-// The disk of one simulated member, as the shell sees the store. Nothing counts before write() has returned;
-// what a crash finds under way may be there, not at all or in part.
+// The disk of one simulated member. Data is durable when write() returns. A crash keeps all, part or none of a
+// running write.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@
 
 namespace conductor::sim {
 
-/// What consensus asks for, with the payload of its snapshot in place.
+/// A write of consensus, with the payload of its snapshot.
 struct DiskWrite {
     consensus::Write what;
     Bytes snapshot_payload;
@@ -41,18 +41,18 @@ public:
     }
     /// A new, empty disk in the place of this one.
     virtual void wipe() = 0;
-    /// What was written last counts as durable to whoever finds a later record bad.
+    /// Marks the last write as durable, so that later damage is not taken for a torn write.
     virtual void settle() {}
-    /// While no process runs, something on this disk turns bad. False: there is nothing to turn bad.
+    /// Damages data while the process is down. Returns false if there is none.
     virtual bool rot(consensus::Random& draw) = 0;
-    /// The end of the log, or the snapshot behind which nothing stands.
+    /// The last position of the log, or of the snapshot if no entry follows it.
     [[nodiscard]] virtual consensus::Position last() const = 0;
     /// Whether entry and term would survive a crash now.
     [[nodiscard]] virtual bool holds(consensus::Position position) const = 0;
     [[nodiscard]] virtual const consensus::HardState& hard_state() const = 0;
 };
 
-/// A store as simple as its promise.
+/// A minimal in-memory model of the store.
 class ModelDisk : public Disk {
 public:
     [[nodiscard]] Found open() override;
@@ -72,8 +72,8 @@ private:
     std::optional<consensus::SnapshotMark> snapshot_;
     Bytes payload_;
     std::map<LogIndex, consensus::Entry> log_;
-    std::set<LogIndex> rotten_;            ///< one run; of all but its last not even the term can be told
-    std::shared_ptr<ModelDisk> unsynced_;  ///< what it held before the last write, under one planted fault
+    std::set<LogIndex> rotten_;            ///< consecutive; only the term of the last one is known
+    std::shared_ptr<ModelDisk> unsynced_;  ///< the state before the last write, for a planted fault
 };
 
 }  // namespace conductor::sim

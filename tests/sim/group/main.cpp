@@ -1,5 +1,5 @@
-// sim: whole groups from seeds. Each seed is one history of a few simulated minutes; what it breaks is printed
-// with the command that shows it again.
+// sim runs whole clusters from seeds. Each seed is a few simulated minutes. A violation is printed with the
+// command that reproduces it.
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -30,7 +30,7 @@ struct Arguments {
     bool places{false};
     bool names{false};
     std::vector<std::string_view> hunted;  ///< empty: all
-    std::optional<std::uint64_t> limit;    ///< as said; the campaigns differ in what is usual
+    std::optional<std::uint64_t> limit;    ///< from the command line; each mode has its own default
     Cut cut;
 };
 
@@ -38,7 +38,7 @@ constexpr const char* usage =
     "usage: sim [--seeds N] [--first S] [--seed S] [--trace] [--shrink] [--twice] [--control] [--fault NAME]\n"
     "           [--span-ms MS] [--without TROUBLE[,TROUBLE]…] [--skip TROUBLE:N[,TROUBLE:N]…] [--voters N]\n"
     "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--places] [--names]\n";
-constexpr std::size_t most_runs = 3000;  // of a search for less
+constexpr std::size_t most_runs = 3000;  // while shrinking
 constexpr std::chrono::minutes most_time{2};
 constexpr std::uint64_t most_failures = 20;
 
@@ -189,7 +189,7 @@ int shrink_one(const Arguments& arguments) {
     const auto seed = arguments.first;
     const auto until = std::chrono::steady_clock::now() + most_time;
     const auto run = [&](const Cut& cut) {
-        // What has not been tried does not fail: then what was found so far is told.
+        // After the time limit every run counts as passing, so the smallest failure so far is reported.
         return std::chrono::steady_clock::now() < until ? outcome_of(plan_of(seed, cut)) : Outcome{};
     };
     const auto least = shrink(arguments.cut, run, most_runs);

@@ -1,5 +1,5 @@
-// The simulator's own operator new. It asks for the same few sizes all the time, from one thread and never for
-// long: what was given back is handed out again at once, and nothing of it goes back to the system.
+// The simulator's operator new. It allocates a few sizes very often and briefly, so freed blocks are reused at
+// once and never returned to the system.
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -16,7 +16,7 @@ constexpr std::size_t slab = std::size_t{1} << 20U;
 struct Spare {
     Spare* next;
 };
-// The store's index has a thread of its own. A block belongs to whoever gives it back.
+// Per thread, because the store's index has its own thread. A block belongs to the thread that frees it.
 struct Memory {
     std::array<Spare*, kinds> spare;
     std::byte* fresh;
@@ -24,8 +24,7 @@ struct Memory {
 };
 thread_local constinit Memory memory{};
 
-// In front of every block, which is aligned as malloc's, stands how many units it and this number take; 0:
-// malloc's.
+// Each block is aligned as by malloc, and preceded by its total size in units; 0 means that malloc owns it.
 std::size_t& kind_of(void* block) noexcept {
     return static_cast<std::size_t*>(block)[-1];
 }

@@ -1,5 +1,5 @@
-// Who makes the troubles. Each kind has its own dice and its own pace, so that a run without one of them meets
-// the others as before.
+// Injects the faults. Each kind has its own random numbers and rate, so removing one kind leaves the others
+// unchanged.
 #include <algorithm>
 
 #include "core/raft/consensus/membership.hpp"
@@ -9,8 +9,8 @@ namespace conductor::sim {
 
 using namespace std::chrono_literals;
 
-void World::unleash() {
-    draw_weather(dice_[static_cast<std::size_t>(Trouble::delay)]);
+void World::start_faults() {
+    draw_link_faults(dice_[static_cast<std::size_t>(Trouble::delay)]);
     for (std::size_t i = 0; i < trouble_count; ++i)
         if (plan_.troubles[i]) keep_making(static_cast<Trouble>(i));
 }
@@ -20,16 +20,16 @@ void World::keep_making(Trouble trouble) {
     schedule_.after(dice.between(plan_.pace / 4, 2 * plan_.pace), [this, trouble] {
         if (!troubled_) return;
         const auto which = static_cast<std::size_t>(trouble);
-        // Each has dice of its own, so that one that is skipped leaves those after it as they were.
+        // Each fault has its own generator, so skipping it does not change later ones.
         consensus::Random draw{dice_[which].next()};
         if (plan_.skipped.count({trouble, ++made_[which]}) == 0) make(trouble, draw);
         keep_making(trouble);
     });
 }
 
-// How the links are, from one of its moments to the next.
-void World::draw_weather(consensus::Random& dice) {
-    Weather next;
+// Draws the link faults for the next period.
+void World::draw_link_faults(consensus::Random& dice) {
+    LinkFaults next;
     const auto has = [&](Trouble trouble) { return plan_.has(trouble); };
     if (has(Trouble::loss)) next.loss_per_mille = static_cast<unsigned>(dice.next() % 60);
     if (has(Trouble::delay))
@@ -40,13 +40,13 @@ void World::draw_weather(consensus::Random& dice) {
         const auto block = 560 * plan_.bytes_declared + 200;
         next.bytes_per_s = block / 4 + 1000 + dice.next() % (block * 8);
     }
-    network_.weather = next;
+    network_.link_faults = next;
 }
 
 void World::make(Trouble trouble, consensus::Random& draw) {
     ++troubles_made_;
-    const auto who = static_cast<Who>(draw.next() % size_);
-    const auto other = static_cast<Who>(draw.next() % size_);
+    const auto who = static_cast<MemberIndex>(draw.next() % size_);
+    const auto other = static_cast<MemberIndex>(draw.next() % size_);
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
     auto& one = node(who);
     switch (trouble) {
@@ -55,7 +55,7 @@ void World::make(Trouble trouble, consensus::Random& draw) {
         case Trouble::duplicates:
         case Trouble::reordering:
         case Trouble::slow_links:
-            draw_weather(draw);
+            draw_link_faults(draw);
             break;
         case Trouble::cuts:
             if (below(3) == 0) return network_.heal();
@@ -63,11 +63,11 @@ void World::make(Trouble trouble, consensus::Random& draw) {
                 if (who != other) network_.cut(who, other);
                 break;
             }
-            for (Who far = 0; far < size_; ++far) network_.cut(who, far), network_.cut(far, who);
+            for (MemberIndex far = 0; far < size_; ++far) network_.cut(who, far), network_.cut(far, who);
             break;
         case Trouble::large_lost:
             if (below(2) == 0) return network_.heal();
-            for (Who far = 0; far < size_; ++far)
+            for (MemberIndex far = 0; far < size_; ++far)
                 if (below(2) == 0) network_.swallow_large(who, far);
             break;
         case Trouble::resets:
@@ -77,13 +77,13 @@ void World::make(Trouble trouble, consensus::Random& draw) {
             network_.half_open_one(who);
             break;
         case Trouble::slow_disk:
-            one.disk_weather.flush = below(2) == 0 ? draw.between(1ms, 500ms) : 1ms;
+            one.disk_faults.flush = below(2) == 0 ? draw.between(1ms, 500ms) : 1ms;
             break;
         case Trouble::stalls:
-            one.disk_weather.stall = draw.between(100ms, below(3) == 0 ? 60s : 6s);
+            one.disk_faults.stall = draw.between(100ms, below(3) == 0 ? 60s : 6s);
             break;
         case Trouble::disk_errors:
-            one.disk_weather.error = true;
+            one.disk_faults.error = true;
             break;
         case Trouble::crashes:
             crash(who, draw, false);
@@ -106,13 +106,13 @@ void World::make(Trouble trouble, consensus::Random& draw) {
             freeze(below(2) == 0 ? who : leader().value_or(who), draw.between(10ms, below(3) == 0 ? 12s : 2s));
             break;
         case Trouble::full_disk:
-            one.disk_weather.full = true;
-            schedule_.after(draw.between(500ms, 20s), [this, who] { node(who).disk_weather.full = false; });
+            one.disk_faults.full = true;
+            schedule_.after(draw.between(500ms, 20s), [this, who] { node(who).disk_faults.full = false; });
             break;
         case Trouble::bad_reads:
-            one.disk_weather.unreadable = true;
+            one.disk_faults.unreadable = true;
             schedule_.after(draw.between(500ms, 20s),
-                            [this, who] { node(who).disk_weather.unreadable = false; });
+                            [this, who] { node(who).disk_faults.unreadable = false; });
             crash(who, draw, true);
             break;
         case Trouble::rot:
@@ -130,8 +130,8 @@ void World::make(Trouble trouble, consensus::Random& draw) {
             break;
         case Trouble::gone: {
             if (!one.awake()) break;
-            const auto& chief = one.raft().leader().id;
-            if (chief.empty() || node(letter_of(chief)).running()) break;
+            const auto& leader_index = one.raft().leader().id;
+            if (leader_index.empty() || node(letter_of(leader_index)).running()) break;
             one.step(consensus::LeaderGone{});
             break;
         }
@@ -160,7 +160,7 @@ void World::make(Trouble trouble, consensus::Random& draw) {
 }
 
 void World::make_at_station(Trouble trouble, consensus::Random& draw) {
-    const auto who = static_cast<Who>(draw.next() % size_);
+    const auto who = static_cast<MemberIndex>(draw.next() % size_);
     auto& sequencer = stations_[who]->sequencer;
     switch (trouble) {
         case Trouble::sick:
@@ -188,48 +188,50 @@ void World::make_at_station(Trouble trouble, consensus::Random& draw) {
     }
 }
 
-void World::crash(Who who, consensus::Random& draw, bool soon) {
+void World::crash(MemberIndex who, consensus::Random& draw, bool soon) {
     if (!node(who).running()) return;
     node(who).crash(draw.next() % 2 == 0, false);
     const auto wait = soon || draw.next() % 2 == 0 ? draw.between(1ms, 300ms) : draw.between(300ms, 20s);
     schedule_.after(wait, [this, who] { start(who); });
 }
 
-void World::replace_disk(Who who) {
+void World::replace_disk(MemberIndex who) {
     node(who).wipe();
     wiped_ = who;
     checker_.wiped(who);
 }
 
-// One thing at a time, as an operator who looks at the leader first: add who is missing, with an empty disk if
-// it was a member before; where nobody is missing or behind, take one out, and often the founder.
+// One step of a careful operator. A missing member is added, with an empty disk if it was a member before. If
+// none is missing or behind, one is removed, often the one that bootstrapped.
 void World::replace_member(consensus::Random& draw) {
-    const auto chief = leader();
-    if (!chief || !node(*chief).awake() || node(*chief).leading_until() <= schedule_.now()) return;
-    auto& leading = node(*chief);
+    const auto leader_index = leader();
+    if (!leader_index || !node(*leader_index).awake() || node(*leader_index).leading_until() <= schedule_.now())
+        return;
+    auto& leading = node(*leader_index);
     const auto& raft = leading.raft();
     if (raft.latest_configuration_index() > raft.commit_index()) return;
     const auto ask = [&](consensus::Change change, const ServerId& id) {
         leading.step(consensus::ConfChangeRequest{leading.next_ask(), change, id, id.text() + ":1", {}});
     };
-    for (Who who = 0; who < plan_.voters; ++who) {
+    for (MemberIndex who = 0; who < plan_.voters; ++who) {
         const auto& id = node(who).sender().id;
         const auto* server = consensus::find_server(raft.latest_configuration(), id);
         if (server != nullptr && server->suffrage == consensus::Suffrage::voter) continue;
-        if (server != nullptr || worn_.count(who) == 0) return ask(consensus::Change::add_voter, id);
-        return empty_who_left(raft.latest_configuration(), draw);
+        if (server != nullptr || removed_.count(who) == 0) return ask(consensus::Change::add_voter, id);
+        return wipe_removed_members(raft.latest_configuration(), draw);
     }
     if (!settled()) return;
-    const auto who = draw.next() % 2 == 0 ? Who{0} : static_cast<Who>(draw.next() % plan_.voters);
-    worn_.insert(who);
+    const auto who =
+        draw.next() % 2 == 0 ? MemberIndex{0} : static_cast<MemberIndex>(draw.next() % plan_.voters);
+    removed_.insert(who);
     ask(consensus::Change::remove_server, node(who).sender().id);
 }
 
-// All at once: the log of one that is out lists the others, and with the vote of one that is new again it would
-// lead a group of the past (seed 1600009891).
-void World::empty_who_left(const consensus::Configuration& members, consensus::Random& draw) {
-    for (Who who = 0; who < plan_.voters; ++who) {
-        if (consensus::find_server(members, node(who).sender().id) != nullptr || worn_.erase(who) == 0)
+// Wipes all removed members together. Otherwise one could be elected in its old configuration with the vote of
+// a wiped one (seed 1600009891).
+void World::wipe_removed_members(const consensus::Configuration& members, consensus::Random& draw) {
+    for (MemberIndex who = 0; who < plan_.voters; ++who) {
+        if (consensus::find_server(members, node(who).sender().id) != nullptr || removed_.erase(who) == 0)
             continue;
         node(who).crash(true, false);
         node(who).wipe();
@@ -239,11 +241,10 @@ void World::empty_who_left(const consensus::Configuration& members, consensus::R
     }
 }
 
-// One member at a time, and only in a group that is whole: of what two members lack, one might be what was
-// committed, and a member that lacks something lets nobody lead who is behind it, and does not lead either
-// (reliability 1.3.6): the others must be a majority by the members that each of them knows (seed 1000011038).
-// While it is being fed again its leader may end, or it itself, or both.
-void World::spoil(Who who, consensus::Random& draw) {
+// Damages one member of an intact cluster; damage on two could lose a committed entry. The damaged member
+// neither leads nor votes for a shorter log, so the others must be a majority in every known configuration
+// (seed 1000011038). During the repair the member, its leader or both may crash.
+void World::spoil(MemberIndex who, consensus::Random& draw) {
     if (wiped_ || who >= plan_.voters || !all_whole() || !is_majority_without({who})) return;
     if (!node(who).crash_and_rot(draw)) {
         schedule_.after(1ms, [this, who] { start(who); });
@@ -257,14 +258,15 @@ void World::spoil(Who who, consensus::Random& draw) {
         consensus::Random more{again};
         if (!troubled_) return;
         if (then != 1) crash(who, more, true);
-        if (const auto chief = leader(); then != 2 && chief) crash(*chief, more, false);
+        if (const auto leader_index = leader(); then != 2 && leader_index) crash(*leader_index, more, false);
     });
 }
 
 bool World::all_whole() const {
-    const auto chief = leader();
-    if (!chief || !nodes_[*chief]->awake()) return false;  // a frozen leader's view is of the past
-    const auto& raft = nodes_[*chief]->raft();
+    const auto leader_index = leader();
+    if (!leader_index || !nodes_[*leader_index]->awake())
+        return false;  // a frozen leader's view is of the past
+    const auto& raft = nodes_[*leader_index]->raft();
     const auto& servers = raft.latest_configuration().servers;
     const bool known = raft.latest_configuration_index() <= raft.commit_index();  // not to the leader alone
     return known && consensus::count_voters(raft.latest_configuration()) == plan_.voters &&
@@ -274,8 +276,8 @@ bool World::all_whole() const {
            });
 }
 
-// Whoever asks the process first when it goes on gets an honest answer.
-void World::freeze(Who who, Duration span) {
+// The first answer of the process after the freeze must be true.
+void World::freeze(MemberIndex who, Duration span) {
     auto& one = node(who);
     if (!one.running()) return;
     one.freeze(span);
@@ -285,20 +287,19 @@ void World::freeze(Who who, Duration span) {
         if (!woken.says_that_it_leads()) return;
         if (span > plan_.raft.lease_timeout + 100ms && !woken.leads_alone())
             throw Violation{"honest leadership: a process that was stopped says that it leads"};
-        ask_who_leads();
+        check_single_leader();
     });
 }
 
-// The one that is told to take over stands still until its leader may have given it up, and is not heard by it
-// when it goes on.
-void World::obey_late(Who who, Who chief, Duration span) {
+// Freezes the transfer target until the leader may have given up, and then cuts its link to the leader.
+void World::obey_late(MemberIndex who, MemberIndex leader_index, Duration span) {
     freeze(who, span);
-    schedule_.after(span - 1ms, [this, who, chief] { network_.cut(who, chief); });
-    schedule_.after(span + 1s, [this, who, chief] { network_.mend(who, chief); });
+    schedule_.after(span - 1ms, [this, who, leader_index] { network_.cut(who, leader_index); });
+    schedule_.after(span + 1s, [this, who, leader_index] { network_.restore_link(who, leader_index); });
 }
 
-// Whoever leads next counts by the members that it knows.
-bool World::is_majority_without(const std::set<Who>& some) const {
+// Checks every member's configuration, because any member may lead next.
+bool World::is_majority_without(const std::set<MemberIndex>& some) const {
     return std::ranges::all_of(nodes_, [&](const auto& one) {
         if (!one->running()) return true;
         const auto& members = one->raft().latest_configuration();
@@ -310,8 +311,8 @@ bool World::is_majority_without(const std::set<Who>& some) const {
     });
 }
 
-// Who may not vote yet, or has lost what it acknowledged, waits for others, and perhaps for one of these.
-bool World::can_spare(const std::set<Who>& some) const {
+// A member that holds its vote or lacks acknowledged entries may need any of the others.
+bool World::can_spare(const std::set<MemberIndex>& some) const {
     const auto needs_nobody = [](const auto& one) {
         return one->whole() && one->raft().vote_hold() == consensus::VoteHold::none;
     };
@@ -322,9 +323,9 @@ bool World::can_spare(const std::set<Who>& some) const {
 void World::keep_some_away() {
     consensus::Random draw{plan_.seed ^ 0xa3a1ULL};
     const auto first = draw.next();
-    std::set<Who> some;
+    std::set<MemberIndex> some;
     for (std::size_t i = 0; i < size_; ++i) {
-        const auto who = static_cast<Who>((first + i) % size_);
+        const auto who = static_cast<MemberIndex>((first + i) % size_);
         if (draw.next() % 5 == 0) continue;
         some.insert(who);
         if (!can_spare(some)) some.erase(who);
@@ -350,7 +351,7 @@ void World::bring_back() {
 
 void World::operate(Trouble trouble, consensus::Random& draw) {
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
-    const auto who = static_cast<Who>(below(size_));
+    const auto who = static_cast<MemberIndex>(below(size_));
     auto& one = node(who);
     if (trouble == Trouble::eligibility) {
         const consensus::EligibilityChanged change{below(2) == 0, below(2) == 0, "paused"};
@@ -358,17 +359,16 @@ void World::operate(Trouble trouble, consensus::Random& draw) {
         if (one.awake()) one.step(change);
         return;
     }
-    const auto chief = leader();
-    if (!chief || !node(*chief).awake()) return;
-    auto& leading = node(*chief);
+    const auto leader_index = leader();
+    if (!leader_index || !node(*leader_index).awake()) return;
+    auto& leading = node(*leader_index);
     if (trouble == Trouble::transfers) {
-        for (auto wait = 2ms; wait < 100ms;
-             wait += 7ms)  // who is being replaced is asked whether it still knows all
+        for (auto wait = 2ms; wait < 100ms; wait += 7ms)  // the old leader must not serve stale reads
             schedule_.after(wait, [this] {
                 for (auto& asked : nodes_) asked->read(checker_.committed());
             });
-        const bool late = who != *chief && below(4) == 0;
-        if (late) obey_late(who, *chief, draw.between(1500ms, 4900ms));
+        const bool late = who != *leader_index && below(4) == 0;
+        if (late) obey_late(who, *leader_index, draw.between(1500ms, 4900ms));
         const bool named = late || below(2) == 0;
         return leading.step(
             consensus::TransferLeadershipRequest{leading.next_ask(), named ? one.sender().id : ServerId{}});

@@ -8,9 +8,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Duration answer_limits[] = {1s, 2s, 5s, 5s};  // by lane, as in raft/transport/peer_link
+constexpr Duration answer_limits[] = {1s, 2s, 5s, 5s};  // by channel, as in PeerLink
 constexpr Duration reset_noticed = 1ms;
-constexpr std::uint64_t large = 1400;  // what does not fit into one frame
+constexpr std::uint64_t large = 1400;  // the payload of one frame
 
 }  // namespace
 
@@ -19,22 +19,23 @@ Network::Network(Schedule& schedule, std::size_t members, std::uint64_t seed, Me
       size_{members},
       random_{seed},
       ports_{std::move(ports)},
-      table_(members * members * lanes) {}
+      table_(members * members * channels) {}
 
-Network::Lane Network::lane_of(const consensus::Message& message) {
+Network::Channel Network::channel_of(const consensus::Message& message) {
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message))
         return append->heartbeat ? heartbeats : bulk;
     if (std::holds_alternative<consensus::TimeoutNowRequest>(message)) return bulk;
     return std::holds_alternative<consensus::SnapshotRequest>(message) ? snapshots : elections;
 }
 
-void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes) {
+void Network::ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& envelope,
+                  std::uint64_t bytes) {
     const auto client = ports_.life(from);
     const auto server = ports_.life(to);
-    const auto lane = lane_of(envelope.message);
-    auto& line = slot(from, to, lane);
+    const auto channel = channel_of(envelope.message);
+    auto& line = slot(from, to, channel);
     if (!client) return;
-    if (!line || !line->open || line->client_life != *client || lane == snapshots) {
+    if (!line || !line->open || line->client_life != *client || channel == snapshots) {
         if (line && line->open) close(*line, reset_noticed);
         if (!server && reaches(from, to) && reaches(to, from)) return lose(from, to, envelope.exchange);
         line = std::make_shared<Connection>();
@@ -43,17 +44,16 @@ void Network::ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::
         line->server = to;
         line->client_life = *client;
         line->server_life = server.value_or(0);
-        line->lane = lane;
+        line->channel = channel;
     }
-    const auto time_limit = answer_limits[lane] + std::chrono::seconds{bytes / 1'000'000};
+    const auto time_limit = answer_limits[channel] + std::chrono::seconds{bytes / 1'000'000};
     line->pending.push_back({envelope.exchange, {}, schedule_.now() + time_limit, std::nullopt, false});
     watch(line);
 
     const auto message = std::make_shared<consensus::Message>(std::move(envelope.message));
     const auto asked = envelope.exchange;
-    const bool twice = below(1000) < weather.twice_per_mille;
-    // What follows this one on its connection must not come before it (raft-wire 5.10), and over TCP it does
-    // not.
+    const bool twice = below(1000) < link_faults.twice_per_mille;
+    // Later entries must not overtake TimeoutNow, which TCP guarantees.
     const bool in_order = std::holds_alternative<consensus::TimeoutNowRequest>(*message);
     for (int copy = twice ? 2 : 1; copy > 0; --copy)
         travel(line, true, bytes, [this, line, asked, message] { serve(line, asked, message); }, in_order);
@@ -64,14 +64,14 @@ void Network::travel(const Handle& line, bool forth, std::uint64_t bytes, Schedu
     auto& way = forth ? line->forth : line->back;
     const auto start = std::max(schedule_.now(), way.free_at);
     const auto passing = std::chrono::nanoseconds{static_cast<std::int64_t>(bytes) * 1'000'000'000 /
-                                                  static_cast<std::int64_t>(weather.bytes_per_s)};
+                                                  static_cast<std::int64_t>(link_faults.bytes_per_s)};
     way.free_at = start + passing;
-    auto when = way.free_at + random_.between(50us, std::max<Duration>(weather.delay, 51us));
-    if (below(1000) < weather.loss_per_mille) {
+    auto when = way.free_at + random_.between(50us, std::max<Duration>(link_faults.delay, 51us));
+    if (below(1000) < link_faults.loss_per_mille) {
         when += random_.between(200ms, 2s);
         if (below(8) == 0) schedule_.at(when, [this, line] { close(*line, reset_noticed); });
     }
-    const bool overtaken = below(1000) < weather.overtaken_per_mille && !in_order;
+    const bool overtaken = below(1000) < link_faults.overtaken_per_mille && !in_order;
     if (!overtaken) way.free_at = std::max(way.free_at, when - passing);
     if (overtaken) when += random_.between(1ms, 400ms);
     schedule_.at(when, [this, line, forth, bytes, run = std::move(arriving)]() mutable {
@@ -79,7 +79,7 @@ void Network::travel(const Handle& line, bool forth, std::uint64_t bytes, Schedu
     });
 }
 
-// What cannot pass is tried again, and what is behind it waits.
+// A blocked message is retried, and later messages wait behind it.
 void Network::arrive(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run then) {
     auto& stuck = (forth ? line->forth : line->back).stuck;
     stuck.emplace_back(bytes, std::move(then));
@@ -122,7 +122,7 @@ void Network::serve(const Handle& line, consensus::Exchange asked,
                 consensus::Received{served, ports_.sender(line->client), std::move(content), line->id});
 }
 
-void Network::answer(Who /*from*/, consensus::OutgoingMessage&& envelope) {
+void Network::answer(MemberIndex /*from*/, consensus::OutgoingMessage&& envelope) {
     const auto found = served_.find(envelope.exchange);
     if (found == served_.end()) return;
     const auto line = found->second.lock();
@@ -133,7 +133,7 @@ void Network::answer(Who /*from*/, consensus::OutgoingMessage&& envelope) {
     send_back(line);
 }
 
-// Answers leave in the order of the requests (raft-wire 1.4).
+// Answers leave in the order of the requests.
 void Network::send_back(const Handle& line) {
     for (auto& one : line->pending) {
         if (one.returning) continue;
@@ -149,7 +149,7 @@ void Network::come_back(const Handle& line, consensus::Exchange asked) {
     if (found == line->pending.end()) return;
     consensus::Received reply{asked, ports_.sender(line->server), std::move(*found->answer), {}};
     line->pending.erase(found);
-    if (line->lane == snapshots) line->open = false;
+    if (line->channel == snapshots) line->open = false;
     ports_.give(line->client, line->client_life, std::move(reply));
 }
 
@@ -161,11 +161,11 @@ void Network::close_connection(consensus::Exchange exchange) {
     if (line) close(*line, reset_noticed);
 }
 
-void Network::reopen_bulk(Who from, Who to) {
+void Network::reopen_bulk(MemberIndex from, MemberIndex to) {
     if (auto& line = slot(from, to, bulk)) close(*line, reset_noticed);
 }
 
-void Network::lose(Who from, Who to, consensus::Exchange exchange) {
+void Network::lose(MemberIndex from, MemberIndex to, consensus::Exchange exchange) {
     const auto life = ports_.life(from);
     if (!life) return;
     schedule_.after(reset_noticed, [this, from, to, life = *life, exchange] {
@@ -197,14 +197,14 @@ void Network::watch(const Handle& line) {
     });
 }
 
-std::vector<Network::Handle> Network::open_at(Who who) const {
+std::vector<Network::Handle> Network::open_at(MemberIndex who) const {
     std::vector<Handle> found;
     for (const auto& line : table_)
         if (line && line->open && (line->client == who || line->server == who)) found.push_back(line);
     return found;
 }
 
-void Network::died(Who who, bool silent) {
+void Network::died(MemberIndex who, bool silent) {
     for (const auto& line : open_at(who)) {
         if (line->client == who) {
             line->open = false;
@@ -216,12 +216,12 @@ void Network::died(Who who, bool silent) {
     }
 }
 
-void Network::reset_one(Who who) {
+void Network::reset_one(MemberIndex who) {
     const auto open = open_at(who);
     if (!open.empty()) close(*open[below(open.size())], reset_noticed);
 }
 
-void Network::half_open_one(Who who) {
+void Network::half_open_one(MemberIndex who) {
     const auto open = open_at(who);
     if (!open.empty()) open[below(open.size())]->dead = true;
 }

@@ -1,6 +1,5 @@
-// The network between simulated members, as connections carry messages: in order, one behind the other at the
-// pace of the link, answered in the order of the requests; late where TCP would repeat, lost only with the
-// connection that carried them.
+// The simulated network. A connection delivers messages in order, at the speed of the link, and responses in
+// request order. Packet loss delays a message; it is lost only if its connection breaks.
 #pragma once
 
 #include <array>
@@ -19,8 +18,8 @@
 
 namespace conductor::sim {
 
-/// How the links are at the moment.
-struct Weather {
+/// The current faults of all links.
+struct LinkFaults {
     unsigned loss_per_mille{0};
     Duration delay{std::chrono::microseconds{500}};  ///< of a message, at most
     unsigned twice_per_mille{0};
@@ -30,38 +29,38 @@ struct Weather {
 
 class Network {
 public:
-    using Who = std::size_t;
+    using MemberIndex = std::size_t;
     using Life = std::uint64_t;
-    /// What the network asks of the members.
+    /// The network's access to the members.
     struct Members {
-        std::function<std::optional<Life>(Who)> life;  ///< nothing: no process answers there
-        std::function<const consensus::Sender&(Who)> sender;
-        std::function<void(Who, Life, const consensus::Input&)> give;
+        std::function<std::optional<Life>(MemberIndex)> life;  ///< nothing: no process answers there
+        std::function<const consensus::Sender&(MemberIndex)> sender;
+        std::function<void(MemberIndex, Life, const consensus::Input&)> give;
     };
 
     Network(Schedule& schedule, std::size_t members, std::uint64_t seed, Members ports);
 
-    /// A request with its freight; `bytes` is what it weighs.
-    void ask(Who from, Who to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes);
-    void answer(Who from, consensus::OutgoingMessage&& envelope);
+    /// Sends a request whose size on the wire is `bytes`.
+    void ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes);
+    void answer(MemberIndex from, consensus::OutgoingMessage&& envelope);
     void close_connection(consensus::Exchange exchange);
-    void reopen_bulk(Who from, Who to);
-    /// A request that cannot even leave.
-    void lose(Who from, Who to, consensus::Exchange exchange);
+    void reopen_bulk(MemberIndex from, MemberIndex to);
+    /// Fails a request that cannot be sent.
+    void lose(MemberIndex from, MemberIndex to, consensus::Exchange exchange);
 
-    /// The process has ended; `silent`: its host too, and nobody resets its connections.
-    void died(Who who, bool silent);
-    void cut(Who from, Who to) { cuts_.insert({from, to}); }
-    void mend(Who from, Who to) { cuts_.erase({from, to}); }
-    void swallow_large(Who from, Who to) { holes_.insert({from, to}); }
-    void reset_one(Who who);
-    void half_open_one(Who who);
+    /// The process has ended. `silent`: its host has too, so its connections are not reset.
+    void died(MemberIndex who, bool silent);
+    void cut(MemberIndex from, MemberIndex to) { cuts_.insert({from, to}); }
+    void restore_link(MemberIndex from, MemberIndex to) { cuts_.erase({from, to}); }
+    void swallow_large(MemberIndex from, MemberIndex to) { holes_.insert({from, to}); }
+    void reset_one(MemberIndex who);
+    void half_open_one(MemberIndex who);
     void heal() { cuts_.clear(), holes_.clear(); }
-    [[nodiscard]] bool reaches(Who from, Who to) const { return cuts_.count({from, to}) == 0; }
-    Weather weather;
+    [[nodiscard]] bool reaches(MemberIndex from, MemberIndex to) const { return cuts_.count({from, to}) == 0; }
+    LinkFaults link_faults;
 
 private:
-    enum Lane : std::uint8_t { heartbeats, elections, bulk, snapshots, lanes };
+    enum Channel : std::uint8_t { heartbeats, elections, bulk, snapshots, channels };
     struct Pending {
         consensus::Exchange asked;
         consensus::Exchange served;
@@ -70,16 +69,16 @@ private:
         bool returning{false};
     };
     struct Way {
-        Instant free_at{};                                          ///< what was sent before has passed by then
-        std::deque<std::pair<std::uint64_t, Schedule::Run>> stuck;  ///< bytes, and what happens on arrival
+        Instant free_at{};                                          ///< when earlier messages have passed
+        std::deque<std::pair<std::uint64_t, Schedule::Run>> stuck;  ///< size and arrival handler
     };
     struct Connection {
         consensus::Connection id;
-        Who client;
-        Who server;
+        MemberIndex client;
+        MemberIndex server;
         Life client_life;
         Life server_life;
-        Lane lane;
+        Channel channel;
         std::deque<Pending> pending;
         Way forth, back;
         bool open{true};
@@ -88,9 +87,9 @@ private:
     };
     using Handle = std::shared_ptr<Connection>;
 
-    [[nodiscard]] static Lane lane_of(const consensus::Message& message);
-    [[nodiscard]] Handle& slot(Who from, Who to, Lane lane) {
-        return table_[(from * size_ + to) * lanes + lane];
+    [[nodiscard]] static Channel channel_of(const consensus::Message& message);
+    [[nodiscard]] Handle& slot(MemberIndex from, MemberIndex to, Channel channel) {
+        return table_[(from * size_ + to) * channels + channel];
     }
     /// `in_order`: nothing that leaves later arrives before it.
     void travel(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run arrive,
@@ -103,7 +102,7 @@ private:
     void come_back(const Handle& line, consensus::Exchange asked);
     void close(Connection& line, Duration noticed);
     void watch(const Handle& line);
-    [[nodiscard]] std::vector<Handle> open_at(Who who) const;
+    [[nodiscard]] std::vector<Handle> open_at(MemberIndex who) const;
     [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random_.next() % limit; }
 
     Schedule& schedule_;
@@ -112,8 +111,8 @@ private:
     Members ports_;
     std::vector<Handle> table_;
     std::map<consensus::Exchange, std::weak_ptr<Connection>> served_;
-    std::set<std::pair<Who, Who>> cuts_;
-    std::set<std::pair<Who, Who>> holes_;
+    std::set<std::pair<MemberIndex, MemberIndex>> cuts_;
+    std::set<std::pair<MemberIndex, MemberIndex>> holes_;
     std::uint64_t next_connection_{1};
     std::uint64_t next_exchange_{1};
 };

@@ -12,13 +12,13 @@ namespace conductor::sim {
 
 using namespace std::chrono_literals;
 
-Node::Node(NodeHost& world, Who who, std::unique_ptr<Disk> disk, NodeClock clock)
+Node::Node(NodeHost& world, MemberIndex who, std::unique_ptr<Disk> disk, NodeClock clock)
     : world_{world}, who_{who}, disk_{std::move(disk)}, clock_{clock} {
     sender_.id = ServerId{std::string(1, static_cast<char>('a' + who))};
     sender_.address = "10.0.0." + std::to_string(who + 1) + ":50050";
 }
 
-// ---- lives ----
+// ---- start and crash ----
 
 void Node::boot() {
     auto found = disk_->open();
@@ -71,7 +71,7 @@ void Node::boot() {
     raft_ = std::make_unique<consensus::Raft>(std::move(settings), std::move(found.state), local());
     if ((world_.plan.fast_failover >> who_ & 1U) != 0) {
         std::set<ServerId> peers;
-        for (Who other = 0; other < world_.plan.voters + world_.plan.spares; ++other)
+        for (MemberIndex other = 0; other < world_.plan.voters + world_.plan.spares; ++other)
             if (other != who_) peers.emplace(std::string(1, static_cast<char>('a' + other)));
         raft_->set_fast_failover_peers(std::move(peers));
     }
@@ -83,7 +83,7 @@ void Node::crash(bool power, bool silent, bool failing) {
     if (!running()) return;
     std::vector<DiskWrite> under_way(std::make_move_iterator(writes_.begin()),
                                      std::make_move_iterator(writes_.end()));
-    // What was queued behind the flush at work had not been given to the disk.
+    // Writes queued behind the running flush have not reached the disk.
     under_way.resize(std::min(under_way.size(), at_work_));
     if (failing) {
         disk_->fail(under_way, power, world_.random);
@@ -106,7 +106,7 @@ void Node::give(std::uint64_t life, const consensus::Input& input) {
     step(input);
 }
 
-// Nothing that comes to a stopped process overtakes what came before, whenever it goes on.
+// Events for a frozen process keep their order.
 void Node::when_awake(std::function<void()> what) {
     asleep_.push_back(std::move(what));
     if (asleep_.size() == 1) world_.schedule.at(frozen_until_, [this] { wake(); });
@@ -122,7 +122,7 @@ void Node::thaw() {
     wake();
 }
 
-// ---- the shell ----
+// ---- the node loop ----
 
 void Node::step(const consensus::Input& input) {
     if (!running()) return;
@@ -136,7 +136,7 @@ void Node::step(const consensus::Input& input) {
     note_answer(input);
     auto out = raft_->step(local(), input);
     check_ballot(input, before, out);
-    check_reign(input, role);
+    check_membership_change(input, role);
     check_reads(out);
     if (before.held && raft_->vote_hold() == consensus::VoteHold::none &&
         disk_->last().index < committed_at_wipe_)
@@ -160,7 +160,7 @@ void Node::step(const consensus::Input& input) {
     if (life != life_) return;
     const bool lost = raft_->role() != consensus::Role::leader && !waiting_.empty();
     if (lost && !planted(Fault::waits_by_index_alone))
-        throw Violation{"answers: the reign is over, and who proposed in it has not been told"};
+        throw Violation{"answers: the leader stepped down without failing its proposals"};
     publish();
     on_step(who_);
     arm();
@@ -185,7 +185,7 @@ void Node::perform(consensus::Output&& out) {
     }
     if (out.leader) on_leader(!out.leader->leader.id.empty());
     std::optional<DiskWrite> staged;
-    const bool mends = out.write && !out.write->put_back.empty();
+    const bool repairs = out.write && !out.write->put_back.empty();
     if (out.write) {
         staged.emplace();
         stage(*out.write, *staged);
@@ -196,8 +196,9 @@ void Node::perform(consensus::Output&& out) {
         is_request(envelope.message) ? post(std::move(envelope)) : reply(std::move(envelope));
     for (const auto exchange : out.close_connection) world_.network.close_connection(exchange);
     answer(out);
-    // A reign that was never announced ends without a word, and another may end by the step that took an entry.
-    const bool silent = planted(Fault::reign_ends_without_an_answer);
+    // `stepped_down` is not reported for an unannounced leadership, and the step that accepts an entry can
+    // itself end leadership.
+    const bool silent = planted(Fault::steps_down_without_an_answer);
     if (raft_->role() != consensus::Role::leader && !silent) lose_waiters();
     for (auto& promise : out.send_when_durable) {
         if (planted(Fault::answers_before_the_flush)) reply(consensus::OutgoingMessage{promise.reply});
@@ -207,7 +208,7 @@ void Node::perform(consensus::Output&& out) {
         writes_.push_back(std::move(*staged));
         flush();
     }
-    if (mends) apply_up_to(commit_);
+    if (repairs) apply_up_to(commit_);
     if (out.commit) check_commit(*out.commit);
     if (out.commit) apply_up_to(*out.commit);
     serve_confirmed();
@@ -219,13 +220,13 @@ void Node::perform(consensus::Output&& out) {
 }
 
 void Node::stage(const consensus::Write& write, DiskWrite& staged) {
-    give_up_what_is_cut(write);
+    forget_replaced_entries(write);
     if (write.discard_log) memory_.clear();
     if (write.truncate) memory_.erase(memory_.lower_bound(*write.truncate), memory_.end());
     if (write.snapshot) {
         if (write.snapshot_payload) {
             if (write.snapshot->last.index <= applied_)
-                throw Violation{"monotonic head: a snapshot of what is applied is restored again"};
+                throw Violation{"monotonic head: a snapshot of applied entries is restored"};
             if (!head_.restore(*write.snapshot_payload)) throw Violation{"a snapshot does not decode"};
             commit_ = std::max(commit_, write.snapshot->last.index);
             applied_ = write.snapshot->last.index;
@@ -258,7 +259,7 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
 void Node::post(consensus::OutgoingMessage&& envelope) {
     const auto to = letter_of(envelope.to);
     std::uint64_t bytes = 200;
-    check_said(envelope.message);
+    check_sent(envelope.message);
     note_request(envelope);
     if (auto* append = std::get_if<consensus::AppendRequest>(&envelope.message)) {
         if (world_.plan.announces_as_go && !append->heartbeat) append->commit = raft_->commit_index();
@@ -267,7 +268,7 @@ void Node::post(consensus::OutgoingMessage&& envelope) {
             const auto found = memory_.find(index);
             if (found == memory_.end() && damaged(index))
                 return world_.network.lose(who_, to, envelope.exchange);
-            if (found == memory_.end()) throw Violation{"an append names what the log does not hold"};
+            if (found == memory_.end()) throw Violation{"an append refers to a missing entry"};
             append->entries.push_back(found->second);
             bytes += found->second.data.size() * world_.plan.bytes_declared;
         }
@@ -282,7 +283,7 @@ void Node::post(consensus::OutgoingMessage&& envelope) {
 }
 
 void Node::reply(consensus::OutgoingMessage&& envelope) {
-    check_said(envelope.message);
+    check_sent(envelope.message);
     world_.network.answer(who_, std::move(envelope));
 }
 
@@ -303,11 +304,11 @@ void Node::apply_up_to(LogIndex commit) {
     while (applied_ < commit_) {
         const auto found = memory_.find(applied_.next());
         if (found == memory_.end() && damaged(applied_.next())) break;
-        if (found == memory_.end()) throw Violation{"durability: what is committed is not in the log"};
+        if (found == memory_.end()) throw Violation{"durability: a committed entry is not in the log"};
         const auto& entry = found->second;
         const auto number_before = head_number();
         if (entry.type == consensus::EntryType::command && !head_.apply(entry.data).accepted())
-            throw Violation{"no invention: what is committed is no payload"};
+            throw Violation{"no invention: a committed command is not a payload"};
         applied_ = applied_.next();
         if (head_.head() && head_number() != number_before) {
             path_[head_number()] = applied_;
@@ -322,7 +323,7 @@ void Node::apply_up_to(LogIndex commit) {
                 commit_of.done(false);
                 continue;
             }
-            // A change that begins in this step counts for what comes after it.
+            // A membership change in this step applies only to later entries.
             auto [held, voters] = copies(members_, entry.position);
             if (2 * held <= voters)
                 std::tie(held, voters) = copies(raft_->latest_configuration(), entry.position);
@@ -344,7 +345,7 @@ void Node::apply_up_to(LogIndex commit) {
     apply_up_to(commit_);
 }
 
-// The store reads a closed segment when somebody wants something of it, not when it opens.
+// The real store notices damage in a closed segment at the first read, not when it opens.
 void Node::hide_damage(consensus::StoredState& found) {
     hidden_.clear();
     const bool plain = found.guessed.empty() && !found.corrupt.empty();
@@ -391,7 +392,7 @@ void Node::answer(const consensus::Output& out) {
     }
 }
 
-// A sequencer asks for its next block only when it knows what became of the last.
+// A sequencer commits its next block only after it has the result for the last one.
 void Node::produce(std::uint64_t salt) {
     if (controlled || !awake() || stalled_ || !producing_ || !waiting_.empty() || !raft_->holds_lease(local()))
         return;

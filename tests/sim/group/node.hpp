@@ -1,5 +1,5 @@
-// One simulated member: the real protocol and the real head rule in a shell that does what replica does, with
-// the simulated disk and network below it.
+// One simulated member: the real Raft state machine and head rule, with a simplified node loop over a simulated
+// disk and network.
 #pragma once
 
 #include <cstdint>
@@ -25,15 +25,14 @@
 
 namespace conductor::sim {
 
-/// Asks for something; otherwise it answers.
 [[nodiscard]] inline bool is_request(const consensus::Message& message) {
     return std::holds_alternative<consensus::AppendRequest>(message) ||
            std::holds_alternative<consensus::VoteRequest>(message) ||
            std::holds_alternative<consensus::SnapshotRequest>(message) ||
            std::holds_alternative<consensus::TimeoutNowRequest>(message);
 }
-/// What a leader sends to those it feeds.
-[[nodiscard]] inline bool is_feed(const consensus::Message& message) {
+/// Whether the message is an append or a snapshot.
+[[nodiscard]] inline bool is_replication(const consensus::Message& message) {
     return std::holds_alternative<consensus::AppendRequest>(message) ||
            std::holds_alternative<consensus::SnapshotRequest>(message);
 }
@@ -43,7 +42,7 @@ namespace conductor::sim {
     return static_cast<std::size_t>(id.text()[0] - 'a');
 }
 
-/// What all members share.
+/// The parts of the simulation that all members share.
 struct NodeHost {
     Plan& plan;
     Schedule& schedule;
@@ -52,8 +51,8 @@ struct NodeHost {
     Trace& trace;
     consensus::Random& random;
 };
-/// How this disk is at the moment.
-struct DiskWeather {
+/// The current faults of a disk.
+struct DiskFaults {
     Duration flush{std::chrono::milliseconds{1}};  ///< at most
     std::optional<Duration> stall;                 ///< the next flush takes this long
     bool error{false};                             ///< the next flush fails
@@ -63,43 +62,41 @@ struct DiskWeather {
 
 class Node {
 public:
-    using Who = std::size_t;
-    Node(NodeHost& world, Who who, std::unique_ptr<Disk> disk, NodeClock clock);
+    using MemberIndex = std::size_t;
+    Node(NodeHost& world, MemberIndex who, std::unique_ptr<Disk> disk, NodeClock clock);
 
     void boot();
-    /// `power`: the machine dies, and what the kernel had not written with it. `failing`: over an error of the
-    /// disk.
+    /// `power`: the machine dies too, and unflushed data is lost. `failing`: a disk error causes the crash.
     void crash(bool power, bool silent, bool failing = false);
     void freeze(Duration span) { frozen_until_ = std::max(frozen_until_, world_.schedule.now() + span); }
     /// While the process is down: a new, empty disk.
     void wipe();
-    /// The process ends, and while it is down what it has on disk takes harm. False: it did not come to that.
+    /// Ends the process and damages its disk. Returns false if nothing was damaged.
     [[nodiscard]] bool crash_and_rot(consensus::Random& draw);
     /// As far as the simulator knows: nothing on disk is unreadable, and nothing acknowledged is missing.
     [[nodiscard]] bool whole() const;
     void thaw();
-    /// For this life of the process; later where it is frozen, never where it has ended.
+    /// Delivers an input to this run of the process. It is delayed while the process is frozen, and dropped if
+    /// that run has ended.
     void give(std::uint64_t life, const consensus::Input& input);
     void step(const consensus::Input& input);
-    /// As give(), for work of the process beside the protocol.
+    /// Like give(), for work outside Raft.
     void run(std::uint64_t life, std::function<void()> work);
     void end_stall();
 
-    /// Names what is asked; answered through `what` of the ask.
     consensus::RequestId next_ask() { return consensus::RequestId{++last_ask_}; }
     /// One more block on the head, if this node may commit now.
     void produce(std::uint64_t salt);
-    /// The head once more, if this node is leader and not certain of it yet.
+    /// Proposes the head again, if this node is leader but has not confirmed that yet.
     void repeat();
-    /// Asks for a read; `committed`: what the group has committed by now, and the answer may not lack.
+    /// Requests a read-index. The result must not be below `committed`, the cluster's current commit index.
     void read(LogIndex committed);
 
-    // What the control loop asks of the group. `done` comes from inside a step, once, or with the process
-    // never.
+    // Calls of the control loop. `done` runs once, inside a step, unless the process ends first.
     void commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done);
     void confirm(std::function<void(std::optional<control::Confirmed>)> done);
     void transfer(const ServerId& target, std::function<void(bool)> done);
-    /// What the log still holds of this height.
+    /// The block with this number, if the log still has it.
     [[nodiscard]] std::optional<std::pair<Checker::Block, Bytes>> payload(BlockNumber number) const;
     [[nodiscard]] bool has_head() const { return head_.head().has_value(); }
     [[nodiscard]] std::size_t voters() const { return consensus::count_voters(raft_->latest_configuration()); }
@@ -116,33 +113,33 @@ public:
     [[nodiscard]] const Disk& disk() const noexcept { return *disk_; }
     [[nodiscard]] LogIndex applied() const noexcept { return applied_; }
     [[nodiscard]] const std::optional<payload::Envelope>& head() const noexcept { return head_.head(); }
-    /// Nothing where a snapshot stands for it.
+    /// Empty if a snapshot covers the index.
     [[nodiscard]] std::optional<consensus::Position> log_at(LogIndex index) const;
     [[nodiscard]] std::uint64_t steps() const noexcept { return steps_; }
     [[nodiscard]] std::uint64_t snapshots_sent() const noexcept { return snapshots_sent_; }
-    /// Until when it says that it leads, in the world's time.
+    /// The end of its lease, in global time.
     [[nodiscard]] Instant leading_until() const noexcept { return leading_until_; }
-    /// What `conductor_leader` answers at this moment.
+    /// The current result of `conductor_leader`.
     [[nodiscard]] bool says_that_it_leads() const;
-    /// As the only voter.
+    /// Whether it leads as the sole voter.
     [[nodiscard]] bool leads_alone() const;
     [[nodiscard]] std::string text() const;
-    DiskWeather disk_weather;
+    DiskFaults disk_faults;
     bool empty_at_boot{false};
 
-    // What the control loop hears; from inside a step.
+    // Events for the control loop, raised inside a step.
     std::function<void()> on_death = [] {};
-    bool controlled{false};  ///< a control loop decides who produces, not this member
+    bool controlled{false};  ///< a control loop decides when this member produces blocks
     std::function<void(Term)> on_elected = [](Term) {};
     std::function<void(Term)> on_stepped_down = [](Term) {};
     std::function<void(bool)> on_leader = [](bool) {};
     std::function<void(peer_status::Head)> on_head = [](peer_status::Head) {};
-    /// Called behind every step.
-    std::function<void(Who)> on_step = [](Who) {};
+    /// Called after every step.
+    std::function<void(MemberIndex)> on_step = [](MemberIndex) {};
     /// How many of the voters' disks hold an entry, and how many voters there are.
     std::function<std::pair<std::size_t, std::size_t>(const consensus::Configuration&, consensus::Position)>
         copies;
-    std::function<void(Who, Duration)> on_failed_disk = [](Who, Duration) {};
+    std::function<void(MemberIndex, Duration)> on_failed_disk = [](MemberIndex, Duration) {};
 
 private:
     struct Commit {
@@ -157,26 +154,26 @@ private:
     void reply(consensus::OutgoingMessage&& envelope);
 
     // ---- node_rules.cpp ----
-    /// What a vote was judged by.
+    /// The voter's state before a vote request.
     struct Voted {
         consensus::Position last;
         bool held;
     };
     struct ReadBegun {
-        LogIndex committed;  ///< by whomever, before the question
+        LogIndex committed;  ///< the cluster's commit index before the request
         Instant at;
     };
     struct Asked {
-        Who peer;
+        MemberIndex peer;
         Instant at;
     };
     void check_ballot(const consensus::Input& input, const Voted& before, const consensus::Output& out);
-    void check_reign(const consensus::Input& input, consensus::Role before);
-    void check_said(const consensus::Message& message);
+    void check_membership_change(const consensus::Input& input, consensus::Role before);
+    void check_sent(const consensus::Message& message);
     void check_commit(LogIndex index) const;
-    void give_up_what_is_cut(const consensus::Write& write);
+    void forget_replaced_entries(const consensus::Write& write);
     [[nodiscard]] bool had(consensus::Position position) const;
-    void keep_what_is_flushed();
+    void record_flushed_entries();
     void remember(const consensus::StoredState& found);
     void note_request(const consensus::OutgoingMessage& envelope);
     void note_answer(const consensus::Input& input);
@@ -185,7 +182,7 @@ private:
     void check_reads(const consensus::Output& out);
 
     void hide_damage(consensus::StoredState& found);
-    /// Whether the entry is there and cannot be read; then consensus hears of it.
+    /// Whether the entry exists but is unreadable. If so, consensus is notified.
     [[nodiscard]] bool damaged(LogIndex index);
     void apply_up_to(LogIndex commit);
     void lose_waiters();
@@ -206,14 +203,14 @@ private:
     [[nodiscard]] BlockNumber head_number() const;
 
     NodeHost& world_;
-    Who who_;
+    MemberIndex who_;
     consensus::Sender sender_;
     std::unique_ptr<Disk> disk_;
     NodeClock clock_;
     std::unique_ptr<consensus::Raft> raft_;
     std::uint64_t life_{0};
     Instant frozen_until_{};
-    std::deque<std::function<void()>> asleep_;  ///< what has come while it is frozen, in order
+    std::deque<std::function<void()>> asleep_;  ///< events that arrived while frozen, in order
     void when_awake(std::function<void()> what);
     void wake();
     Instant armed_{Instant::max()};
@@ -221,7 +218,7 @@ private:
     std::deque<DiskWrite> writes_;
     std::size_t at_work_{0};  ///< how many of them are being flushed
     Instant work_began_{};
-    std::uint64_t flush_{0};  ///< names the one under way
+    std::uint64_t flush_{0};  ///< id of the running flush
     bool stalled_{false};
     std::deque<consensus::Promise> promises_;
     std::map<LogIndex, consensus::Entry> memory_;
@@ -231,7 +228,7 @@ private:
     payload::UnsafeHead head_;
     LogIndex commit_;
     LogIndex applied_;
-    std::map<BlockNumber, LogIndex> path_;  ///< where the log has what was head
+    std::map<BlockNumber, LogIndex> path_;  ///< log index of each former head
     bool applying_{false};
     std::map<std::pair<LogIndex, Term>, Commit> waiting_;
     std::map<consensus::RequestId, Commit> proposals_;
@@ -245,15 +242,15 @@ private:
     Instant leading_until_{Instant::min()};
     consensus::Configuration members_;  ///< as they were before this step
     LogIndex members_index_;
-    consensus::Position kept_;    ///< what this member has ever had on disk, and nobody has cut
+    consensus::Position kept_;    ///< the last position that was on disk and that no leader has replaced
     LogIndex committed_at_wipe_;  ///< the cluster's commit index when this member lost its disk
-    Term granted_in_;             ///< a vote
-    Instant changed_at_{};        ///< the members, by this member as their leader
+    Term granted_in_;             ///< term of the last granted vote
+    Instant changed_at_{};        ///< its last membership change as leader
     std::set<LogIndex> rotten_;   ///< unreadable, and not put back yet
-    std::set<LogIndex> covered_;  ///< unreadable, and in a snapshot: only who is far behind may need them
-    std::map<LogIndex, consensus::Position> hidden_;  ///< of those, the ones that nobody has tried to read
+    std::set<LogIndex> covered_;  ///< unreadable, but covered by a snapshot
+    std::map<LogIndex, consensus::Position> hidden_;  ///< unreadable, and not yet noticed
     std::map<consensus::Exchange, Asked> asked_;
-    std::vector<Instant> contacts_;  ///< of each member, when the last answered request left, in this reign
+    std::vector<Instant> contacts_;  ///< per member: send time of the last accepted request of this term
     std::uint64_t last_ask_{0};
     std::uint64_t steps_{0};
     std::uint64_t snapshots_sent_{0};

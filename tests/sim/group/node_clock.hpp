@@ -1,4 +1,4 @@
-// What time it is on one simulated machine: the world's, shifted, and a little fast or slow.
+// The clock of one simulated machine: global time with an offset and a small drift.
 #pragma once
 
 #include "core/base/clock.hpp"

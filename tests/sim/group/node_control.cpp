@@ -1,4 +1,4 @@
-// What the control loop beside a member asks of the group, as core/raft/node answers it.
+// The control loop's calls to the cluster, answered as the daemon answers them.
 #include <algorithm>
 
 #include "block.hpp"
@@ -13,7 +13,7 @@ void Node::run(std::uint64_t life, std::function<void()> work) {
     when_awake([this, life, work = std::move(work)] { run(life, work); });
 }
 
-// P-51: beside what will be the head when all of the log is applied, nothing else of its height and parent.
+// Whether the block is a sibling of the head that results from applying the whole log.
 bool Node::contradicts(const Checker::Block& block) const {
     const auto beside = [&](const auto& other) {
         return other.number == block.number && other.parent == block.parent && other.hash != block.hash;
@@ -84,7 +84,7 @@ std::optional<std::pair<Checker::Block, Bytes>> Node::payload(BlockNumber number
     return of(*payload::envelope_from_ssz(entry->second.data));
 }
 
-// What led to the head of a snapshot, as far as the log behind it was kept.
+// Finds the ancestors of the snapshot's head among the retained entries.
 void Node::find_path() {
     path_.clear();
     for (const auto& [index, entry] : memory_) {

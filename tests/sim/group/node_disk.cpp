@@ -1,5 +1,5 @@
-// A member and its disk: what is written while a flush is at work is one batch for the next; a flush that hangs
-// ends leadership, one that fails ends the process.
+// A member's writes. Writes during a flush form the next batch. A hanging flush ends leadership; a failed one
+// ends the process.
 #include <algorithm>
 
 #include "node.hpp"
@@ -20,9 +20,9 @@ void Node::flush() {
     if (at_work_ != 0 || writes_.empty()) return;
     at_work_ = writes_.size();
     work_began_ = world_.schedule.now();
-    auto takes = world_.random.between(50us, std::max<Duration>(disk_weather.flush, 51us));
-    if (disk_weather.stall) takes = *disk_weather.stall;
-    disk_weather.stall.reset();
+    auto takes = world_.random.between(50us, std::max<Duration>(disk_faults.flush, 51us));
+    if (disk_faults.stall) takes = *disk_faults.stall;
+    disk_faults.stall.reset();
     const auto name = ++flush_;
     world_.schedule.after(takes, [this, life = life_, name] {
         if (name == flush_) flushed(life, at_work_);
@@ -40,8 +40,8 @@ void Node::flushed(std::uint64_t life, std::size_t batch) {
             if (name == flush_) flushed(life, at_work_);
         });
     }
-    if (disk_weather.error || disk_weather.full) {  // it may have happened; nothing is said any more (5.15)
-        disk_weather.error = false;
+    if (disk_faults.error || disk_faults.full) {  // the data may be on disk; the member sends nothing more
+        disk_faults.error = false;
         crash(world_.random.next() % 4 == 0, false, true);
         return on_failed_disk(who_, world_.random.between(100ms, 5s));
     }
@@ -50,7 +50,7 @@ void Node::flushed(std::uint64_t life, std::size_t batch) {
     writes_.erase(writes_.begin(), writes_.begin() + static_cast<std::ptrdiff_t>(batch));
     at_work_ = 0;
     disk_->write(done);
-    keep_what_is_flushed();
+    record_flushed_entries();
     for (const auto& one : done) {
         const auto ticket = one.what.ticket;
         std::deque<consensus::Promise> kept;
@@ -82,7 +82,7 @@ void Node::watch_disk(std::uint64_t life) {
 
 void Node::probe_disk(std::uint64_t life) {
     if (life != life_ || !stalled_) return;
-    const bool well = at_work_ == 0 && disk_weather.flush <= probe_limit;
+    const bool well = at_work_ == 0 && disk_faults.flush <= probe_limit;
     if (!well || !awake()) {
         world_.schedule.after(probe_pause, [this, life] { probe_disk(life); });
         return;
@@ -98,7 +98,7 @@ void Node::wipe() {
     rotten_.clear();
 }
 
-// Between two flushes: what no later record calls durable cannot be told from a torn write.
+// Only between flushes: damage in data that no later record marks as durable looks like a torn write.
 bool Node::crash_and_rot(consensus::Random& draw) {
     if (!running() || at_work_ != 0 || !writes_.empty()) return false;
     disk_->settle();
@@ -107,7 +107,7 @@ bool Node::crash_and_rot(consensus::Random& draw) {
 }
 
 void Node::end_stall() {
-    disk_weather = {};
+    disk_faults = {};
     if (at_work_ != 0) flushed(life_, at_work_);
 }
 

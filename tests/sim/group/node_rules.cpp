@@ -1,5 +1,5 @@
-// What a member may say, judged from outside: by what its disk holds, by what it was sent and when, and by what
-// it acknowledged in this life or an earlier one.
+// Rules for one member, checked from outside: against its disk, the messages that it received, and its
+// acknowledgements, including those before a restart.
 #include <algorithm>
 #include <utility>
 
@@ -20,8 +20,8 @@ bool succeeded(const consensus::Message& message) {
 
 // ---- votes ----
 
-// Who lacks what we have wins no vote here, and no pre-vote (§3.6.1, §9.6): not by what the log holds at the
-// moment, nor by what it held before an entry rotted and its successors were dropped with it.
+// A candidate with an older log gets no vote or pre-vote. Entries that the voter dropped after an unreadable
+// entry still count.
 void Node::check_ballot(const consensus::Input& input, const Voted& before, const consensus::Output& out) {
     const auto* received = std::get_if<consensus::Received>(&input);
     const auto* ask = received != nullptr ? std::get_if<consensus::VoteRequest>(&received->message) : nullptr;
@@ -35,7 +35,7 @@ void Node::check_ballot(const consensus::Input& input, const Voted& before, cons
                                              [&](const auto& promise) { return is_grant(promise.reply); });
     if (!granted) return;
     if (before.held) throw Violation{"held vote: one is given"};
-    // A repeated question gets the same answer, whatever the logs are by now.
+    // A repeated request gets the same response, even if the logs have changed.
     const bool vote = ask->ballot == consensus::Ballot::vote;
     const auto& on_disk = disk_->hard_state();
     const bool given = on_disk.vote_term == ask->term && on_disk.vote_candidate == received->from.address;
@@ -45,14 +45,14 @@ void Node::check_ballot(const consensus::Input& input, const Voted& before, cons
                              : "pre-vote: a log that is behind wins one"};
 }
 
-// Whom a leader gives a vote, its majority may depend on from then on (raft-wire 4.4): it must be there. And
-// the change must not end the reign before anybody could answer.
-void Node::check_reign(const consensus::Input& input, consensus::Role before) {
+// A new voter must be reachable, because the majority may depend on it. The change must not end the leadership
+// before any member could respond.
+void Node::check_membership_change(const consensus::Input& input, consensus::Role before) {
     const auto now = world_.schedule.now();
     if (raft_->role() != consensus::Role::leader) {
         const bool waited = std::holds_alternative<consensus::Tick>(input);
         if (before == consensus::Role::leader && waited && changed_at_ == now)
-            throw Violation{"steady reign: a change of the members ends it at once"};
+            throw Violation{"stable leader: a membership change makes it step down at once"};
         return;
     }
     if (raft_->latest_configuration_index() == members_index_) return;
@@ -68,8 +68,8 @@ void Node::check_reign(const consensus::Input& input, consensus::Role before) {
     }
 }
 
-// What leaves may only say what a crash at this moment would not take back.
-void Node::check_said(const consensus::Message& message) {
+// A message may depend only on state that would survive a crash now.
+void Node::check_sent(const consensus::Message& message) {
     auto& checker = world_.checker;
     const auto& on_disk = disk_->hard_state();
     auto term = Term{};
@@ -77,7 +77,7 @@ void Node::check_said(const consensus::Message& message) {
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message)) term = append->term;
     if (const auto* snapshot = std::get_if<consensus::SnapshotReply>(&message)) term = snapshot->term;
     if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) {
-        if (vote->last < kept_) throw Violation{"forgetful: a campaign without what was acknowledged"};
+        if (vote->last < kept_) throw Violation{"forgetful: a campaign without all acknowledged entries"};
         if (raft_->vote_hold() != consensus::VoteHold::none) throw Violation{"held vote: a campaign"};
         if (stalled_) throw Violation{"failed store is mute: a campaign with a stalled disk"};
         if (vote->ballot == consensus::Ballot::vote) {
@@ -92,10 +92,10 @@ void Node::check_said(const consensus::Message& message) {
             checker.votes(who_, term, on_disk.vote_term == term ? on_disk.vote_candidate : "nobody on disk");
     }
     if (term != Term{}) checker.names(who_, term);
-    if (term > on_disk.term) throw Violation{"vote durability: a term is said that no disk holds"};
+    if (term > on_disk.term) throw Violation{"vote durability: a term is sent before it is on disk"};
 }
 
-// By counting copies a leader commits an entry of its own term, and what stands before it with that (§3.6.2).
+// A leader commits by counting copies only for an entry of its own term.
 void Node::check_commit(LogIndex index) const {
     if (raft_->role() != consensus::Role::leader) return;
     const auto found = memory_.find(index);
@@ -103,11 +103,10 @@ void Node::check_commit(LogIndex index) const {
         throw Violation{"commitment: a leader commits the entry of another term"};
 }
 
-// ---- what must not be forgotten ----
+// ---- acknowledged entries ----
 
-// A leader's entries may take the place of others. What is dropped to put an unreadable entry back stays
-// acknowledged: it is the same log.
-void Node::give_up_what_is_cut(const consensus::Write& write) {
+// A leader may replace entries. Entries that are dropped to repair an unreadable one stay acknowledged.
+void Node::forget_replaced_entries(const consensus::Write& write) {
     if (write.truncate && *write.truncate <= kept_.index) {
         const bool repair = !write.entries.empty() && had(write.entries.front().position);
         if (!repair) {
@@ -125,14 +124,14 @@ bool Node::had(consensus::Position position) const {
     return found != memory_.end() && found->second.position == position;
 }
 
-// What is written behind a cut that is still on its way to the disk counts when that has arrived.
-void Node::keep_what_is_flushed() {
+// Entries after a pending truncation count only once the truncation is on disk.
+void Node::record_flushed_entries() {
     const bool cut = std::ranges::any_of(
         writes_, [](const DiskWrite& one) { return one.what.truncate || one.what.discard_log; });
     if (!cut) kept_ = std::max(kept_, disk_->last());
 }
 
-// What was kept outlives the process, whatever of it can be read.
+// kept_ survives a restart, even if entries have become unreadable.
 void Node::remember(const consensus::StoredState& found) {
     rotten_ = {found.corrupt.begin(), found.corrupt.end()};
     covered_.clear();
@@ -145,7 +144,8 @@ bool Node::whole() const {
 // ---- the lease ----
 
 void Node::note_request(const consensus::OutgoingMessage& envelope) {
-    if (is_feed(envelope.message)) asked_.emplace(envelope.exchange, Asked{letter_of(envelope.to), local()});
+    if (is_replication(envelope.message))
+        asked_.emplace(envelope.exchange, Asked{letter_of(envelope.to), local()});
 }
 
 void Node::note_answer(const consensus::Input& input) {
@@ -160,7 +160,7 @@ void Node::note_answer(const consensus::Input& input) {
     contact = std::max(contact, asked.mapped().at);
 }
 
-/// When the last request left that a quorum has answered; max() where this node is one.
+/// The send time of the newest request that a quorum has accepted; max() for a sole voter.
 Instant Node::quorum_heard(const consensus::Configuration& members) const {
     std::vector<Instant> heard;
     heard.reserve(members.servers.size());
@@ -176,7 +176,7 @@ Instant Node::quorum_heard(const consensus::Configuration& members) const {
     return heard.at(middle);
 }
 
-// It runs from then (raft-wire 5.9.1), never longer.
+// The lease ends at most L after quorum_heard().
 void Node::check_lease(Instant until) const {
     if (until == Instant::min()) return;
     const auto quorum = quorum_heard(raft_->latest_configuration());
@@ -187,8 +187,8 @@ void Node::check_lease(Instant until) const {
                         std::to_string((until - std::max(most, Instant{})).count()) + " ns"};
 }
 
-// Whoever leads by now would know of later blocks, unless a quorum has answered since the question (raft-wire
-// 8.1/6): of the members before this step, or after it.
+// A quorum of the membership before or after this step must have responded since the request. Otherwise another
+// leader may have committed later blocks.
 void Node::check_reads(const consensus::Output& out) {
     for (const auto& read : out.reads) {
         const auto asked = reads_.extract(read.request_id);
@@ -202,7 +202,7 @@ void Node::check_reads(const consensus::Output& out) {
     }
 }
 
-// Judged when it is asked (raft-wire 5.9.1): a process that was stopped says no before it has heard anything.
+// Uses the current time, so a process that was frozen denies leadership before it receives any message.
 bool Node::says_that_it_leads() const {
     if (!awake()) return false;
     if (planted(Fault::answers_without_the_clock)) return raft_->role() == consensus::Role::leader;

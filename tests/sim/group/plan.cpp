@@ -83,18 +83,18 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     plan.raft.snapshot_threshold = 4 + below(60);
     plan.raft.trailing_logs = 2 + below(60);
     plan.raft.trailing_payloads = 1 + below(8);
-    // What a batch weighs on the wire is bounded as in the program, or one entry.
-    plan.raft.max_append_bytes = std::min<std::uint64_t>(1000 << below(6), (4ULL << 20U) / plan.bytes_declared);
+    // A batch has the daemon's size limit on the wire, or one entry.
+    plan.raft.max_append_bytes = std::min<std::uint64_t>(1000ULL << below(6), (4ULL << 20U) / plan.bytes_declared);
     plan.raft.max_append_entries = 1 + below(64);
 
     constexpr auto later = static_cast<std::size_t>(Trouble::replacing);
     for (std::size_t i = 0; i < later; ++i)
         if (below(troubles[i].one_seed_in) == 0) plan.troubles.set(i);
-    // Real control loops cost what the whole rest does, so they are not in every seed that could have them.
+    // Real control loops double the run time, so only some seeds have them.
     const bool dear = control == Control::sometimes && below(4) != 0;
     if (dear) plan.drop(Trouble::control);
     plan.raft.add_voter_at_once = below(3) == 0;
-    // Behind all else, so that a seed without them stands for what it stood for before there were any.
+    // Drawn last, so that new faults do not change the meaning of existing seeds.
     for (std::size_t i = later; i < trouble_count; ++i)
         if (below(troubles[i].one_seed_in) == 0) plan.troubles.set(i);
     const bool busy = below(2) == 0 && plan.announces_as_go && plan.raft.max_append_entries >= 8;
@@ -105,13 +105,13 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     if (cut.voters) plan.voters = *cut.voters;
     if (cut.spares) plan.spares = *cut.spares;
     if (plan.voters < 3) plan.drop(Trouble::replacing);
-    if (plan.has(Trouble::replacing))  // only who takes a member out may empty its disk
+    if (plan.has(Trouble::replacing))  // only the operator that removes a member may wipe it
         for (const auto other : {Trouble::membership, Trouble::wipe, Trouble::rot}) plan.drop(other);
-    // Two of these at once may take what was committed from everybody who holds it.
+    // Two of these faults together could destroy all copies of a committed entry.
     if (plan.voters < 3 || plan.has(Trouble::membership)) plan.drop(Trouble::wipe);
     if (plan.voters < 3 || plan.has(Trouble::membership) || plan.has(Trouble::wipe)) plan.drop(Trouble::rot);
     if (plan.has(Trouble::control)) {
-        plan.drop(Trouble::away);  // whose sequencer alone is fit, or has the blocks, cannot be spared
+        plan.drop(Trouble::away);  // the absent member may have the only usable sequencer
     } else {
         for (const auto needs : {Trouble::sick, Trouble::down, Trouble::slow_node, Trouble::late_gossip,
                                  Trouble::wall_jumps, Trouble::lies, Trouble::overrides})

@@ -1,5 +1,5 @@
-// What one seed stands for: how many members, how they are set, and which troubles they meet how often. Each
-// seed draws only some of the troubles, or rare mixes would never occur.
+// The meaning of a seed: cluster size, settings, and the kinds and rate of faults (Trouble). Each seed draws
+// only some kinds, or rare combinations would never occur.
 #pragma once
 
 #include <bitset>
@@ -18,18 +18,18 @@ enum class Trouble : std::uint8_t {
     loss,         ///< a message comes late, as TCP repeats it; now and then its connection breaks
     delay,        ///< up to seconds
     duplicates,   ///< a request arrives twice
-    reordering,   ///< of what one connection carries
+    reordering,   ///< within one connection
     cuts,         ///< of all links of a member, or one way between two
     slow_links,   ///< a block takes longer than an election timeout
     large_lost,   ///< small frames pass, large ones do not
-    resets,       ///< connections break under what they carry
-    half_open,    ///< a connection carries nothing any more, and nobody says so
+    resets,       ///< connections break with requests in flight
+    half_open,    ///< a connection silently stops carrying data
     slow_disk,    ///< flushes of up to half a second
     stalls,       ///< a flush takes up to a minute
     disk_errors,  ///< a flush fails; the process ends and is started again
     crashes,      ///< of a process, restarted at once or later
     crash_loops,  ///< several crashes in a row, soon after each start
-    lost_host,    ///< a crash that nobody is told of: the host is silent
+    lost_host,    ///< a crash without connection resets
     pauses,       ///< a process is stopped for a while and goes on
     drift,        ///< clocks run at different pace
     transfers,
@@ -38,7 +38,7 @@ enum class Trouble : std::uint8_t {
     rot,          ///< an entry turns unreadable while its member is down
     wipe,         ///< once, a member comes back empty under its old name
     gone,         ///< members learn that the leader's host refuses connections
-    control,      ///< the real control loop on every host decides who produces; the four below need it
+    control,      ///< each host runs the real control loop; the four below need it
     sick,         ///< a sequencer is unhealthy for a while
     down,         ///< a sequencer is restarted, and is idle then
     slow_node,    ///< a sequencer answers late, some calls after their deadline
@@ -47,11 +47,11 @@ enum class Trouble : std::uint8_t {
     full_disk,    ///< for a while every write fails, and the process with it, as often as it is started
     bad_reads,    ///< for a while nothing on a disk can be opened
     wall_jumps,   ///< the wall clock of a host jumps, up to ten seconds either way; needs control, as all below
-    lies,         ///< a member's RPC is silent, says what was true before, or something that never was
+    lies,         ///< a member's RPC is silent, stale or wrong
     overrides,    ///< operators override a member's leadership for a while
     replacing,    ///< one member founded the group; members are added, taken out, wiped and added again
-    repeats,  ///< a sequencer asks a new leader for its last block again, before that is certain of its lead
-    away,  ///< when the calm begins, members that can be spared stay away until blocks flow; not with control
+    repeats,      ///< a sequencer repeats its last commit before the new leader is confirmed
+    away,         ///< a majority must recover alone first; not with control
     count
 };
 inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::count);
@@ -59,32 +59,32 @@ inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::c
 [[nodiscard]] std::string_view name_of(Trouble trouble) noexcept;
 [[nodiscard]] std::optional<Trouble> trouble_named(std::string_view name) noexcept;
 
-/// One trouble: its kind, and the how manieth of that kind.
+/// One fault: its kind, and its number within that kind.
 using Event = std::pair<Trouble, std::uint64_t>;
 
-/// What is taken away from what a seed stands for. The rest stays as it is.
+/// The parts that are removed from a seed's plan. The rest is unchanged.
 struct Cut {
     Duration span{std::chrono::seconds{300}};  ///< of the part with troubles
     std::bitset<trouble_count> without;
     std::set<Event> skipped;
     std::optional<unsigned> voters;
     std::optional<unsigned> spares;
-    /// As the simulator's options say it; empty: nothing is taken away.
+    /// As command line options.
     [[nodiscard]] std::string text() const;
 };
 
 struct Plan {
     std::uint64_t seed{0};
     unsigned voters{3};
-    unsigned spares{0};  ///< empty members that nobody has added yet
+    unsigned spares{0};  ///< empty members that are not added yet
     Duration span{};     ///< of the part with troubles; a calm one follows
     Duration pace{};     ///< between two troubles of one kind, about
     Duration block_time{};
-    bool announces_as_go{false};      ///< appends carry the whole commit index, also beyond what they prove
+    bool announces_as_go{false};      ///< the commit index is not capped at the end of an append
     bool busy_as_go{false};           ///< only appends with entries announce a commit index
     std::uint64_t fast_failover{0};   ///< one bit for each member that knows all others as conductord
-    std::uint64_t bytes_declared{1};  ///< what network and disk charge for one byte
-    consensus::Settings raft;         ///< without who and seed
+    std::uint64_t bytes_declared{1};  ///< simulated size of one payload byte
+    consensus::Settings raft;         ///< without self and seed
     std::bitset<trouble_count> troubles;
     std::set<Event> skipped;
 

@@ -36,7 +36,7 @@ std::vector<storage::StoreWrite> stored(std::span<const DiskWrite> batch) {
     return writes;
 }
 
-// From where on the log may be another one once this is written.
+// The first index that this batch may change.
 LogIndex changes_from(std::span<const DiskWrite> batch) {
     LogIndex from{~std::uint64_t{0}};
     for (const auto& one : batch) {
@@ -79,10 +79,10 @@ Disk::Found RealDisk::open() {
             found.entries.push_back(*entry);
             continue;
         }
-        // A closed segment is not read when it opens: what has rotted in it shows now.
+        // Opening does not read closed segments, so their damage appears only now.
         const bool rotted = rotten_ && entry.error().code == storage::StoreErrc::corrupt_record;
         if (!rotted) throw Violation{"durability: the store lost an entry: " + entry.error().text};
-        harmed = true;  // below a snapshot nobody needs it, and it stays there all the same
+        harmed = true;  // damage below a snapshot is harmless, but stays
         const bool counts = !found.state.snapshot || index > found.state.snapshot->last.index;
         if (counts) found.state.corrupt.push_back(index);
     }
@@ -99,8 +99,8 @@ Disk::Found RealDisk::open() {
     all.snapshot_payload = found.snapshot_payload;
     all.what.discard_log = true;
     all.what.entries = found.entries;
-    // What is unreadable is there all the same: its place is taken. Below the snapshot the shadow may have let
-    // go of it, and nobody needs what stands in front of it.
+    // An unreadable entry keeps its index. Below the snapshot the shadow may have dropped it, and earlier
+    // entries are not needed.
     auto& entries = all.what.entries;
     const auto snapshot = found.state.snapshot ? found.state.snapshot->last.index : LogIndex{};
     for (const auto& facts : found.state.entries) {
@@ -120,7 +120,7 @@ Disk::Found RealDisk::open() {
     return found;
 }
 
-// Nothing that was acknowledged is missing, and nothing stands in its place.
+// No acknowledged entry may be missing or replaced.
 void RealDisk::compare(const Found& found) const {
     const auto& kept = shadow_.hard_state();
     const auto& read = found.state.hard_state;
@@ -157,7 +157,7 @@ void RealDisk::leave(std::size_t before, bool power, consensus::Random& draw) {
     const test::CrashedDisk left{files_->history(), began_};
     std::mt19937_64 torn{draw.next()};
     auto image = power ? left.image(count, torn) : left.whole(count);
-    store_.reset();  // what it says while it goes is not on the image any more
+    store_.reset();  // writes of the destructor are not part of the image
     faulty_.reset();
     files_.reset();
     image_ = std::move(image);
@@ -172,7 +172,7 @@ void RealDisk::crash(std::span<const DiskWrite> batch, bool power, consensus::Ra
     leave(before, power, draw);
 }
 
-// After an error nothing is written any more, whatever is asked (reliability 1.3.7).
+// After an error the store must refuse every write.
 void RealDisk::fail(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) {
     const auto before = files_->history().size();
     constexpr std::array<const char*, 3> operations{"write", "fdatasync", "fallocate"};

@@ -1,6 +1,5 @@
-// The real store on a simulated machine's files: what a crash leaves is built from the operations that the
-// store made, un-synced ones torn, out of order or lost; any operation may fail; and bits of what is there
-// turn.
+// The real store on simulated files. A crash tears, reorders or loses unsynced operations. Any operation may
+// fail, and stored bits may flip.
 #pragma once
 
 #include <memory>
@@ -17,8 +16,7 @@ class RealDisk final : public Disk {
 public:
     explicit RealDisk(std::uint64_t seed) : seed_{seed} {}
 
-    /// Throws Violation where the store opens with less or other than what it was given; Refused where it says
-    /// that it cannot open after what rot() did.
+    /// Throws Violation if the store has lost or changed data, and Refused if it does not open after rot().
     [[nodiscard]] Found open() override;
     void write(std::span<const DiskWrite> batch) override;
     void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
@@ -32,7 +30,7 @@ public:
     [[nodiscard]] bool holds(consensus::Position position) const override { return shadow_.holds(position); }
     [[nodiscard]] const consensus::HardState& hard_state() const override { return shadow_.hard_state(); }
 
-    /// The store names what is bad and does not open. Nobody may act on what it held.
+    /// The store reports damage and does not open. Its content must not be used.
     struct Refused {
         std::string why;
     };
@@ -46,8 +44,8 @@ private:
     std::unique_ptr<test::FaultyFiles> faulty_;
     std::unique_ptr<storage::LogStore> store_;
     test::DiskImage image_;
-    test::DiskImage began_;  ///< what the files of this life began with
-    ModelDisk shadow_;       ///< what was acknowledged, to look things up without reading
+    test::DiskImage began_;  ///< the files when this process started
+    ModelDisk shadow_;       ///< the acknowledged state, for lookups without I/O
     bool in_doubt_{false};   ///< a write was under way when the process died
     LogIndex doubtful_from_;
     bool rotten_{false};

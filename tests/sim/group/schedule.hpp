@@ -1,5 +1,5 @@
-// The one order of events of a simulated world: what happens when, ties in the order in which they were asked
-// for, so that one seed gives one history.
+// The event queue of a simulation. Events with equal times run in insertion order, so one seed gives one
+// history.
 #pragma once
 
 #include <algorithm>
@@ -17,7 +17,7 @@ public:
     using Run = std::function<void()>;
 
     [[nodiscard]] Instant now() const noexcept { return now_; }
-    /// A moment that has passed means at once, behind what is due now already.
+    /// An event in the past runs now, after those that are already due.
     void at(Instant when, Run run) {
         auto place = runs_.size();
         if (free_.empty()) {
@@ -48,7 +48,7 @@ public:
     }
 
 private:
-    /// The heap moves these about, so what they run stands elsewhere.
+    /// The handler is stored separately, so that the heap moves only small values.
     struct Event {
         Instant at;
         std::uint64_t order;

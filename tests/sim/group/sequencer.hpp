@@ -1,5 +1,5 @@
-// A consensus node with its execution engine, as a conductor sees it: it has a chain, takes blocks that
-// continue it, and produces when it was told to. It outlives the conductor beside it.
+// A simulated sequencer node with its execution engine. It accepts blocks that extend its chain, and produces
+// blocks while it is started. It survives restarts of its conductor.
 #pragma once
 
 #include <map>
@@ -18,7 +18,7 @@ public:
         Bytes bytes;
     };
 
-    /// Whatever order blocks come in, the chain grows as far as they connect.
+    /// Accepts blocks in any order. The chain grows as far as they connect.
     void take(const Known& known, Instant now) {
         blocks_.emplace(known.block.hash, known);
         children_.emplace(known.block.parent, known.block.hash);
@@ -65,7 +65,7 @@ public:
     bool active{false};
     bool up{true};
     bool sick{false};
-    bool deaf{false};  ///< no block comes to it but by its own conductor
+    bool deaf{false};  ///< receives blocks only from its own conductor
     Duration slow{};   ///< an answer takes up to this long
     Instant moved_at{};
 

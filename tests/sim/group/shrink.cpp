@@ -48,7 +48,7 @@ private:
         return true;
     }
 
-    // What follows the failure takes no part in it; then as much as can be had in ever smaller steps.
+    // Removes the time after the failure, then more in ever smaller steps.
     void less_time() {
         if (least_.outcome.elapsed < least_.cut.span) {
             auto cut = least_.cut;
@@ -83,7 +83,7 @@ private:
             if (fails(cut)) break;
         }
     }
-    // Of each kind all, halves, quarters and so on, down to one.
+    // For each kind, tries to remove all faults, then halves, quarters and so on.
     void fewer_troubles() {
         for (std::size_t i = 0; i < trouble_count; ++i) {
             if (!least_.outcome.troubles[i]) continue;

@@ -1,5 +1,4 @@
-// From a seed that fails to the least of it that fails in the same way: fewer members, fewer kinds of trouble,
-// fewer troubles, less time.
+// Reduces a failing seed to the smallest run that breaks the same rule: fewer members, fewer faults, less time.
 #pragma once
 
 #include <array>
@@ -12,7 +11,7 @@
 
 namespace conductor::sim {
 
-/// What became of one run.
+/// The result of one run.
 struct Outcome {
     std::optional<std::string> fault;  ///< nothing: it broke no rule
     Duration elapsed{};
@@ -22,7 +21,7 @@ struct Outcome {
     std::bitset<trouble_count> troubles;
 };
 
-/// The rule that was broken: what stands before the first colon.
+/// The name of the broken rule: the text before the first colon.
 [[nodiscard]] std::string rule_of(const std::string& fault);
 
 struct Least {

@@ -27,7 +27,7 @@ public:
     void make(const control::Action& action, std::function<void(control::Answer)> done) override {
         const bool starts = std::holds_alternative<control::StartSequencer>(action.task);
         const bool stops = std::holds_alternative<control::StopSequencer>(action.task);
-        // I-4 is about what is sent: a call that was on its way when the operator paused cannot be called back.
+        // A paused conductor sends no start or stop. A call that was sent before the pause may still arrive.
         if (station_.conductor_->paused() && (starts || stops))
             throw Violation{starts ? "quiet pause: a paused member starts its sequencer"
                                    : "quiet pause: a paused member stops its sequencer"};
@@ -38,7 +38,7 @@ public:
         if (!station_.sequencer.up)
             return station_.later(there,
                                   [done] { done(failed(control::FailureKind::unreachable, "refused")); });
-        // It is done when the call arrives, whether or not anybody still waits, or leads.
+        // The call takes effect on arrival, even if the caller has given up or lost leadership.
         station_.later(there, [this, back, task = action.task, floor = station_.floor_, done] {
             auto answer = station_.answer_of(task, floor);
             station_.later(back, [done, answer = std::move(answer)] { done(answer); });
@@ -114,7 +114,7 @@ void Station::died() {
     conductor_.reset();
     shelf_.reset();
     committing_ = false;
-    handed_over_.clear();  // the pace is kept in memory, as all that control knows
+    handed_over_.clear();  // the rate limit does not survive a restart
     told_ = seen_ = seen_before_ = {};
 }
 
@@ -239,7 +239,7 @@ void Station::group_call(const control::Action& action, std::function<void(contr
 
 void Station::produce() {
     if (!sequencer.up || !sequencer.active || committing_) return;
-    // What was not committed is asked for again, now and then as another block of the same place.
+    // A failed commit is retried, sometimes with a sibling block.
     const bool again = drawn_ && drawn_->block.parent == sequencer.head.hash && world_.random.next() % 4 != 0;
     if (!again) {
         Checker::Block block{sequencer.head.number.next(), {}, sequencer.head.hash};
@@ -258,7 +258,7 @@ void Station::produce() {
 }
 
 void Station::committed(const Sequencer::Known& block, std::uint64_t asked, bool stored) {
-    if (asked != commits_ || !committing_) return;  // too late: nobody waits any more
+    if (asked != commits_ || !committing_) return;  // the call has timed out
     committing_ = false;
     if (!stored) return;
     sequencer.take(block, world_.schedule.now());
@@ -330,13 +330,12 @@ void Station::answer(peer_status::PeerEntry& row) const {
         status.head->hash.bytes.fill(static_cast<std::uint8_t>(draw.next()));
 }
 
-// ---- what a start needs, and how often leadership may be handed over ----
+// ---- rules for starts and for the rate of transfers ----
 
-// Silence is not consent (conductor.md 1.7.4, 5.5.7, 5.5.8): judged when the call is made, by what this member
-// has been told.
+// A silent peer must not count as agreeing to a start. Checked at the call, against the member's peer table.
 void Station::check_start() const {
     const auto why = why_not_start(seen_);
-    // What came in this very moment may not have been looked at yet.
+    // The control loop may not yet have seen an update of this instant.
     const bool now = seen_at_ == world_.schedule.now();
     if (why && (!now || why_not_start(seen_before_))) throw Violation{*why};
 }
@@ -362,8 +361,8 @@ void Station::note_transfer() {
         handed_over_.clear();
     while (!handed_over_.empty() && now - handed_over_.front() > 10s) handed_over_.pop_front();
     handed_over_.push_back(now);
-    // Each other voter once, again after a block that reaches this member late, and what the waits of 2 and 4 s
-    // let.
+    // Allowed: one transfer per other voter, the same again after a late block, and those after the waits of 2
+    // and 4 s.
     if (handed_over_.size() > 2 * node_.voters() + 1)
         throw Violation{"bounded work: one member hands leadership over " +
                         std::to_string(handed_over_.size()) + " times in ten seconds without a block"};

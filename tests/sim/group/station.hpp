@@ -1,5 +1,4 @@
-// One host: a sequencer, and beside the member's protocol the real control loop, with its policy and ladder,
-// that tells the sequencer what to do.
+// One host: a simulated sequencer and the real control loop that starts and stops it.
 #pragma once
 
 #include <cstdint>
@@ -33,19 +32,19 @@ public:
     /// L1 ends every branch but the group's, as far as its blocks came to this sequencer.
     void derive();
     void see(peer_status::View view);
-    /// The members are others now: what those said who stay is kept, and the rest has not been asked.
+    /// Applies a membership change. Remaining members keep their status; new ones count as not yet polled.
     void meet(peer_status::View members);
     void pause(bool on);
     void override_leader(bool on);
     void jump_wall_clock(Duration by) { wall_ahead_ += by; }
-    /// How its RPC answers the others: not at all, as it would have at this moment, or with what never was.
+    /// Faults of its RPC: no response, a stale response, or an invented one.
     enum class Lie : std::uint8_t { silence, old_news, invention, none };
     void lie(Lie how, std::uint64_t salt);
-    /// What a peer learns that asks.
+    /// Fills in the status that a polling peer receives.
     void answer(peer_status::PeerEntry& row) const;
 
     Sequencer sequencer;
-    /// A block is out.
+    /// Called when a block is published.
     std::function<void(const Sequencer::Known&)> on_block = [](const auto&) {};
 
 private:
@@ -56,7 +55,7 @@ private:
     void check_start() const;
     [[nodiscard]] std::optional<std::string> why_not_start(const peer_status::View& seen) const;
     void note_transfer();
-    /// `floor`: what floor_ was when the call was made.
+    /// `floor` is the value of floor_ at the time of the call.
     control::Answer answer_of(const control::Task& task, BlockNumber floor);
     control::Answer started(const BlockHash& head, BlockNumber floor);
     void group_call(const control::Action& action, std::function<void(control::Answer)> done);
@@ -87,10 +86,10 @@ private:
     peer_status::View told_;                ///< the last one that was handed to the control loop
     peer_status::View seen_, seen_before_;  ///< as the control loop of this life was told
     Instant seen_at_;
-    std::deque<Instant> handed_over_;  ///< that worked, since a block was out
+    std::deque<Instant> handed_over_;  ///< successful transfers since the last published block
     BlockNumber out_then_;
     std::optional<Sequencer::Known> shelf_;
-    BlockNumber floor_;                      ///< what was out when leadership was confirmed
+    BlockNumber floor_;                      ///< the newest published block when leadership was confirmed
     std::optional<Sequencer::Known> drawn_;  ///< a block that is not committed yet
     bool committing_{false};
     std::uint64_t commits_{0};

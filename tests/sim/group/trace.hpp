@@ -1,5 +1,4 @@
-// What happened, folded into one number, so that two runs can be compared, and told line by line to whoever
-// wants to read it.
+// The events of a run: as a hash for comparing two runs, and optionally as text.
 #pragma once
 
 #include <cstdint>
@@ -11,7 +10,7 @@
 
 namespace conductor::sim {
 
-/// A rule that was broken; what() says which, when and by whom.
+/// A broken rule. The message names rule, time and member.
 class Violation : public std::runtime_error {
 public:
     using std::runtime_error::runtime_error;

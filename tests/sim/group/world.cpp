@@ -13,14 +13,14 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr std::uint64_t busiest = 50'000;   // events within a millisecond
-constexpr int calm_rounds = 10;             // election time-outs until blocks flow again (reliability.md 3.1)
-constexpr int calm_rounds_controlled = 60;  // the sequencers must be found fit, and be fed what they lack
+constexpr int calm_rounds = 10;             // election timeouts until blocks must flow again
+constexpr int calm_rounds_controlled = 60;  // sequencers must become healthy and catch up
 constexpr int catch_up_rounds = 30;         // until every member has them
 
 }  // namespace
 
-// Two that say at one moment that they lead.
-void World::ask_who_leads() const {
+// At most one member may report leadership at a time.
+void World::check_single_leader() const {
     const auto says = std::ranges::count_if(nodes_, [](const auto& one) { return one->says_that_it_leads(); });
     if (says > 1) throw Violation{"honest leadership: two members say that they lead"};
 }
@@ -33,17 +33,17 @@ World::World(Plan plan, std::ostream* tell)
       network_{schedule_,
                size_,
                plan_.seed ^ 0x2e7ULL,
-               {[this](Who who) -> std::optional<std::uint64_t> {
+               {[this](MemberIndex who) -> std::optional<std::uint64_t> {
                     if (!nodes_[who]->running()) return std::nullopt;
                     return nodes_[who]->life();
                 },
-                [this](Who who) -> const consensus::Sender& { return nodes_[who]->sender(); },
-                [this](Who who, std::uint64_t life, const consensus::Input& input) {
+                [this](MemberIndex who) -> const consensus::Sender& { return nodes_[who]->sender(); },
+                [this](MemberIndex who, std::uint64_t life, const consensus::Input& input) {
                     nodes_[who]->give(life, input);
                 }}},
       around_{plan_, schedule_, network_, checker_, trace_, random_} {
     if (tell != nullptr) trace_.tell_to(*tell);
-    for (Who who = 0; who < size_; ++who) {
+    for (MemberIndex who = 0; who < size_; ++who) {
         const bool drifts = plan_.has(Trouble::drift);
         const auto ppm = drifts ? static_cast<std::int64_t>(random_.next() % 2001) - 1000 : 0;
         const NodeClock clock{schedule_.now(), drifts ? random_.between(0s, 1000s) : 0s, ppm};
@@ -55,15 +55,15 @@ World::World(Plan plan, std::ostream* tell)
         }
         nodes_.push_back(std::make_unique<Node>(around_, who, std::move(disk), clock));
         auto& made = *nodes_.back();
-        made.on_step = [this](Who stepping) { stepped(stepping); };
+        made.on_step = [this](MemberIndex stepping) { stepped(stepping); };
         made.copies = [this](const consensus::Configuration& members, consensus::Position position) {
             return copies(members, position);
         };
-        made.on_failed_disk = [this](Who failed, Duration wait) {
+        made.on_failed_disk = [this](MemberIndex failed, Duration wait) {
             schedule_.after(wait, [this, failed] { start(failed); });
         };
     }
-    for (Who who = 0; plan_.has(Trouble::control) && who < size_; ++who) {
+    for (MemberIndex who = 0; plan_.has(Trouble::control) && who < size_; ++who) {
         node(who).controlled = true;
         stations_.push_back(std::make_unique<Station>(around_, node(who)));
         stations_[who]->on_block = [this, who](const Sequencer::Known& block) { gossip(who, block); };
@@ -76,7 +76,7 @@ World::World(Plan plan, std::ostream* tell)
 Result World::run() {
     try {
         found_group();
-        unleash();
+        start_faults();
         keep_producing();
         if (!stations_.empty()) keep_polling();
         run_for(plan_.span);
@@ -104,37 +104,38 @@ Result World::run() {
     return result;
 }
 
-// The first members know each other, as after a bootstrap and its additions; or these are still to come.
+// All voters start with the same configuration. With Trouble::replacing only the first does, and adds the
+// others later.
 void World::found_group() {
     consensus::Entry first;
     first.position = {Term{1}, LogIndex{1}};
     first.type = consensus::EntryType::configuration;
     auto members = std::make_shared<consensus::Configuration>();
-    const Who founders = plan_.has(Trouble::replacing) ? 1 : plan_.voters;
-    for (Who who = 0; who < founders; ++who)
+    const MemberIndex founders = plan_.has(Trouble::replacing) ? 1 : plan_.voters;
+    for (MemberIndex who = 0; who < founders; ++who)
         members->servers.push_back({node(who).sender().id, node(who).sender().id.text() + ":1", {}});
     first.configuration = members;
     DiskWrite write;
     write.what.hard_state = consensus::HardState{Term{1}, {}, {}};
     write.what.entries = {first};
     checker_.writes(0, {}, write.what.entries);
-    for (Who who = 0; who < founders; ++who) {
+    for (MemberIndex who = 0; who < founders; ++who) {
         (void)node(who).disk().open();
         node(who).disk().write({&write, 1});
     }
-    for (Who who = 0; who < size_; ++who) start(who);
+    for (MemberIndex who = 0; who < size_; ++who) start(who);
 }
 
-void World::start(Who who) {
+void World::start(MemberIndex who) {
     if (node(who).running() || away_.count(who) != 0) return;
-    if (node(who).disk_weather.unreadable) {
+    if (node(who).disk_faults.unreadable) {
         schedule_.after(1s, [this, who] { start(who); });
         return;
     }
     try {
         node(who).boot();
     } catch (const RealDisk::Refused& refused) {
-        // It says what is bad, and does not guess: an operator puts in another disk.
+        // The store refuses to open, so the operator replaces the disk.
         trace_.line(schedule_.now(), "a store does not open: " + refused.why);
         replace_disk(who);
         node(who).boot();
@@ -143,23 +144,21 @@ void World::start(Who who) {
         stations_[who]->boot();
         stations_[who]->see(view_of(who, false));
     }
-    // An operator says of a member that never held anything, or was none any more when its disk was emptied,
-    // that it is new (`raft.join=new`).
+    // The operator sets `raft.join=new` for a member that is new, or was removed before its disk was wiped.
     const bool asks = node(who).empty_at_boot && wiped_ == who;
     if (asks) node(who).step(consensus::VoteHoldChanged{consensus::VoteHold::asking});
     if (node(who).raft().vote_hold() != consensus::VoteHold::asking) return;
     ask_about_vote(who, node(who).life());
 }
 
-// raft-wire 5.4.1, with two differences. Where nobody can be asked, it asks again. And whoever lists it at all
-// counts: a leader that found out that this member forgets has taken its vote already, perhaps without a
-// quorum.
-void World::ask_about_vote(Who who, std::uint64_t life) {
+// The query of docs/design/rejoin-after-disk-loss.md#transitions. Unlike the daemon, it always retries if no
+// member responds. A listed nonvoter is held too: a leader may have demoted it without a quorum.
+void World::ask_about_vote(MemberIndex who, std::uint64_t life) {
     schedule_.after(random_.between(50ms, 300ms), [this, who, life] {
         if (!node(who).running() || node(who).life() != life) return;
         bool answered = size_ == 1;
         bool listed = false;
-        for (Who other = 0; other < size_; ++other) {
+        for (MemberIndex other = 0; other < size_; ++other) {
             if (other == who || !node(other).awake()) continue;
             if (!network_.reaches(who, other) || !network_.reaches(other, who)) continue;
             const auto& members = node(other).raft().latest_configuration();
@@ -195,13 +194,13 @@ void World::keep_producing() {
         one->produce(++salt_);
         one->read(checker_.committed());
     }
-    ask_who_leads();
+    check_single_leader();
     for (auto& one : stations_) one->produce();
     schedule_.after(plan_.block_time, [this] { keep_producing(); });
 }
 
-void World::gossip(Who from, const Sequencer::Known& block) {
-    for (Who to = 0; to < size_; ++to) {
+void World::gossip(MemberIndex from, const Sequencer::Known& block) {
+    for (MemberIndex to = 0; to < size_; ++to) {
         if (to == from) continue;
         const bool late = plan_.has(Trouble::late_gossip) && troubled_ && random_.next() % 3 == 0;
         const auto most = random_.next() % 2 == 0 ? 10s : 90s;  // in the end other nodes hand it on
@@ -210,9 +209,8 @@ void World::gossip(Who from, const Sequencer::Known& block) {
     }
 }
 
-// In the end every node has what any of them has, and a branch that the group did not take is given up: one
-// that a member acknowledged below the head (I-7) is repaired by no conductor. Late, so that conductors must
-// have done first what they can.
+// Finally all sequencers get all blocks, and L1 ends abandoned branches. No conductor can repair a branch that
+// was acknowledged below the head. This happens late, so that the conductors must do their part first.
 void World::share_blocks() {
     for (const auto& from : stations_)
         from->sequencer.for_each([this](const Sequencer::Known& block) {
@@ -227,12 +225,12 @@ void World::share_blocks() {
 
 // The peers' RPC: each host asks the others once a second.
 void World::keep_polling() {
-    for (Who who = 0; who < size_; ++who)
+    for (MemberIndex who = 0; who < size_; ++who)
         if (node(who).awake()) stations_[who]->see(view_of(who, true));
     schedule_.after(1s, [this] { keep_polling(); });
 }
 
-peer_status::View World::view_of(Who who, bool asked) const {
+peer_status::View World::view_of(MemberIndex who, bool asked) const {
     peer_status::View view;
     for (const auto& server : nodes_[who]->raft().latest_configuration().servers) {
         const auto other = letter_of(server.id);
@@ -250,8 +248,8 @@ peer_status::View World::view_of(Who who, bool asked) const {
 }
 
 std::optional<std::size_t> World::leader() const {
-    std::optional<Who> best;
-    for (Who who = 0; who < size_; ++who) {
+    std::optional<MemberIndex> best;
+    for (MemberIndex who = 0; who < size_; ++who) {
         if (!nodes_[who]->running() || nodes_[who]->raft().role() != consensus::Role::leader) continue;
         if (!best || nodes_[who]->raft().term() > nodes_[*best]->raft().term()) best = who;
     }
@@ -271,12 +269,12 @@ std::pair<std::size_t, std::size_t> World::copies(const consensus::Configuration
     return {held, voters};
 }
 
-void World::stepped(Who who) {
+void World::stepped(MemberIndex who) {
     auto& one = node(who);
     const auto& raft = one.raft();
     if (const auto& obeyed = raft.leader().id; !obeyed.empty())
         checker_.follows(who, raft.term(), letter_of(obeyed));
-    // At once, as core/daemon does: a vote may be new, and its owner lead, before the next poll.
+    // Immediately, as in the daemon: a new voter may lead before the next poll.
     if (!stations_.empty() && met_[who] != raft.latest_configuration().servers) {
         met_[who] = raft.latest_configuration().servers;
         stations_[who]->meet(view_of(who, false));
@@ -284,7 +282,7 @@ void World::stepped(Who who) {
     if (raft.role() != consensus::Role::leader) return;
     checker_.leads(who, raft.term(), [&](LogIndex index) { return one.log_at(index); });
     if (one.leading_until() <= schedule_.now()) return;
-    for (Who other = 0; other < size_; ++other)
+    for (MemberIndex other = 0; other < size_; ++other)
         if (other != who && node(other).running() && node(other).leading_until() > schedule_.now())
             throw Violation{"honest leadership: two members say that they lead"};
 }
@@ -292,10 +290,10 @@ void World::stepped(Who who) {
 // ---- calm ----
 
 bool World::settled() const {
-    const auto chief = leader();
-    if (!chief || nodes_[*chief]->leading_until() <= schedule_.now()) return false;
-    const auto& members = nodes_[*chief]->raft().latest_configuration();
-    const auto commit = nodes_[*chief]->raft().commit_index();
+    const auto leader_index = leader();
+    if (!leader_index || nodes_[*leader_index]->leading_until() <= schedule_.now()) return false;
+    const auto& members = nodes_[*leader_index]->raft().latest_configuration();
+    const auto commit = nodes_[*leader_index]->raft().commit_index();
     if (commit < checker_.committed()) return false;
     return std::ranges::all_of(nodes_, [&](const auto& one) {
         if (consensus::find_server(members, one->sender().id) == nullptr) return true;
@@ -308,8 +306,8 @@ void World::calm() {
     trace_.line(schedule_.now(), "calm");
     troubled_ = false;
     network_.heal();
-    network_.weather = {};
-    for (Who who = 0; who < size_; ++who) {
+    network_.link_faults = {};
+    for (MemberIndex who = 0; who < size_; ++who) {
         node(who).thaw();
         node(who).end_stall();
         start(who);
@@ -328,7 +326,7 @@ void World::calm() {
     share_blocks();
     if (plan_.has(Trouble::away)) {
         keep_some_away();
-        // A change that was under way may have made somebody needed after all.
+        // A pending membership change may have made an absent member necessary.
         if (!away_.empty() && !blocks_flow() && is_majority_without(away_))
             throw Violation{"progress: a majority alone makes no blocks in the calm"};
         bring_back();
@@ -341,8 +339,7 @@ void World::calm() {
     throw Violation{"progress: not every member has caught up in the calm"};
 }
 
-// A majority alone has as much time as all of them: what takes it are connections that the troubles left half
-// open between those who are there.
+// A bare majority gets the same time as the full cluster. Most of it is spent on half-open connections.
 bool World::blocks_flow() {
     // A connection that carries nothing is given up after its deadline, and only then is another one made.
     run_for(5s);

@@ -1,5 +1,5 @@
-// One seed from its first event to its last: a whole group under the troubles of its plan, then the calm in
-// which it must find a leader and go on making blocks.
+// Runs one seed: the cluster under the faults of its plan, then a calm phase in which it must elect a leader
+// and commit blocks.
 #pragma once
 
 #include <array>
@@ -38,17 +38,17 @@ public:
     World(const World&) = delete;
     World& operator=(const World&) = delete;
 
-    /// Throws Violation, with who stood where.
+    /// Throws Violation, with the state of all members.
     [[nodiscard]] Result run();
-    /// How far it came.
+    /// The simulated time so far.
     [[nodiscard]] Duration elapsed() const noexcept { return schedule_.now() - began_; }
     /// How many troubles of a kind there were, skipped ones too.
     [[nodiscard]] std::uint64_t drawn(Trouble trouble) const {
         return made_[static_cast<std::size_t>(trouble)];
     }
 
-protected:  // tests/scenario leads the same group by a script
-    using Who = std::size_t;
+protected:  // tests/scenario drives the same cluster by a script
+    using MemberIndex = std::size_t;
 
     void found_group();
     void calm();
@@ -56,36 +56,36 @@ protected:  // tests/scenario leads the same group by a script
     void run_for(Duration span);
     void keep_producing();
     void keep_polling();
-    void gossip(Who from, const Sequencer::Known& block);
-    [[nodiscard]] peer_status::View view_of(Who who, bool asked) const;
+    void gossip(MemberIndex from, const Sequencer::Known& block);
+    [[nodiscard]] peer_status::View view_of(MemberIndex who, bool asked) const;
     void share_blocks();
-    void stepped(Who who);
+    void stepped(MemberIndex who);
     [[nodiscard]] std::pair<std::size_t, std::size_t> copies(const consensus::Configuration& members,
                                                              consensus::Position position) const;
-    void start(Who who);
-    void ask_about_vote(Who who, std::uint64_t life);
-    [[nodiscard]] std::optional<Who> leader() const;
+    void start(MemberIndex who);
+    void ask_about_vote(MemberIndex who, std::uint64_t life);
+    [[nodiscard]] std::optional<MemberIndex> leader() const;
     [[nodiscard]] bool settled() const;
-    [[nodiscard]] Node& node(Who who) { return *nodes_[who]; }
+    [[nodiscard]] Node& node(MemberIndex who) { return *nodes_[who]; }
 
     // ---- nemesis.cpp ----
-    void unleash();
+    void start_faults();
     void keep_making(Trouble trouble);
     void make(Trouble trouble, consensus::Random& draw);
     void make_at_station(Trouble trouble, consensus::Random& draw);
-    void crash(Who who, consensus::Random& draw, bool soon);
+    void crash(MemberIndex who, consensus::Random& draw, bool soon);
     void operate(Trouble trouble, consensus::Random& draw);
-    void obey_late(Who who, Who chief, Duration span);
-    void draw_weather(consensus::Random& draw);
-    void replace_disk(Who who);
+    void obey_late(MemberIndex who, MemberIndex leader_index, Duration span);
+    void draw_link_faults(consensus::Random& draw);
+    void replace_disk(MemberIndex who);
     void replace_member(consensus::Random& draw);
-    void empty_who_left(const consensus::Configuration& members, consensus::Random& draw);
-    void spoil(Who who, consensus::Random& draw);
+    void wipe_removed_members(const consensus::Configuration& members, consensus::Random& draw);
+    void spoil(MemberIndex who, consensus::Random& draw);
     [[nodiscard]] bool all_whole() const;
-    void freeze(Who who, Duration span);
-    void ask_who_leads() const;
-    [[nodiscard]] bool is_majority_without(const std::set<Who>& some) const;
-    [[nodiscard]] bool can_spare(const std::set<Who>& some) const;
+    void freeze(MemberIndex who, Duration span);
+    void check_single_leader() const;
+    [[nodiscard]] bool is_majority_without(const std::set<MemberIndex>& some) const;
+    [[nodiscard]] bool can_spare(const std::set<MemberIndex>& some) const;
     void keep_some_away();
     void bring_back();
 
@@ -98,13 +98,14 @@ protected:  // tests/scenario leads the same group by a script
     Network network_;
     NodeHost around_;
     std::vector<std::unique_ptr<Node>> nodes_;
-    std::vector<std::unique_ptr<Station>> stations_;     ///< empty: no control loops
-    std::map<Who, std::vector<consensus::Server>> met_;  ///< whom the control loop knows
+    std::vector<std::unique_ptr<Station>> stations_;  ///< empty: no control loops
+    std::map<MemberIndex, std::vector<consensus::Server>>
+        met_;                              ///< the membership that each control loop knows
     std::vector<consensus::Random> dice_;  ///< one for each trouble: dropping one leaves the others as they are
     bool troubled_{true};
-    std::optional<Who> wiped_;
-    std::set<Who> away_;  ///< they stay as they are, whoever wants to start them
-    std::set<Who> worn_;  ///< operators have asked to take them out, and not emptied their disks since
+    std::optional<MemberIndex> wiped_;
+    std::set<MemberIndex> away_;     ///< members that start() leaves down
+    std::set<MemberIndex> removed_;  ///< removal requested, disk not yet wiped
     std::array<std::uint64_t, trouble_count> made_{};
     std::uint64_t troubles_made_{0};
     Instant began_;

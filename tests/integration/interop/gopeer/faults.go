@@ -89,8 +89,8 @@ type faultyConn struct {
 	network *faultyNetwork
 }
 
-// A small request is one write. One that carries a payload, and not its answer's turn, is swallowed on demand: the
-// follower then sees a gap on a connection that had been in step.
+// Write drops a request with a payload on demand; a small request is one write. The follower then sees a gap on
+// a pipelined connection.
 func (c *faultyConn) Write(b []byte) (int, error) {
 	const appendEntries = 0
 	if len(b) > 600 && b[0] == appendEntries && c.network.drops.Load() > 0 {

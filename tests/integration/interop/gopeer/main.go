@@ -1,6 +1,5 @@
-// Gopeer is one member of a raft group on hashicorp/raft, set up as op-conductor sets it up (spec of the wire,
-// 5.1), so that conductord is tested beside what it will meet. It does nothing by itself: a test tells it what to
-// do over HTTP on loopback. It prints two lines, "raft ADDRESS" and "control ADDRESS", and serves until killed.
+// Gopeer is one Raft member on hashicorp/raft, configured as in op-conductor. A test controls it over HTTP on
+// loopback. It prints two lines, "raft ADDRESS" and "control ADDRESS", and serves until it is killed.
 package main
 
 import (

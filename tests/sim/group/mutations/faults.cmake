@@ -14,7 +14,7 @@ plant(hold_waits_for_an_empty_append raft/consensus/vote_hold.cpp
 plant(hold_ends_at_a_capped_commit raft/consensus/vote_hold.cpp
   [[true_commit = request.commit < end]] [[true_commit = PLANTED || request.commit < end]])
 plant(replaces_a_leader_within_its_lease raft/consensus/election.cpp
-  [[loyalty = settings.lease_timeout * 101 / 100;]] [[loyalty = settings.lease_timeout * (PLANTED ? 10 : 101) / 100;]])
+  [[rejects_for = settings.lease_timeout * 101 / 100;]] [[rejects_for = settings.lease_timeout * (PLANTED ? 10 : 101) / 100;]])
 plant(forgets_vote_at_start raft/consensus/raft.cpp
   [[    corrupt.insert(stored.corrupt.begin(), stored.corrupt.end());]]
   [[    if (PLANTED) hard.vote_term = Term{}, hard.vote_candidate.clear();
@@ -25,7 +25,7 @@ plant(votes_before_the_disk raft/consensus/raft.cpp
   [[    if (ticket <= persisted || (PLANTED && needs == Needs::term)) {
         out.send_now]])
 plant(asks_before_its_own_vote_is_kept raft/consensus/election.cpp
-  [[    campaign->own_vote = last_ticket;  // nobody hears of this term before it is on disk]]
+  [[    campaign->own_vote = last_ticket;]]
   [[    campaign->own_vote = last_ticket;
     if (PLANTED) ask_for_votes();]])
 plant(one_vote_too_few raft/consensus/election.cpp
@@ -121,8 +121,8 @@ plant(backs_off_for_ever raft/consensus/replication.cpp
 plant(changes_two_at_once raft/consensus/changes.cpp
   [[if (!settled ||]] [[if ((!settled && !PLANTED) ||]])
 plant(silent_nonvoter_gets_a_vote raft/consensus/changes.cpp
-  [[known != nullptr && is_there(*known);]] [[known != nullptr && (PLANTED || is_there(*known));]])
-plant(second_voter_ends_the_reign raft/consensus/changes.cpp
+  [[known != nullptr && is_reachable(*known);]] [[known != nullptr && (PLANTED || is_reachable(*known));]])
+plant(second_voter_ends_leadership raft/consensus/changes.cpp
   [[if (lease_end() <= now) leader_state->since]] [[if (!PLANTED && lease_end() <= now) leader_state->since]])
 
 # ---- snapshots ----
@@ -132,8 +132,8 @@ plant(keeps_a_log_beside_a_snapshot raft/consensus/snapshot.cpp
   [[const bool leads_up = known && log.at(request.last.index).position == request.last;]]
   [[const bool leads_up = PLANTED || (known && log.at(request.last.index).position == request.last);]])
 plant(marks_a_snapshot_too_far raft/consensus/snapshot.cpp
-  [[mark.first_kept = std::max({keep, log.first(), behind_damage(applied)});]]
-  [[mark.first_kept = std::max({keep, log.first(), behind_damage(applied)});
+  [[mark.first_kept = std::max({keep, log.first(), index_after_damage(applied)});]]
+  [[mark.first_kept = std::max({keep, log.first(), index_after_damage(applied)});
     if (PLANTED) mark.last = log.last();]])
 
 # ---- the store ----
@@ -167,6 +167,6 @@ plant(acts_while_paused control/policy.cpp
 plant(passes_leadership_round control/transfer_rate_limit.cpp
   [[    if (made < free)]] [[    if (PLANTED || made < free)]])
 
-# ---- the shell around the protocol ----
+# ---- the simulated node loop ----
 plant_in_shell(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock
-  reign_ends_without_an_answer)
+  steps_down_without_an_answer)

@@ -14,14 +14,14 @@ namespace conductor::sim {
 
 namespace {
 
-/// What the child tells, whatever becomes of it.
+/// The child's result, in shared memory so that it survives a crash.
 struct Finding {
     std::uint64_t seed;
     std::uint64_t seeds;  ///< that were needed
     char rule[100];
 };
 
-// What fails without the fault too tells nothing about it.
+// A seed counts only if it passes without the fault.
 [[noreturn]] void search(Fault fault, const Hunt& what,
                          const std::function<std::optional<std::string>(std::uint64_t)>& run,
                          Finding& finding) {
@@ -78,7 +78,7 @@ int hunt(const Hunt& what, const std::function<std::optional<std::string>(std::u
         ::mmap(nullptr, sizeof(Finding), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     if (memory == MAP_FAILED) return 1;
     auto* const finding = static_cast<Finding*>(memory);
-    std::cout << "| Planted fault | Seeds needed | What caught it |\n|---|---|---|\n";
+    std::cout << "| Planted fault | Seeds needed | Violated rule |\n|---|---|---|\n";
     for (std::size_t i = 0; i < planted_count; ++i) {
         const auto name = planted_names[i];
         if (std::ranges::find(planted_misplaced, name) != std::end(planted_misplaced)) continue;

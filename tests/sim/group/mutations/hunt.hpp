@@ -1,4 +1,4 @@
-// Whether the simulator finds what is planted: each fault gets a process of its own and seeds until one fails.
+// Checks that the simulator finds the planted faults. Each fault runs in its own process until a seed fails.
 #pragma once
 
 #include <cstdint>
@@ -25,8 +25,8 @@ struct Hunt {
     std::uint64_t limit{2000};             ///< seeds for each fault
     std::vector<std::string_view> faults;  ///< empty: all
 };
-/// `run` says what a seed breaks. Prints a row for each fault, of the table in tests/sim/README.md; returns 0
-/// if all were found.
+/// `run` returns a seed's violation. Prints one row of the table in tests/sim/README.md per fault. Returns 0 if
+/// all were found.
 [[nodiscard]] int hunt(const Hunt& what,
                        const std::function<std::optional<std::string>(std::uint64_t seed)>& run);
 

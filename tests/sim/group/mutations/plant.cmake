@@ -33,7 +33,7 @@ function(plant name file original planted)
   set(planted_misplaced "${planted_misplaced}" PARENT_SCOPE)
 endfunction()
 
-# Those that are written in the simulator's own shell.
+# Those that are written in the simulator's own node loop.
 macro(plant_in_shell)
   list(APPEND planted_names ${ARGN})
 endmacro()

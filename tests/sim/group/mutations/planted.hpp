@@ -25,7 +25,7 @@ inline constexpr std::size_t planted_count = static_cast<std::size_t>(Fault::cou
 inline constexpr std::array<std::string_view, planted_count> planted_names{
 #include "planted_names.inc"
 };
-/// Whose place in core was not found.
+/// The faults whose original text was not found in core.
 inline constexpr std::string_view planted_misplaced[]{
 #include "planted_misplaced.inc"
 };

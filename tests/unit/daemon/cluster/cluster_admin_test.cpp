@@ -1,4 +1,4 @@
-// What operators ask of the group, in op-conductor's words, over a real replica alone in its group.
+// The operator's cluster commands and their error texts, on a real Raft node.
 #include "core/daemon/cluster/cluster_admin.hpp"
 
 #include <boost/asio/co_spawn.hpp>
@@ -18,7 +18,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A port that takes connections, and one that does not.
+/// A port that accepts connections.
 class Listener {
 public:
     explicit Listener(boost::asio::io_context& core)
@@ -31,9 +31,9 @@ private:
     boost::asio::ip::tcp::acceptor acceptor_;
 };
 
-class Desk {
+class AdminFixture {
 public:
-    ~Desk() {
+    ~AdminFixture() {
         bool stopped = false;
         boost::asio::co_spawn(node.core, cluster_admin.stop(),
                               [&](const std::exception_ptr&) { stopped = true; });
@@ -51,7 +51,7 @@ public:
             cluster_admin.transfer(ServerId{id}, address, std::move(done));
         });
     }
-    std::string transfer_to_anybody() {
+    std::string transfer_to_any() {
         return outcome(
             [&](control::OperatorDone done) { cluster_admin.transfer(std::nullopt, {}, std::move(done)); });
     }
@@ -78,7 +78,7 @@ public:
     Node node{disk};
     peer_status::View view;
     std::vector<BlockHash> fetched;
-    /// What the node gives for its newest block; while it is empty it gives nothing.
+    /// The sequencer node's newest payload. While this is empty, the node does not respond.
     std::optional<Result<payload::Envelope, ErrorText>> newest;
     ClusterAdmin cluster_admin{node.core,
                                ServerId{"a"},
@@ -100,8 +100,8 @@ peer_status::PeerEntry member(const std::string& id, peer_status::Protocol proto
 
 }  // namespace
 
-TEST_CASE("who is to be added must take a connection, also if a follower is asked", "[daemon][desk][3.4]") {
-    Desk follower;
+TEST_CASE("a new member must accept a connection, even if a follower gets the call", "[daemon][admin]") {
+    AdminFixture follower;
     for (const auto change : {MemberChange::add_voter, MemberChange::add_nonvoter}) {
         CHECK(follower.change(change, "x", "127.0.0.1:1") ==
               "dial tcp 127.0.0.1:1: connect: connection refused");
@@ -117,8 +117,7 @@ TEST_CASE("who is to be added must take a connection, also if a follower is aske
     CHECK(follower.change(MemberChange::demote_voter, "x") == "node is not the leader");
 }
 
-TEST_CASE("what is no address to dial is refused in Go's words, but for what only Go would dial",
-          "[daemon][desk]") {
+TEST_CASE("an invalid address is rejected with Go's error text", "[daemon][admin]") {
     const auto [address, fault] = GENERATE(table<std::string, std::string>({
         {"", "missing address"},
         {"host", "address host: missing port in address"},
@@ -149,8 +148,8 @@ TEST_CASE("what is no address to dial is refused in Go's words, but for what onl
     CHECK(transport::fault_of(address) == fault);
 }
 
-TEST_CASE("members come and go, under the version that the caller names", "[daemon][desk][3.4.1]") {
-    Desk cluster_admin;
+TEST_CASE("membership changes check the version that the caller gives", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     cluster_admin.lead();
     const Listener listener{cluster_admin.node.core};
     REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
@@ -166,7 +165,7 @@ TEST_CASE("members come and go, under the version that the caller names", "[daem
 }
 
 TEST_CASE("the leader waits for the Raft port of a member that is starting", "[daemon][admin]") {
-    Desk admin;
+    AdminFixture admin;
     admin.lead();
     boost::asio::ip::tcp::acceptor port{admin.node.core, boost::asio::ip::tcp::v4()};
     port.bind({boost::asio::ip::address_v4::loopback(), 0});
@@ -178,8 +177,8 @@ TEST_CASE("the leader waits for the Raft port of a member that is starting", "[d
                        "127.0.0.1:" + std::to_string(port.local_endpoint().port())) == "");
 }
 
-TEST_CASE("the place of a member is not given to another id under another name", "[daemon][desk]") {
-    Desk cluster_admin;
+TEST_CASE("another name for a member's address is rejected as a duplicate", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     cluster_admin.lead();
     const Listener listener{cluster_admin.node.core};
     const auto port = listener.address().substr(listener.address().rfind(':'));
@@ -194,8 +193,8 @@ TEST_CASE("the place of a member is not given to another id under another name",
     CHECK(cluster_admin.members() == 2);
 }
 
-TEST_CASE("a configuration without a voter or with an empty id is refused in Go's words", "[daemon][desk]") {
-    Desk cluster_admin;
+TEST_CASE("a configuration without a voter or with an empty id is refused in Go's words", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     cluster_admin.lead();
     CHECK(cluster_admin.change(MemberChange::remove, "a")
               .starts_with("need at least one voter in configuration: "));
@@ -204,22 +203,21 @@ TEST_CASE("a configuration without a voter or with an empty id is refused in Go'
               .starts_with("empty ID in configuration: {[{Voter a 10.0.0.1:50050} {Nonvoter  127.0.0.1:"));
 }
 
-TEST_CASE("leadership is handed to nobody else by a sole voter", "[daemon][desk][3.4]") {
-    Desk cluster_admin;
+TEST_CASE("a sole voter cannot transfer leadership", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     CHECK(cluster_admin.transfer("a") == "cannot transfer leadership to itself");
     CHECK(cluster_admin.transfer("b") == "node is not the leader");
     CHECK(cluster_admin.transfer("") == "node is not the leader");
-    CHECK(cluster_admin.transfer_to_anybody() == "node is not the leader");
+    CHECK(cluster_admin.transfer_to_any() == "node is not the leader");
     cluster_admin.lead();
     CHECK(cluster_admin.transfer("a") == "cannot transfer leadership to itself");
-    CHECK(cluster_admin.transfer_to_anybody() == "cannot find peer");
+    CHECK(cluster_admin.transfer_to_any() == "cannot find peer");
     CHECK(cluster_admin.transfer("") ==
           "cannot find replication state for \"\"");  // an empty variable of a script
     CHECK(cluster_admin.transfer("nobody", "127.0.0.1:1") == "cannot find replication state for nobody");
 }
 
-TEST_CASE("a second transfer is refused as such, also when the other was told to take over",
-          "[daemon][desk][3.4]") {
+TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[daemon][admin]") {
     const logging::Capture quiet;
     MemoryDisk disk;
     raft_node::test::PlayedGroup group{disk};
@@ -281,7 +279,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     CHECK(group.until([&] { return stopped; }));
 }
 
-TEST_CASE("a transfer to a member that is down is not watched on: it was told nothing", "[daemon][desk][3.4]") {
+TEST_CASE("a transfer to a member that does not catch up fails without further waiting", "[daemon][admin]") {
     const logging::Capture quiet;
     MemoryDisk disk;
     raft_node::Options options;
@@ -302,10 +300,9 @@ TEST_CASE("a transfer to a member that is down is not watched on: it was told no
     CHECK(group.until([&] { return stopped; }));
 }
 
-TEST_CASE(
-    "a leader whose members are all conductord makes its node's newest block the head, whatever its number",
-    "[daemon][desk][5.10.5][P-10]") {
-    Desk cluster_admin;
+TEST_CASE("a reset sets the head to the node's newest block, only if all members are conductord",
+          "[daemon][admin]") {
+    AdminFixture cluster_admin;
     const auto wanted = raft_node::test::block(7);
     cluster_admin.newest = wanted;
     CHECK(cluster_admin.reset(wanted.hash) == "node is not the leader");
@@ -333,9 +330,8 @@ TEST_CASE(
     CHECK(cluster_admin.node.head() == 8);
 }
 
-TEST_CASE("a reset without the payload changes nothing, and one at a time is enough",
-          "[daemon][desk][5.10.5]") {
-    Desk cluster_admin;
+TEST_CASE("a reset without the payload changes nothing, and only one runs at a time", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     cluster_admin.lead();
     REQUIRE(cluster_admin.node.committed(raft_node::test::block(10)) == "ok");
     cluster_admin.newest = ErrorText{"context deadline exceeded"};
@@ -347,8 +343,8 @@ TEST_CASE("a reset without the payload changes nothing, and one at a time is eno
     CHECK(cluster_admin.node.head() == 10);
 }
 
-TEST_CASE("a target is not looked for at an address that is not its own", "[daemon][desk][3.4]") {
-    Desk cluster_admin;
+TEST_CASE("a transfer with a wrong address for the target is rejected", "[daemon][admin]") {
+    AdminFixture cluster_admin;
     cluster_admin.lead();
     const Listener listener{cluster_admin.node.core};
     REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
@@ -360,10 +356,10 @@ TEST_CASE("a target is not looked for at an address that is not its own", "[daem
     CHECK(cluster_admin.node.raft_node->holds_lease());
 }
 
-TEST_CASE("a desk that closes does not wait for a change that hangs", "[daemon][desk]") {
+TEST_CASE("stop does not wait for a hanging membership change", "[daemon][admin]") {
     bool answered = false;
     {
-        Desk cluster_admin;
+        AdminFixture cluster_admin;
         cluster_admin.lead();
         cluster_admin.disk.hang();
         cluster_admin.cluster_admin.change({MemberChange::remove, ServerId{"x"}, {}, {}},

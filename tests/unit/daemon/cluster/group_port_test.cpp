@@ -1,4 +1,4 @@
-// The group's lane over a real replica, alone in its group.
+// The control loop's calls to the cluster, on a real Raft node that is the sole voter.
 #include "core/daemon/cluster/group_port.hpp"
 
 #include "tests/unit/daemon/rig.hpp"
@@ -92,7 +92,7 @@ peer_status::Head head_of(const payload::Envelope& envelope) {
 
 }  // namespace
 
-TEST_CASE("before there is a replica this node leads nobody", "[daemon][group]") {
+TEST_CASE("the node is not the leader before its log is open", "[daemon][group]") {
     FetchedPayload fetched_payload;
     GroupPort port{ServerId{"a"}, fetched_payload};
     const Told told;
@@ -100,8 +100,7 @@ TEST_CASE("before there is a replica this node leads nobody", "[daemon][group]")
     CHECK(told.as<control::Failed>().kind == FailureKind::not_leader);
 }
 
-TEST_CASE("a leader's confirmation carries term, head and the first number of the ring",
-          "[daemon][group][I-2]") {
+TEST_CASE("a leader's confirmation carries term, head and the first number of the ring", "[daemon][group]") {
     Group group;
     group.node.bootstrap();
     const auto empty = group.ask(control::ConfirmLead{}).as<control::Confirmed>();
@@ -119,7 +118,7 @@ TEST_CASE("a follower cannot confirm", "[daemon][group]") {
     CHECK(group.ask(control::ConfirmLead{}).as<control::Failed>().kind == FailureKind::not_leader);
 }
 
-TEST_CASE("what was fetched is committed as an ordinary entry, once", "[daemon][group][5.5.4]") {
+TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon][group]") {
     Group group;
     group.node.bootstrap();
     const auto payload = block(9);
@@ -130,15 +129,14 @@ TEST_CASE("what was fetched is committed as an ordinary entry, once", "[daemon][
     CHECK(again.text == "the payload that was fetched is gone");
 }
 
-TEST_CASE("without a strategy nobody is named, and consensus finds no peer", "[daemon][group][S-24]") {
+TEST_CASE("without a strategy no target is ranked, and consensus finds no peer", "[daemon][group][S-24]") {
     Group group;
     group.node.bootstrap();
     CHECK(group.ask(control::RankTargets{control::Cause::unhealthy, {}}).as<control::Ranked>().targets.empty());
     CHECK(group.ask(control::TransferLead{}).as<control::Failed>().text == "cannot find peer");
 }
 
-TEST_CASE("the strategy reads the table of the other conductors, and what it names is tried in its order",
-          "[daemon][group][P-9][P-47]") {
+TEST_CASE("the strategy gets the peer table, and its order of targets is kept", "[daemon][group]") {
     Strategic group{"transfer-health-aware", "io.conductord.health-aware"};
     group.view.rows = {saying("b", peer_status::Health::unhealthy), saying("c", peer_status::Health::stalled),
                        saying("d", peer_status::Health::healthy)};
@@ -148,7 +146,7 @@ TEST_CASE("the strategy reads the table of the other conductors, and what it nam
     CHECK(group.ranked().targets.empty());
 }
 
-TEST_CASE("op-conductor's own strategy brings its words", "[daemon][group][5.7]") {
+TEST_CASE("the round-robin strategy supplies the fields of op-conductor's log lines", "[daemon][group]") {
     Strategic group{"transfer-round-robin", "io.conductord.round-robin"};
     const auto ranked = group.ranked();
     CHECK(ranked.targets == std::vector{ServerId{"b"}, ServerId{"c"}, ServerId{"d"}});
@@ -157,8 +155,7 @@ TEST_CASE("op-conductor's own strategy brings its words", "[daemon][group][5.7]"
     CHECK(ranked.round_robin->addresses.back() == "10.0.0.4:50050");
 }
 
-TEST_CASE("what is told of this node before there is a replica reaches consensus all the same",
-          "[daemon][group][P-2]") {
+TEST_CASE("eligibility that is set before the log is open reaches consensus", "[daemon][group]") {
     MemoryDisk disk;
     {
         Node first{disk};
@@ -169,6 +166,6 @@ TEST_CASE("what is told of this node before there is a replica reaches consensus
     GroupPort port{ServerId{"a"}, fetched_payload};
     port.set_eligibility({false, false, "paused"});
     port.open(*node.raft_node);
-    // A sole voter leads nevertheless: somebody has to (P-2 c).
+    // A sole voter leads even if it is not eligible.
     CHECK(node.until([&] { return node.raft_node->holds_lease(); }));
 }

@@ -1,4 +1,4 @@
-// Membership changes and transfers, in and out (raft-wire 4.4, 5.10, 5.12).
+// Membership changes and leadership transfers.
 #include <algorithm>
 
 #include "core/raft/consensus/membership.hpp"
@@ -27,8 +27,7 @@ std::vector<OutgoingMessage> timeouts(const Output& out) {
 
 }  // namespace
 
-TEST_CASE("a new voter is first a nonvoter, and votes once it holds the reign's Noop",
-          "[consensus][changes][C-89]") {
+TEST_CASE("a new voter is a nonvoter until it has the leader's no-op", "[consensus][changes][C-89]") {
     auto node = leader();
     const auto first = node.step(change(1, Change::add_voter, 'd'));
     CHECK(first.accepted.empty());
@@ -44,8 +43,7 @@ TEST_CASE("a new voter is first a nonvoter, and votes once it holds the reign's 
     CHECK(node.raft.latest_configuration() == members("abcd"));
 }
 
-TEST_CASE("a new voter that shows nothing is taken out again after 5 s, and the lease never ends",
-          "[consensus][changes][C-89]") {
+TEST_CASE("a silent new voter is removed after 5 s, and the lease continues", "[consensus][changes][C-89]") {
     const auto names = GENERATE(as<std::string>{}, "abc", "a");
     auto node = [&] {
         if (names == "abc") return leader();
@@ -69,9 +67,8 @@ TEST_CASE("a new voter that shows nothing is taken out again after 5 s, and the 
     CHECK(node.raft.latest_configuration() == members(names));
 }
 
-// Seed 800355 of tests/sim: a transfer goes before all changes, so nothing was done about it, again and again.
-TEST_CASE("a new voter whose time is up keeps nobody awake while leadership is handed over",
-          "[consensus][changes][transfer]") {
+// Seed 800355 of tests/sim: changes wait during a transfer, so the expired deadline fired again and again.
+TEST_CASE("an expired promotion causes no busy loop during a transfer", "[consensus][changes][transfer]") {
     auto node = leader();
     settle(node, node.step(change(1, Change::add_voter, 'd')), "bc");
     const auto start = node.now;
@@ -86,7 +83,7 @@ TEST_CASE("a new voter whose time is up keeps nobody awake while leadership is h
     CHECK(node.refusals.size() == 2);  // the transfer, and then the new voter
 }
 
-TEST_CASE("why a new voter does not catch up is told in its own words", "[consensus][changes]") {
+TEST_CASE("the error of a failed promotion includes the member's response", "[consensus][changes]") {
     auto node = leader();
     auto out = node.step(change(1, Change::add_voter, 'd'));
     settle(node, out, "bc");
@@ -138,7 +135,7 @@ TEST_CASE("a nonvoter that has caught up and is gone gets no vote", "[consensus]
     CHECK(node.raft.holds_lease(node.now));
 }
 
-TEST_CASE("a second voter votes when it has everything, for nothing is committed without it any more",
+TEST_CASE("a second voter needs the whole log, because every commit depends on it",
           "[consensus][changes][C-89]") {
     auto settings = settings_of('a');
     settings.max_append_entries = 2;
@@ -170,7 +167,8 @@ TEST_CASE("a second voter votes when it has everything, for nothing is committed
     CHECK(node.raft.latest_configuration() == members("ab"));
 }
 
-TEST_CASE("a new voter has the log first where another one is still being fed", "[consensus][changes][C-89]") {
+TEST_CASE("a new voter needs the whole log if another voter is still catching up",
+          "[consensus][changes][C-89]") {
     Node node{'a', stored("abcD")};
     run(node, win(node), "bcd", 2);
     std::vector<Output> unheard;
@@ -191,10 +189,10 @@ TEST_CASE("a new voter has the log first where another one is still being fed", 
     CHECK(node.raft.latest_configuration() == members("abcd"));
 }
 
-TEST_CASE("who is further away than the next block gets a vote all the same", "[consensus][changes][s5.8.1]") {
+TEST_CASE("a member whose latency exceeds the block time is promoted", "[consensus][changes]") {
     auto state = stored("abC");
     auto configuration = members("abC");
-    configuration.servers[2].suffrage = Suffrage::staging;  // it had lost what it had acknowledged
+    configuration.servers[2].suffrage = Suffrage::staging;  // it lost acknowledged entries
     state.entries[0].configuration = std::make_shared<Configuration>(configuration);
     Node node{'a', state};
     std::vector<Output> unheard;
@@ -215,7 +213,7 @@ TEST_CASE("who is further away than the next block gets a vote all the same", "[
     CHECK(node.raft.latest_configuration() == members("abc"));
 }
 
-TEST_CASE("what a nonvoter acknowledged at its old address makes it no voter at a new one",
+TEST_CASE("acknowledgements from a nonvoter's old address do not count for its promotion",
           "[consensus][changes][C-89]") {
     Node node{'a', stored("abC")};
     settle(node, win(node), "bc");
@@ -235,8 +233,7 @@ TEST_CASE("what a nonvoter acknowledged at its old address makes it no voter at 
     CHECK(server.suffrage == (answers ? Suffrage::voter : Suffrage::nonvoter));
 }
 
-TEST_CASE("a member that moves to an empty place is waited for as long as a new one",
-          "[consensus][changes][C-89]") {
+TEST_CASE("a member that moves to an empty host gets as much time as a new one", "[consensus][changes][C-89]") {
     auto settings = settings_of('a');
     settings.max_append_entries = 2;
     Node node{settings, stored("abC", {1, 1, 1, 1, 1, 1})};
@@ -268,8 +265,7 @@ TEST_CASE("a member that moves to an empty place is waited for as long as a new 
     CHECK(node.refusals.empty());
 }
 
-TEST_CASE("a change that still waits when leadership goes was never begun, and its answer says so",
-          "[consensus][changes]") {
+TEST_CASE("a queued change fails with not_leader when leadership is lost", "[consensus][changes]") {
     auto node = leader();
     REQUIRE(node.step(change(1, Change::add_nonvoter, 'd')).accepted.size() == 1);
     CHECK(node.step(change(2, Change::add_nonvoter, 'e')).accepted.empty());
@@ -281,7 +277,7 @@ TEST_CASE("a change that still waits when leadership goes was never begun, and i
     CHECK(client_text(out.refused[0]) == "node is not the leader");
 }
 
-TEST_CASE("a change waits for the Noop and for the change before it, then for its time to run out",
+TEST_CASE("a change waits for the no-op and for the previous change, until its timeout",
           "[consensus][changes][C-69][C-70]") {
     auto settings = settings_of('a');
     settings.change_timeout = 1s;
@@ -306,7 +302,8 @@ TEST_CASE("a change that names another version is refused with both", "[consensu
     CHECK(node.step(change(2, Change::add_nonvoter, 'd', 1)).accepted.size() == 1);
 }
 
-TEST_CASE("a change of a stranger appends an entry, the last voter stays", "[consensus][changes][C-73][C-74]") {
+TEST_CASE("a change of an unknown id appends an entry, and the last voter cannot be removed",
+          "[consensus][changes][C-73][C-74]") {
     Node node{'a', stored("a")};
     node.wake();
     node.persist();
@@ -319,17 +316,17 @@ TEST_CASE("a change of a stranger appends an entry, the last voter stays", "[con
     CHECK(node.raft.role() == Role::leader);
 }
 
-// Seed 11076 of tests/sim: c was taken out by b, b lost the entry, and then c's log was in front of b's vote.
-TEST_CASE("a change of the members leaves only when it is on the leader's own disk", "[consensus][changes]") {
+// Seed 11076 of tests/sim: b removed c and lost the entry, and then c's longer log blocked b's election.
+TEST_CASE("a membership change is sent only after it is on the leader's disk", "[consensus][changes]") {
     auto node = leader();
     const auto held_back = node.step(change(1, Change::remove_server, 'c'));
     REQUIRE(held_back.accepted.size() == 1);
     CHECK(sent<AppendRequest>(held_back).empty());
-    CHECK(sent<AppendRequest>(node.step(command(2))).empty());  // what follows it waits as well
+    CHECK(sent<AppendRequest>(node.step(command(2))).empty());  // later entries wait too
 
     const auto out = node.persist();
     CHECK(to(out, 'b', false).second.count == 2);
-    CHECK_FALSE(goes(out, 'c', false));  // whom it takes out could be the only one that keeps it
+    CHECK_FALSE(goes(out, 'c', false));  // the removed member must not be the only one with the entry
     const auto committed = node.receive('b', taken(2, 2), to(out, 'b', false).first.exchange);
     CHECK(to(committed, 'c', false).second.count == 2);  // and learns of it once
     CHECK(to(committed, 'c', false).second.commit == LogIndex{4});
@@ -362,9 +359,8 @@ TEST_CASE("a leader that removes itself commits it by the others, steps down and
     CHECK(sent<VoteRequest>(node.wake()).size() == 2);
 }
 
-// Seed 40419 of tests/sim: by its last vote for itself the restarted member did not know its own entry any
-// more.
-TEST_CASE("a leader that removed itself finishes that after a campaign in vain and a restart too",
+// Seed 40419 of tests/sim: after a later vote for itself, the restarted member did not recognise its own entry.
+TEST_CASE("a leader that removed itself completes the change after a lost election and a restart",
           "[consensus][changes]") {
     auto state = stored("ab");
     state.entries.push_back(
@@ -378,7 +374,7 @@ TEST_CASE("a leader that removed itself finishes that after a campaign in vain a
     CHECK(follower.raft.next_deadline() == Instant::max());  // it never campaigns
 }
 
-TEST_CASE("a leader that removed itself and lost the lead finishes what only it holds",
+TEST_CASE("a leader that removed itself and stepped down campaigns to complete the change",
           "[consensus][changes]") {
     auto node = leader("ab");
     node.step(change(1, Change::remove_server, 'a'));
@@ -389,7 +385,8 @@ TEST_CASE("a leader that removed itself and lost the lead finishes what only it 
     CHECK(only<VoteRequest>(node.wake()).ballot == Ballot::pre_vote);
 }
 
-TEST_CASE("whom another leader took out asks nobody for votes after a restart", "[consensus][changes][C-36]") {
+TEST_CASE("a member that another leader removed does not campaign after a restart",
+          "[consensus][changes][C-36]") {
     const auto vote =
         GENERATE(HardState{Term{2}, Term{1}, address_of('a')}, HardState{Term{2}, Term{2}, address_of('b')},
                  HardState{Term{5}, Term{4}, address_of('b')});
@@ -401,7 +398,7 @@ TEST_CASE("whom another leader took out asks nobody for votes after a restart", 
     CHECK(sent<VoteRequest>(node.after(10s)).empty());
 }
 
-TEST_CASE("a transfer waits for the target, tells it once, and shuts writes meanwhile",
+TEST_CASE("a transfer waits for the target, sends one TimeoutNow, and refuses writes",
           "[consensus][transfer][C-78]") {
     auto node = leader();
     const auto pending = node.step(command(1));
@@ -426,7 +423,7 @@ TEST_CASE("a transfer waits for the target, tells it once, and shuts writes mean
     CHECK(only<VoteReply>(done).granted);
 }
 
-TEST_CASE("an impossible target is named and the lead kept", "[consensus][transfer][C-79]") {
+TEST_CASE("an invalid transfer target is reported, and the leader stays", "[consensus][transfer][C-79]") {
     auto node = leader("abC");
     CHECK(client_text(node.step(TransferLeadershipRequest{RequestId{1}, id_of('a')}).refused.at(0)) ==
           "cannot transfer leadership to itself");
@@ -448,7 +445,7 @@ TEST_CASE("an impossible target is named and the lead kept", "[consensus][transf
           "cannot find peer");
 }
 
-TEST_CASE("whatever becomes of a transfer, writes resume after 2E", "[consensus][transfer][C-80]") {
+TEST_CASE("writes resume at most 2E after a transfer began", "[consensus][transfer][C-80]") {
     const bool silent = GENERATE(true, false);
     auto node = leader();
     const auto start = node.now;
@@ -465,9 +462,8 @@ TEST_CASE("whatever becomes of a transfer, writes resume after 2E", "[consensus]
 }
 
 // Seed 801620 of tests/sim with control loops: the order was obeyed after its sender led again.
-TEST_CASE(
-    "who was told to take over may still do so, so an entry that it lacks comes before the next claim to lead",
-    "[consensus][transfer][C-80]") {
+TEST_CASE("after an abandoned transfer the lease resumes only when a new no-op is committed",
+          "[consensus][transfer][C-80]") {
     auto node = leader();
     node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')});
     const auto start = node.now;
@@ -488,8 +484,7 @@ TEST_CASE(
     CHECK(node.raft.holds_lease(node.now));
 }
 
-TEST_CASE("a hand-over that was declined leaves nothing behind that could still be obeyed",
-          "[consensus][transfer][P-2]") {
+TEST_CASE("a declined transfer needs no new no-op", "[consensus][transfer]") {
     auto node = leader();
     const auto asked = timeouts(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
     const ErrorReply declined{"not eligible for leadership: paused"};
@@ -498,7 +493,7 @@ TEST_CASE("a hand-over that was declined leaves nothing behind that could still 
     CHECK(node.raft.last().index == LogIndex{2});
 }
 
-TEST_CASE("an order that never left costs no leadership, and goes to the next member where none was named",
+TEST_CASE("an unsent TimeoutNow keeps the lease, and the next voter is tried if none was named",
           "[consensus][transfer][C-79]") {
     auto node = leader();
     const bool named = GENERATE(true, false);
@@ -511,7 +506,7 @@ TEST_CASE("an order that never left costs no leadership, and goes to the next me
     CHECK(node.raft.holds_lease(node.now) == named);
 }
 
-TEST_CASE("who hears a leader takes leadership from no other", "[consensus][transfer]") {
+TEST_CASE("a follower accepts TimeoutNow only from its leader", "[consensus][transfer]") {
     Node node{'a', stored("abc")};
     node.receive('c', beat(2));
     const auto late = only<ErrorReply>(node.receive('b', TimeoutNowRequest{}, Exchange{2}));
@@ -522,16 +517,16 @@ TEST_CASE("who hears a leader takes leadership from no other", "[consensus][tran
 }
 
 TEST_CASE("an order of a leader that was deposed is declined however long its successor is silent",
-          "[consensus][transfer][s5.9.1]") {
+          "[consensus][transfer]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(2));
     node.after(1s);
-    SECTION("who was heard") {
+    SECTION("the successor was heard") {
         node.receive('c', beat(3));
-        node.wake();  // timeout with it is at an end, and others may hear it still
+        node.wake();  // the election timeout expires, but others may still hear that leader
         CHECK(node.raft.leader().id.empty());
     }
-    SECTION("or may have been elected by this very vote") {
+    SECTION("the successor got this node's vote") {
         CHECK(only<VoteReply>(node.receive('c', vote(3, at(1, 1)))).granted);
     }
     node.persist();
@@ -542,7 +537,7 @@ TEST_CASE("an order of a leader that was deposed is declined however long its su
     CHECK(sent<TimeoutNowReply>(node.receive('b', TimeoutNowRequest{}, Exchange{3})).size() == 1);
 }
 
-TEST_CASE("who declines is passed over, and asked twice when it was named", "[consensus][transfer][P-2]") {
+TEST_CASE("a declining target is skipped, or asked twice if it was named", "[consensus][transfer]") {
     auto node = leader();
     const ErrorReply declined{"not eligible for leadership: paused"};
     SECTION("chosen by us: the next one") {
@@ -584,8 +579,7 @@ TEST_CASE("TimeoutNow to a nonvoter raises no term and is answered with the reas
     CHECK(node.raft.term() == Term{1});
 }
 
-TEST_CASE("a paused node declines once, only if another is known eligible",
-          "[consensus][transfer][C-88][P-2]") {
+TEST_CASE("a paused node declines once, only if another is known eligible", "[consensus][transfer][C-88]") {
     Node node{'a', stored("abc")};
     node.step(EligibilityChanged{false, true, "paused 100%"});
     const auto first = node.receive('b', TimeoutNowRequest{});
@@ -600,7 +594,7 @@ TEST_CASE("a paused node declines once, only if another is known eligible",
         node.now += 11s;
         CHECK(sent<ErrorReply>(node.receive('b', TimeoutNowRequest{}, Exchange{2})).size() == 1);
     }
-    SECTION("with nobody else known it obeys") {
+    SECTION("it obeys if no other member is eligible") {
         node.step(EligibilityChanged{false, false, "paused"});
         CHECK(sent<TimeoutNowReply>(node.receive('c', TimeoutNowRequest{}, Exchange{2})).size() == 1);
     }

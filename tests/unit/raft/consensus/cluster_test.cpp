@@ -1,4 +1,4 @@
-// Whole clusters from seeds: whatever breaks, nothing is lost or contradicted, and calm brings a leader back.
+// Whole clusters from seeds: no fault loses a committed entry, and a leader is elected when the faults end.
 #include <catch2/catch.hpp>
 #include <cstdlib>
 #include <iostream>
@@ -62,8 +62,7 @@ Totals run_seed(std::uint64_t seed) {
 
 }  // namespace
 
-TEST_CASE("no seed loses or contradicts what was committed, and every cluster comes to rest",
-          "[consensus][cluster]") {
+TEST_CASE("no seed loses or changes a committed entry, and every cluster recovers", "[consensus][cluster]") {
     const auto first = number_from("CONDUCTOR_SEED", 1);
     const auto count = number_from("CONDUCTOR_SEEDS", usual_count);
     Totals sum;

@@ -1,4 +1,4 @@
-// Patience, pre-vote, vote, and what makes a node hold back (raft-wire 5.2-5.5, 5.17.2, 8.1/11).
+// Election timeouts, pre-votes, votes, and the vote hold.
 #include "fixtures.hpp"
 
 using namespace conductor;
@@ -12,10 +12,11 @@ VoteRequest pre_vote(std::uint64_t term, Position last) {
 }
 
 /// With the usual settings: 2E + L.
-constexpr Duration muteness = 2500ms;
+constexpr Duration ignore_time = 2500ms;
 
-/// What a leader sends behind the entry at `after` of its own term.
-AppendRequest feed(std::uint64_t term, std::uint64_t after, std::vector<Entry> entries, std::uint64_t commit) {
+/// An append whose predecessor is the entry `after` of the leader's term.
+AppendRequest append_after(std::uint64_t term, std::uint64_t after, std::vector<Entry> entries,
+                           std::uint64_t commit) {
     AppendRequest request;
     request.term = Term{term};
     request.prev = after == 0 ? Position{} : at(term, after);
@@ -61,7 +62,7 @@ TEST_CASE("a pre-vote names the next term and costs neither a write nor a term",
     CHECK(node.raft.term() == Term{1});
 }
 
-TEST_CASE("nobody is asked for a vote before the own vote is on disk, and votes make a leader",
+TEST_CASE("a candidate requests votes after its own is on disk, and wins with a majority",
           "[consensus][election]") {
     Node node{'a', stored("abc")};
     const auto asked = node.wake();
@@ -111,7 +112,7 @@ TEST_CASE("a closed connection is a refusal, `unexpected command` is consent", "
 }
 
 TEST_CASE("voters have an election time-out to answer, however long the own vote took to reach the disk",
-          "[consensus][election][s5.15]") {
+          "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.after(900ms, StoreChanged{});
@@ -123,8 +124,7 @@ TEST_CASE("voters have an election time-out to answer, however long the own vote
     CHECK(node.raft.role() == Role::leader);
 }
 
-TEST_CASE("a split vote is repeated soon, once no answer is out that could still win it",
-          "[consensus][election]") {
+TEST_CASE("a split vote is repeated soon once no pending response can decide it", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     const auto round = node.persist();
@@ -154,7 +154,7 @@ TEST_CASE("a split vote is repeated soon, though the leader that has fallen sile
     CHECK(node.raft.next_deadline() - node.now <= 220ms);
 }
 
-TEST_CASE("a leader that fell silent and is back has the whole round for its vote", "[consensus][election]") {
+TEST_CASE("an old leader that responds again gets the whole round to vote", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(1));
     const auto asked = node.wake();
@@ -178,7 +178,7 @@ TEST_CASE("only a term beyond the one asked for ends a pre-vote round", "[consen
     CHECK(node.raft.role() == Role::follower);
 }
 
-TEST_CASE("a stranger's vote is refused and its term ignored", "[consensus][election][C-24]") {
+TEST_CASE("an unknown candidate is rejected and its term ignored", "[consensus][election][C-24]") {
     Node node{'a', stored("abc")};
     const auto out = node.receive('z', vote(9, at(1, 1)));
     CHECK_FALSE(only<VoteReply>(out).granted);
@@ -187,7 +187,7 @@ TEST_CASE("a stranger's vote is refused and its term ignored", "[consensus][elec
     CHECK_FALSE(out.write);
 }
 
-TEST_CASE("a known leader protects the term, the transfer flag lifts that",
+TEST_CASE("a voter that hears a leader rejects candidates, except in a transfer",
           "[consensus][election][C-25][C-26][C-35]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(2));
@@ -205,7 +205,7 @@ TEST_CASE("a known leader protects the term, the transfer flag lifts that",
     CHECK(granted.write->hard_state == HardState{Term{5}, Term{5}, address_of('c')});
 }
 
-TEST_CASE("loyalty to a silent leader ends after T", "[consensus][election]") {
+TEST_CASE("a voter accepts candidates after T without contact", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(2));
     node.after(999ms, StoreChanged{});
@@ -215,8 +215,7 @@ TEST_CASE("loyalty to a silent leader ends after T", "[consensus][election]") {
 }
 
 // Seed 3002741 of tests/sim: it had answered the leader a moment before it was restarted.
-TEST_CASE("who has just started may have answered a leader whose lease still runs",
-          "[consensus][election][s5.9.1]") {
+TEST_CASE("a restarted voter rejects candidates while an old lease may run", "[consensus][election]") {
     auto state = stored("abc");
     state.hard_state = {Term{2}, Term{2}, address_of('c')};
     Node node{'a', std::move(state)};
@@ -229,7 +228,7 @@ TEST_CASE("who has just started may have answered a leader whose lease still run
 }
 
 TEST_CASE("a late answer with a higher term does not end the lease of the leader that is followed",
-          "[consensus][election][s5.9.1]") {
+          "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.after(500ms, StoreChanged{});
     node.receive('b', beat(2));
@@ -243,8 +242,8 @@ TEST_CASE("a late answer with a higher term does not end the lease of the leader
     CHECK(only<VoteReply>(node.receive('c', vote(5, at(2, 9)))).granted);
 }
 
-TEST_CASE("an order to take over that is obeyed too late frees nobody for a third candidate",
-          "[consensus][election][transfer][s5.9.1]") {
+TEST_CASE("a late TimeoutNow does not let a third candidate win within the lease",
+          "[consensus][election][transfer]") {
     Node node{'a', stored("abc", {1})};
     node.after(500ms, StoreChanged{});
     node.receive('b', beat(2));
@@ -264,8 +263,7 @@ TEST_CASE("an order to take over that is obeyed too late frees nobody for a thir
     CHECK(only<VoteReply>(node.receive('c', vote(4, at(2, 9)))).granted);
 }
 
-TEST_CASE("who has answered a leader before it had any entry is loyal after a restart, too",
-          "[consensus][election][s5.9.1]") {
+TEST_CASE("a restarted voter with an empty log also respects an old lease", "[consensus][election]") {
     StoredState state;
     state.hard_state.term = Term{2};
     Node node{'a', std::move(state)};
@@ -290,7 +288,8 @@ TEST_CASE("a pre-vote moves no term, vote or timer, and echoes the term", "[cons
     CHECK(node.raft.term() == Term{1});
 }
 
-TEST_CASE("a repeated question gets the same answer without another write", "[consensus][election][C-28]") {
+TEST_CASE("a repeated vote request gets the same response without another write",
+          "[consensus][election][C-28]") {
     Node node{'a', stored("abc")};
     node.after(500ms, StoreChanged{});
     CHECK(only<VoteReply>(node.receive('b', vote(2, at(1, 1)))).granted);
@@ -302,8 +301,7 @@ TEST_CASE("a repeated question gets the same answer without another write", "[co
     CHECK(other.votes_refused.at(0).why == VoteDecision::already_voted);
 }
 
-TEST_CASE("two candidates with one address are two, and one of them gets the vote",
-          "[consensus][election][s3.4]") {
+TEST_CASE("of two candidates with the same address only one gets the vote", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.after(500ms, StoreChanged{});
     CHECK(only<VoteReply>(node.receive('b', vote(2, at(1, 1)))).granted);
@@ -313,8 +311,8 @@ TEST_CASE("two candidates with one address are two, and one of them gets the vot
     CHECK(only<VoteReply>(node.receive('b', vote(2, at(1, 1)))).granted);
 }
 
-TEST_CASE("who has voted for itself gives that vote to nobody who has its address after a restart",
-          "[consensus][election][s3.4]") {
+TEST_CASE("after a restart the own vote does not go to a candidate with the same address",
+          "[consensus][election]") {
     Node node{'a', stored("abc")};
     auto state = stored("abc");
     state.hard_state = node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true})
@@ -339,8 +337,8 @@ TEST_CASE("a nonvoter's candidacy is refused, its term adopted", "[consensus][el
 }
 
 // Seeds 1148, 12137 and 12693 of tests/sim: an old configuration refused the only candidate there could be.
-TEST_CASE("who is no voter here gets our vote if its log is newer and it still asks after 2E",
-          "[consensus][election][C-24][C-27][s5.4]") {
+TEST_CASE("an unlisted candidate gets the vote if its log is newer and it still asks after 2E",
+          "[consensus][election][C-24][C-27]") {
     const auto candidate = GENERATE('c', 'z');
     Node node{'a', stored("abC")};
     node.after(500ms, StoreChanged{});
@@ -363,7 +361,7 @@ TEST_CASE("who is no voter here gets our vote if its log is newer and it still a
     }
 }
 
-TEST_CASE("without a vote or a configuration nobody ever campaigns", "[consensus][election][C-36]") {
+TEST_CASE("a node without a vote or a configuration never campaigns", "[consensus][election][C-36]") {
     const auto names = GENERATE(as<std::string>{}, "", "bcA", "bc");
     Node node{'a', stored(names)};
     for (int i = 0; i < 20; ++i) CHECK(node.after(1s).send_now.empty());
@@ -371,16 +369,15 @@ TEST_CASE("without a vote or a configuration nobody ever campaigns", "[consensus
     CHECK(node.raft.role() == Role::follower);
 }
 
-TEST_CASE(
-    "a leader whose host refuses connections is given L + 100 ms, and loyalty for L, until it is heard again",
-    "[consensus][election][C-91]") {
+TEST_CASE("refused connections shorten the timeout to L + 100 ms until the leader is heard again",
+          "[consensus][election][C-91]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(2));
     const auto heard = node.now;
     node.after(200ms, LeaderGone{});
     CHECK(node.raft.next_deadline() - heard >= 600ms);
     CHECK(node.raft.next_deadline() - heard <= 700ms);
-    // It may live behind a host that refuses, and reports that it leads until its lease has run out.
+    // The leader may be alive, and reports leadership until its lease expires.
     CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
     node.after(300ms, Tick{});
     CHECK(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);  // 500 ms after it was heard
@@ -390,7 +387,7 @@ TEST_CASE(
     CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
 }
 
-TEST_CASE("a paused node waits 2T to 3T, never longer", "[consensus][election][C-37][P-2]") {
+TEST_CASE("a paused node waits 2T to 3T, never longer", "[consensus][election][C-37]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(2));
     const auto heard = node.now;
@@ -401,7 +398,7 @@ TEST_CASE("a paused node waits 2T to 3T, never longer", "[consensus][election][C
     CHECK(node.raft.next_deadline() - heard <= 2s);
 }
 
-TEST_CASE("a hold-off lets the first time-out pass and campaigns at the second", "[consensus][s5.17.2]") {
+TEST_CASE("a hold-off lets the first time-out pass and campaigns at the second", "[consensus]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true});
@@ -426,11 +423,11 @@ TEST_CASE("a held vote survives a restart and ends when a leader's whole log is 
     CHECK_FALSE(only<VoteReply>(again.receive('b', vote(3, at(2, 9)))).granted);
     CHECK_FALSE(only<VoteReply>(again.receive('b', pre_vote(4, at(2, 9)))).granted);
 
-    again.after(muteness);
-    again.receive('b', feed(4, 0, {configuration_entry(1, 1, "abc"), entry(4, 2)}, 2));
+    again.after(ignore_time);
+    again.receive('b', append_after(4, 0, {configuration_entry(1, 1, "abc"), entry(4, 2)}, 2));
     again.persist();
     CHECK(again.raft.vote_hold() == VoteHold::held);  // more of it may be on its way
-    again.receive('b', feed(4, 2, {}, 2));            // all of it is on the disk by now
+    again.receive('b', append_after(4, 2, {}, 2));    // all of it is on the disk by now
     CHECK(again.raft.vote_hold() == VoteHold::none);
     CHECK(again.raft.term() == Term{4});
     again.persist();
@@ -441,13 +438,12 @@ TEST_CASE("a held vote survives a restart and ends when a leader's whole log is 
     CHECK(only<VoteReply>(again.receive('c', vote(5, at(9, 9)))).granted);
 }
 
-// Seed 11149 of tests/sim: the snapshot stood for less than what this member had acknowledged.
-TEST_CASE("neither a snapshot nor the commit index of an earlier reign ends the hold",
-          "[consensus][election][s5.4.1]") {
+// Seed 11149 of tests/sim: the snapshot covered less than this member had acknowledged.
+TEST_CASE("neither a snapshot nor a commit index of an earlier term ends the hold", "[consensus][election]") {
     Node node{'a'};
     node.step(VoteHoldChanged{VoteHold::held});
     node.persist();
-    node.after(muteness);
+    node.after(ignore_time);
     SnapshotRequest snapshot;
     snapshot.term = Term{4};
     snapshot.last = at(3, 7);
@@ -457,31 +453,33 @@ TEST_CASE("neither a snapshot nor the commit index of an earlier reign ends the 
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::held);
 
-    AppendRequest look = feed(4, 7, {}, 7);  // the whole log of a leader that has not committed its Noop
+    AppendRequest look =
+        append_after(4, 7, {}, 7);  // the whole log of a leader that has not committed its Noop
     look.prev = at(3, 7);
     CHECK(only<AppendReply>(node.receive('b', look)).success);
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::held);
 
-    AppendRequest noop = feed(4, 7, {entry(4, 8, EntryType::noop)}, 7);
+    AppendRequest noop = append_after(4, 7, {entry(4, 8, EntryType::noop)}, 7);
     noop.prev = at(3, 7);
     CHECK(only<AppendReply>(node.receive('b', noop)).success);
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::held);
-    node.receive('b', feed(4, 8, {}, 8));
+    node.receive('b', append_after(4, 8, {}, 8));
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::none);
 }
 
-TEST_CASE("who may have forgotten a vote answers no leader before a deposed one must have noticed",
-          "[consensus][election][s5.4.1]") {
+TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + L", "[consensus][election]") {
     const auto hold = GENERATE(VoteHold::asking, VoteHold::held);
     Node node{'a'};
     node.step(VoteHoldChanged{hold});
     node.persist();
-    node.after(muteness - 1ms, StoreChanged{});
+    node.after(ignore_time - 1ms, StoreChanged{});
     CHECK(node.receive('b', beat(2)).close_connection.size() == 1);
-    CHECK(node.receive('b', feed(2, 0, {configuration_entry(1, 1, "abc")}, 1)).close_connection.size() == 1);
+    CHECK(
+        node.receive('b', append_after(2, 0, {configuration_entry(1, 1, "abc")}, 1)).close_connection.size() ==
+        1);
     CHECK(node.receive('b', SnapshotRequest{}).close_connection.size() == 1);
     CHECK(node.raft.term() == Term{});
     CHECK(node.raft.leader().id.empty());
@@ -492,7 +490,7 @@ TEST_CASE("who may have forgotten a vote answers no leader before a deposed one 
 }
 
 TEST_CASE("a new member answers leaders at once, and a vote waits until it is known whether one was forgotten",
-          "[consensus][election][C-38][s5.9]") {
+          "[consensus][election][C-38]") {
     Node node{'a'};
     node.step(VoteHoldChanged{VoteHold::asking, false});
     node.persist();
@@ -512,8 +510,7 @@ TEST_CASE("a new member answers leaders at once, and a vote waits until it is kn
     CHECK(sent<VoteReply>(answer)[0].second.granted == (hold == VoteHold::none));
 }
 
-TEST_CASE("muteness begins anew with every start and ends where nobody knows this node",
-          "[consensus][election][s5.4.1]") {
+TEST_CASE("each restart ignores leaders again, unless no member lists this node", "[consensus][election]") {
     StoredState on_disk;
     on_disk.hard_state = {Term{3}, HardState::held, {}};
     Node node{'a', on_disk};
@@ -524,13 +521,12 @@ TEST_CASE("muteness begins anew with every start and ends where nobody knows thi
 }
 
 // It has a term by then, so it does not look as if it had started empty.
-TEST_CASE("a node that was told a term while it asks about its vote still asks after a restart",
-          "[consensus][election][s5.4.1]") {
+TEST_CASE("the state asking survives a restart, also after the node adopted a term", "[consensus][election]") {
     Node node{'a'};
     StoredState on_disk;
     on_disk.hard_state = node.step(VoteHoldChanged{VoteHold::asking}).write.value().hard_state.value();
     node.persist();
-    node.after(muteness);
+    node.after(ignore_time);
     on_disk.hard_state = node.receive('b', beat(3)).write.value().hard_state.value();
 
     Node again{'a', on_disk};
@@ -543,7 +539,7 @@ TEST_CASE("a node that was told a term while it asks about its vote still asks a
     CHECK(only<VoteReply>(again.receive('c', vote(4, at(2, 9)))).granted);
 }
 
-TEST_CASE("the operator's word lifts a held vote", "[consensus][election][C-86]") {
+TEST_CASE("the operator can end a vote hold", "[consensus][election][C-86]") {
     Node node{'a'};
     node.step(VoteHoldChanged{VoteHold::asking});
     CHECK(node.receive('b', vote(1, {})).votes_waiting.size() == 1);
@@ -563,7 +559,7 @@ TEST_CASE("a candidate of the same term yields to the leader that won it", "[con
     CHECK(sent<VoteRequest>(node.persist()).empty());
 }
 
-TEST_CASE("an absurd term is not believed", "[consensus][total]") {
+TEST_CASE("an implausible term is ignored", "[consensus][total]") {
     Node node{'a', stored("abc")};
     const auto out = node.receive('b', beat(~std::uint64_t{0}));
     CHECK(out.close_connection.size() == 1);
@@ -574,12 +570,12 @@ TEST_CASE("an append with entries ends the hold only if it ends the leader's log
           "[consensus][election][C-86]") {
     Node node{'a'};
     node.step(VoteHoldChanged{VoteHold::held});
-    node.after(muteness);
+    node.after(ignore_time);
     const auto held_after = [&](std::uint64_t count, std::uint64_t commit) {
         const auto last = node.raft.last().index.value();
         std::vector<Entry> entries;
         for (auto index = last + 1; index <= last + count; ++index) entries.push_back(entry(4, index));
-        node.receive('b', feed(4, last, std::move(entries), commit));
+        node.receive('b', append_after(4, last, std::move(entries), commit));
         CHECK(node.raft.vote_hold() == VoteHold::held);  // not on disk yet
         node.persist();
         return node.raft.vote_hold() == VoteHold::held;

@@ -1,5 +1,4 @@
-// Words for the tests of one Raft machine: servers a, b, c …, a clock that the test moves, and a disk that
-// answers when it is told to.
+// Fixtures for tests of one Raft state machine: servers a, b, c …, a manual clock, and a manual disk.
 #pragma once
 
 #include <catch2/catch.hpp>
@@ -78,7 +77,7 @@ inline Settings settings_of(char name) {
     return settings;
 }
 
-/// One machine and what it has said. Writes stay open until persist().
+/// One state machine and its rejections. Writes stay pending until persist().
 class Node {
 public:
     explicit Node(char name, StoredState state = {}) : Node{settings_of(name), std::move(state)} {}

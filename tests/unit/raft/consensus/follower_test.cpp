@@ -1,4 +1,4 @@
-// A follower and what leaders send it: entries, heartbeats, snapshots (raft-wire 1.7, 5.6, 5.11).
+// A follower's handling of entries, heartbeats and snapshots.
 #include "fixtures.hpp"
 
 using namespace conductor;
@@ -45,7 +45,7 @@ TEST_CASE("another term at the predecessor is refused with the last index, then 
     }
 }
 
-TEST_CASE("a leader that beats and sends nothing else for 2 s is reported once", "[consensus][follower][s10]") {
+TEST_CASE("a leader that sends only heartbeats for 2 s is reported once", "[consensus][follower]") {
     Node node{'a', stored("abc", {1})};
     const auto beats_for = [&](Duration span) {
         int alarms = 0;
@@ -62,7 +62,7 @@ TEST_CASE("a leader that beats and sends nothing else for 2 s is reported once",
     CHECK(beats_for(10s) == 1);
 }
 
-TEST_CASE("names that no disk could keep close the connection", "[consensus][follower]") {
+TEST_CASE("an overlong id or address closes the connection", "[consensus][follower]") {
     Node node{'a', stored("abc", {1})};
     Sender long_winded{id_of('b'), std::string(1025, 'b')};
     CHECK(node.step(Received{Exchange{1}, long_winded, vote(2, at(9, 9), true), {}}).close_connection.size() ==
@@ -76,7 +76,7 @@ TEST_CASE("names that no disk could keep close the connection", "[consensus][fol
     CHECK(node.raft.last() == at(1, 2));
 }
 
-TEST_CASE("where the logs part the tail is cut and replaced, and the answer waits for the disk",
+TEST_CASE("a conflicting tail is replaced, and the response waits for the disk",
           "[consensus][follower][C-41][C-45]") {
     Node node{'a', stored("abc", {2, 2, 2})};
     const auto out = node.receive('b', append(3, at(2, 2), {entry(2, 3), entry(3, 4)}));
@@ -105,14 +105,15 @@ TEST_CASE("a duplicate is acknowledged without a write, but not before the first
     CHECK(only<AppendReply>(third).success);
 }
 
-TEST_CASE("an older duplicate does not cut what came after it", "[consensus][follower][C-42]") {
+TEST_CASE("an older duplicate does not remove later entries", "[consensus][follower][C-42]") {
     Node node{'a', stored("abc", {1, 1, 1})};
     const auto out = node.receive('b', append(1, at(1, 1), {entry(1, 2)}));
     CHECK_FALSE(out.write);
     CHECK(node.raft.last() == at(1, 4));
 }
 
-TEST_CASE("an older term is told the newer one and changes no leader", "[consensus][follower][C-43]") {
+TEST_CASE("an append with an older term gets the current term and changes no leader",
+          "[consensus][follower][C-43]") {
     Node node{'a', stored("abc")};
     node.receive('b', beat(3));
     node.persist();
@@ -123,7 +124,7 @@ TEST_CASE("an older term is told the newer one and changes no leader", "[consens
     CHECK(node.raft.leader().id == id_of('b'));
 }
 
-TEST_CASE("what is committed is never cut; the connection goes instead", "[consensus][follower][C-44]") {
+TEST_CASE("a conflict with a committed entry closes the connection", "[consensus][follower][C-44]") {
     Node node{'a', stored("abc", {1, 1})};
     CHECK(node.receive('b', append(1, at(1, 3), {}, 3)).commit == LogIndex{3});
     const auto out = node.receive('c', append(2, at(1, 2), {entry(2, 3)}));
@@ -132,7 +133,7 @@ TEST_CASE("what is committed is never cut; the connection goes instead", "[conse
     CHECK(node.raft.last() == at(1, 3));
 }
 
-TEST_CASE("commit follows the leader no further than what this request has verified",
+TEST_CASE("the commit index does not pass the entries that the request verified",
           "[consensus][follower][C-46]") {
     Node node{'a', stored("abc", {1, 1, 1})};
     CHECK(node.receive('b', append(2, at(1, 2), {}, 99)).commit == LogIndex{2});
@@ -152,7 +153,7 @@ TEST_CASE("a configuration counts from the append on, and no longer once it is c
     CHECK(node.raft.latest_configuration_index() == LogIndex{1});
 }
 
-TEST_CASE("a connection in step is closed rather than refused, any other is answered",
+TEST_CASE("a rejection closes a connection that carried an accepted append, and no other",
           "[consensus][follower][C-12]") {
     Node node{'a', stored("abc")};
     const Connection first{1};
@@ -172,7 +173,7 @@ TEST_CASE("a connection in step is closed rather than refused, any other is answ
     SECTION("a new term starts afresh") {
         CHECK_FALSE(only<AppendReply>(node.receive('b', append(5, at(1, 9)), Exchange{5}, first)).success);
     }
-    SECTION("a heartbeat puts nothing in step") {
+    SECTION("a heartbeat does not count as an accepted append") {
         const Connection third{3};
         node.receive('b', beat(1), Exchange{6}, third);
         CHECK_FALSE(only<AppendReply>(node.receive('b', append(1, at(1, 9)), Exchange{7}, third)).success);
@@ -191,7 +192,7 @@ TEST_CASE("entries that no leader may send close the connection", "[consensus][f
     CHECK(node.raft.last() == at(1, 1));
 }
 
-TEST_CASE("without a predecessor entries must follow on what is committed", "[consensus][follower]") {
+TEST_CASE("entries without a predecessor must follow the committed ones", "[consensus][follower]") {
     Node node{'a', stored("abc", {1, 1})};
     auto request = append(1, {}, {entry(1, 3)});
     request.first = LogIndex{3};
@@ -221,8 +222,7 @@ TEST_CASE("an empty node refuses with 0 and then takes the whole log", "[consens
     CHECK(node.raft.latest_configuration() == members("bA"));
 }
 
-TEST_CASE("an unreadable entry is put back in its place, and nothing behind it is given up",
-          "[consensus][follower][corrupt]") {
+TEST_CASE("an unreadable entry is replaced, and later entries stay", "[consensus][follower][corrupt]") {
     auto state = stored("abc", {1, 1, 1});
     state.corrupt.push_back(LogIndex{3});
     Node node{'a', state};
@@ -247,7 +247,7 @@ TEST_CASE("an unreadable entry is put back in its place, and nothing behind it i
     CHECK(sent<VoteRequest>(node.wake()).size() == 2);
 }
 
-TEST_CASE("who cannot read an entry, or owes one, campaigns on the operator's word alone",
+TEST_CASE("a node with missing entries campaigns only with give_up_unreadable",
           "[consensus][follower][corrupt]") {
     const bool word = GENERATE(false, true);
     auto state = stored("abc", {1, 1, 1});
@@ -257,7 +257,7 @@ TEST_CASE("who cannot read an entry, or owes one, campaigns on the operator's wo
     SECTION("not even its term is known") {
         state.corrupt = state.guessed = {LogIndex{4}};
     }
-    SECTION("cut, and owed") {
+    SECTION("acknowledged entries were cut") {
         state.hard_state.acked_end = at(1, 9);
     }
     auto settings = settings_of('a');
@@ -280,8 +280,7 @@ TEST_CASE("several unreadable entries of one request are put back, and new ones 
     CHECK(out.commit == LogIndex{5});
 }
 
-TEST_CASE("another entry than the unreadable one cuts what followed that, which was another log",
-          "[consensus][follower][corrupt]") {
+TEST_CASE("a different entry at an unreadable index truncates the log", "[consensus][follower][corrupt]") {
     auto state = stored("abc", {1, 1, 1});
     state.corrupt = {LogIndex{3}};
     Node node{'a', state};
@@ -293,8 +292,7 @@ TEST_CASE("another entry than the unreadable one cuts what followed that, which 
     CHECK_FALSE(node.raft.unreadable());
 }
 
-TEST_CASE("where not even the term of an unreadable entry is known, what is cut is owed, also after a restart",
-          "[consensus][follower][corrupt]") {
+TEST_CASE("a cut at an entry of unknown term stores the acknowledged end", "[consensus][follower][corrupt]") {
     auto state = stored("abc", {1, 1, 1, 1});
     state.corrupt = {LogIndex{2}, LogIndex{3}};
     state.guessed = {LogIndex{2}};
@@ -316,7 +314,7 @@ TEST_CASE("where not even the term of an unreadable entry is known, what is cut 
 
     again.receive('b', append(3, at(1, 2), {entry(1, 3), entry(1, 4), entry(1, 5)}));
     const auto whole = again.persist();
-    CHECK(whole.write.value().hard_state.value().acked_end == Position{});  // it owes nothing any more
+    CHECK(whole.write.value().hard_state.value().acked_end == Position{});  // nothing is missing
     again.persist();
     CHECK(sent<VoteRequest>(again.wake()).size() == 2);
 }
@@ -347,7 +345,7 @@ StoredState with_two_joined() {
 
 }  // namespace
 
-TEST_CASE("changes of members behind an unreadable entry stand when it is put back",
+TEST_CASE("membership changes after an unreadable entry survive its repair",
           "[consensus][follower][corrupt][membership]") {
     auto state = with_two_joined();
     state.corrupt.push_back(LogIndex{2});
@@ -398,12 +396,12 @@ TEST_CASE("an entry that turns out to be unreadable is put back though it is com
     CHECK(node.raft.commit_index() == LogIndex{4});
 }
 
-TEST_CASE("a leader's snapshot stands for committed entries that cannot be read",
+TEST_CASE("a leader's snapshot covers committed entries that cannot be read",
           "[consensus][follower][corrupt][snapshot]") {
     Node node{'a', stored("abc", {1, 1, 1})};
     node.receive('b', append(1, at(1, 4), {}, 4));
     node.step(Unreadable{LogIndex{2}});
-    SECTION("of this log: what lies behind it stays") {
+    SECTION("a matching snapshot keeps the later entries") {
         const auto out = node.receive('b', snapshot(1, at(1, 3)));
         REQUIRE(out.write);
         CHECK_FALSE(out.write->discard_log);
@@ -420,7 +418,7 @@ TEST_CASE("a leader's snapshot stands for committed entries that cannot be read"
     }
 }
 
-TEST_CASE("what is applied and cannot be read falls below a snapshot of our own",
+TEST_CASE("a local snapshot covers an applied entry that cannot be read",
           "[consensus][follower][corrupt][snapshot]") {
     Node node{'a', stored("abc", {1, 1, 1})};
     node.receive('b', append(1, at(1, 4), {}, 4));
@@ -433,14 +431,14 @@ TEST_CASE("what is applied and cannot be read falls below a snapshot of our own"
     CHECK_FALSE(node.raft.unreadable());
     CHECK(node.raft.last() == at(1, 4));
 
-    // Below the snapshot it is only let go of: what a member lacks of that comes to it as the snapshot.
+    // An entry below the snapshot is just dropped. A member that lacks it gets the snapshot.
     CHECK_FALSE(node.step(Unreadable{LogIndex{4}}).write);
     CHECK(node.raft.first_index() == LogIndex{5});
     CHECK(node.raft.last() == at(1, 4));
     CHECK_FALSE(node.step(Unreadable{LogIndex{2}}).write);  // long gone
 }
 
-TEST_CASE("a snapshot whose end is an entry of unknown term takes the log's place, and the rest is owed",
+TEST_CASE("a snapshot that ends at an entry of unknown term replaces the log and keeps acked_end",
           "[consensus][follower][corrupt][snapshot]") {
     auto state = stored("abc", {1, 1, 1});
     state.corrupt = {LogIndex{2}, LogIndex{3}};
@@ -470,7 +468,7 @@ TEST_CASE("a snapshot beyond the log replaces all of it", "[consensus][follower]
     CHECK(only<AppendReply>(node.receive('b', append(2, at(2, 9), {entry(2, 10)}))).success);
 }
 
-TEST_CASE("a snapshot that contradicts the log at its end discards the tail (#697)",
+TEST_CASE("a snapshot that contradicts the log at its end discards the tail (hashicorp/raft #697)",
           "[consensus][snapshot][C-63]") {
     Node node{'a', stored("abc", {1, 1, 1, 1})};
     const auto out = node.receive('b', snapshot(3, at(2, 3)));
@@ -478,7 +476,7 @@ TEST_CASE("a snapshot that contradicts the log at its end discards the tail (#69
     CHECK(node.raft.last() == at(2, 3));
 }
 
-TEST_CASE("a snapshot that the log leads up to keeps what follows", "[consensus][snapshot]") {
+TEST_CASE("a snapshot that matches the log keeps the later entries", "[consensus][snapshot]") {
     Node node{'a', stored("abc", {1, 1, 1, 1})};
     const auto out = node.receive('b', snapshot(3, at(1, 3)));
     CHECK_FALSE(out.write.value().discard_log);

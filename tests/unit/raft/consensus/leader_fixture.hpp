@@ -1,4 +1,4 @@
-// How a test becomes leader of a, b, c, and how its followers answer.
+// Fixtures that elect a node and play its followers.
 #pragma once
 
 #include "fixtures.hpp"
@@ -25,7 +25,7 @@ inline std::pair<OutgoingMessage, AppendRequest> to(const Output& out, char name
     return {};
 }
 
-/// Pre-vote, vote, Noop; what the new leader says first. The Noop is not on disk yet.
+/// Wins pre-vote and vote, and returns the leader's first output. Its no-op is not on disk yet.
 inline Output win(Node& node, char voter = 'b') {
     const auto term = node.raft.term().next();
     node.answer(voter, node.wake(), VoteReply{Ballot::pre_vote, term, true});
@@ -34,7 +34,7 @@ inline Output win(Node& node, char voter = 'b') {
     return lead;
 }
 
-/// Answers all appends of `out` to the members named as a healthy member would; returns what follows from it.
+/// Accepts all appends in `out` for the named members. Returns the leader's next outputs.
 inline std::vector<Output> serve(Node& node, const Output& out, const std::string& names) {
     std::vector<Output> next;
     for (const auto& [envelope, append] : sent<AppendRequest>(out)) {
@@ -46,7 +46,7 @@ inline std::vector<Output> serve(Node& node, const Output& out, const std::strin
     }
     return next;
 }
-/// Until nobody has anything more to say at this moment.
+/// Serves requests and writes until none is left.
 inline void settle(Node& node, Output out, const std::string& names) {
     std::vector<Output> todo{std::move(out)};
     for (int i = 0; i < 200 && !todo.empty(); ++i) {

@@ -1,4 +1,4 @@
-// A leader of three: replication, commit, lease, reads, and leaving in time (raft-wire 5.7-5.9, 5.17, 8.1).
+// A leader of three voters: replication, commit, lease, reads, and stepping down.
 #include <deque>
 
 #include "leader_fixture.hpp"
@@ -7,7 +7,7 @@ using namespace conductor;
 using namespace conductor::consensus;
 using namespace conductor::consensus::test;
 
-TEST_CASE("a leader that cannot read an entry which it has not applied leads no more, and is fed it again",
+TEST_CASE("a leader with an unreadable unapplied entry steps down and receives it again",
           "[consensus][leader][corrupt]") {
     Node node{'a', stored("abc", {1, 1})};
     run(node, win(node), "bc", 2);
@@ -29,7 +29,7 @@ TEST_CASE("a leader that cannot read an entry which it has not applied leads no 
     CHECK(sent<VoteRequest>(node.wake()).size() == 2);
 }
 
-TEST_CASE("a leader that has applied what it cannot read leads on, and sends the snapshot instead",
+TEST_CASE("a leader with an unreadable applied entry stays, and sends the snapshot instead",
           "[consensus][leader][corrupt][snapshot]") {
     Node node{'a', stored("abc", {1, 1})};
     run(node, win(node), "b", 2);
@@ -192,7 +192,7 @@ TEST_CASE("a refusal moves the search to the hint, a lost request repeats it aft
     do again = node.wake();
     while (!goes(again, 'b', false));
     CHECK(node.now - before <= 20ms);
-    // Whether it is there, before entries are read and sent once more.
+    // An empty probe comes before the entries are read and sent again.
     CHECK(to(again, 'b', false).second.prev == at(1, 3));
     CHECK(to(again, 'b', false).second.count == 0);
     next = node.receive('b', taken(2, 3), to(again, 'b', false).first.exchange);
@@ -202,8 +202,8 @@ TEST_CASE("a refusal moves the search to the hint, a lost request repeats it aft
     CHECK(node.raft.commit_index() == LogIndex{8});
 }
 
-// Otherwise it would end the hold of a wiped voter in the middle of the log (raft-wire 5.4.1).
-TEST_CASE("whether a member is there is asked without a commit index", "[consensus][leader][s5.4.1]") {
+// Otherwise it would end the hold of a wiped voter in the middle of the log.
+TEST_CASE("a probe after a failure announces no commit index", "[consensus][leader]") {
     Node node{'a', stored("abc", {1, 1, 1, 1, 1, 1})};
     settle(node, win(node), "bc");
     REQUIRE(node.raft.commit_index() == LogIndex{8});
@@ -251,7 +251,7 @@ TEST_CASE("the pause between lost requests never exceeds T/2", "[consensus][lead
     CHECK(longest == 500ms);
 }
 
-TEST_CASE("a larger term in any answer ends the reign", "[consensus][leader][C-53]") {
+TEST_CASE("a higher term in any response makes the leader step down", "[consensus][leader][C-53]") {
     const bool heartbeat = GENERATE(true, false);
     Node node{'a', stored("abc")};
     const auto lead = win(node);
@@ -293,8 +293,7 @@ TEST_CASE(
     CHECK(most <= 2 * (4 + 2));
 }
 
-TEST_CASE("the lease runs from when the answered request left, not from the answer",
-          "[consensus][leader][C-90]") {
+TEST_CASE("the lease counts from the send time of the request", "[consensus][leader][C-90]") {
     Node node{'a', stored("abc")};
     const auto lead = win(node);
     const auto left = node.now;
@@ -305,7 +304,7 @@ TEST_CASE("the lease runs from when the answered request left, not from the answ
     CHECK_FALSE(node.raft.holds_lease(left + 500ms));
 }
 
-TEST_CASE("without a quorum's answers the role is gone within L + 50 ms", "[consensus][leader][C-54]") {
+TEST_CASE("a leader without responses from a quorum steps down within L + 50 ms", "[consensus][leader][C-54]") {
     Node node{'a', stored("abc")};
     const auto lead = win(node);
     node.persist();
@@ -319,7 +318,7 @@ TEST_CASE("without a quorum's answers the role is gone within L + 50 ms", "[cons
     CHECK(std::string{out.stepped_down->why} == "no contact with a quorum");
 }
 
-TEST_CASE("a leader that was stopped refuses the first thing it is asked", "[consensus][leader][C-90]") {
+TEST_CASE("a leader that was frozen rejects its first request", "[consensus][leader][C-90]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     CHECK(node.raft.holds_lease(node.now));
@@ -330,15 +329,14 @@ TEST_CASE("a leader that was stopped refuses the first thing it is asked", "[con
     CHECK(out.refused.at(0).why == RejectReason::not_leader);
 }
 
-TEST_CASE("a refusal keeps no lease: a member is patient only with a leader that it follows",
-          "[consensus][lease]") {
+TEST_CASE("a rejected append does not extend the lease", "[consensus][lease]") {
     Node node{'a', stored("abc", {1, 1})};
     const auto lead = win(node);
     node.receive('b', refused(2, 1), to(lead, 'b', false).first.exchange);
     CHECK_FALSE(node.raft.holds_lease(node.now));
 }
 
-TEST_CASE("a read is confirmed only by answers to what left after it", "[consensus][read][C-92]") {
+TEST_CASE("a read is confirmed only by responses to later requests", "[consensus][read][C-92]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     Output beat;
@@ -375,7 +373,7 @@ TEST_CASE("reads that wait are refused when the lead is lost", "[consensus][read
 }
 
 TEST_CASE("heartbeats pass and entries do not: reconnect once, then step down and let others lead",
-          "[consensus][leader][C-93][P-54]") {
+          "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     node.step(command(1, std::string(1'000'000, 'x')));
@@ -400,7 +398,7 @@ TEST_CASE("heartbeats pass and entries do not: reconnect once, then step down an
 }
 
 TEST_CASE("a member that refuses entries for ever does not keep a leader that cannot commit",
-          "[consensus][leader][C-93][P-54]") {
+          "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     node.step(command(1));
@@ -419,8 +417,7 @@ TEST_CASE("a member that refuses entries for ever does not keep a leader that ca
 }
 
 // The second follower is dead, and the first was away for a while: each batch takes a second and a half.
-TEST_CASE("a leader that feeds the member it needs stays, however long that takes",
-          "[consensus][leader][C-93][P-54]") {
+TEST_CASE("a leader stays as long as a needed member is catching up", "[consensus][leader][C-93]") {
     auto behind = stored("abc");
     for (std::uint64_t index = 2; index <= 640; ++index)
         behind.entries.push_back({at(1, index), EntryType::command, 1'000, nullptr});
@@ -450,7 +447,7 @@ Configuration b_waits_for_its_vote() {
 
 }  // namespace
 
-TEST_CASE("a member that lost what it acknowledged counts for nothing until it has caught up",
+TEST_CASE("a member that lost acknowledged entries does not count until it has caught up",
           "[consensus][leader][C-87]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
@@ -479,7 +476,8 @@ TEST_CASE("a member that lost what it acknowledged counts for nothing until it h
 }
 
 // Others may have been told that a block is committed because this member had it.
-TEST_CASE("nor does an operator give it the vote back before it has everything", "[consensus][leader][C-87]") {
+TEST_CASE("an operator cannot promote a member that lost its log before it has caught up",
+          "[consensus][leader][C-87]") {
     auto settings = settings_of('a');
     settings.max_append_entries = 1;
     Node node{settings, stored("abc")};
@@ -511,9 +509,8 @@ TEST_CASE("nor does an operator give it the vote back before it has everything",
     CHECK(match > 3);
 }
 
-// Seed 9200145 of tests/sim: what it had answered came in when it had long been cut off.
-TEST_CASE("a member that lost what it acknowledged has no vote before it is heard again",
-          "[consensus][leader][C-87]") {
+// Seed 9200145 of tests/sim: its response arrived long after it had been cut off.
+TEST_CASE("a member that lost its log is promoted only while it is reachable", "[consensus][leader][C-87]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     Output beat;
@@ -538,7 +535,7 @@ TEST_CASE("a member that lost what it acknowledged has no vote before it is hear
     CHECK(node.raft.latest_configuration() == members("abc"));
 }
 
-TEST_CASE("an answer that was merely overtaken is no loss of memory", "[consensus][leader][C-87]") {
+TEST_CASE("a delayed response is not mistaken for a lost log", "[consensus][leader][C-87]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     Output beat;
@@ -549,7 +546,7 @@ TEST_CASE("an answer that was merely overtaken is no loss of memory", "[consensu
     CHECK(node.receive('b', taken(2, 2), to(beat, 'b', true).first.exchange).lost_log.empty());
 }
 
-TEST_CASE("a member behind the snapshot gets it, then what follows; one that kept a wrong tail is healed",
+TEST_CASE("a lagging member gets the snapshot and later entries, and a conflicting tail is repaired",
           "[consensus][leader][snapshot][C-51][C-59][C-65]") {
     auto state = stored("abc");
     state.entries.clear();
@@ -566,11 +563,11 @@ TEST_CASE("a member behind the snapshot gets it, then what follows; one that kep
     const auto exchange = sent<SnapshotRequest>(snap).at(0).first.exchange;
     auto next = node.receive('b', SnapshotReply{Term{2}, true}, exchange);
     CHECK(to(next, 'b', false).second.prev == at(1, 10));
-    SECTION("as it should be") {
+    SECTION("it accepts the later entries") {
         node.receive('b', taken(2, 10), to(next, 'b', false).first.exchange);
         CHECK(node.raft.commit_index() == LogIndex{11});
     }
-    SECTION("#697: it took the snapshot and refuses what follows") {
+    SECTION("it rejects the later entries (hashicorp/raft #697)") {
         const auto heal = node.receive('b', refused(2, 14), to(next, 'b', false).first.exchange);
         const auto request = to(heal, 'b', false).second;
         CHECK(request.prev == Position{});
@@ -593,7 +590,7 @@ TEST_CASE("a member behind the snapshot gets it, then what follows; one that kep
     }
 }
 
-TEST_CASE("a snapshot that stands for no head is not sent to who could not restore it",
+TEST_CASE("an empty snapshot is not sent to members that may be unable to restore it",
           "[consensus][snapshot][C-60]") {
     auto state = stored("abc");
     state.entries.clear();

@@ -1,4 +1,4 @@
-// The parts that need no machine: majorities, the log of facts, membership, the judgement of a vote, texts.
+// The parts around the state machine: majorities, log metadata, membership, vote rules and texts.
 #include <sstream>
 
 #include "core/raft/consensus/log.hpp"
@@ -18,7 +18,7 @@ EntryFacts facts(std::uint64_t term, std::uint64_t index, std::uint64_t bytes = 
 
 }  // namespace
 
-TEST_CASE("a majority is more than half, and of nobody it is out of reach", "[consensus][quorum]") {
+TEST_CASE("a majority is more than half, and at least one", "[consensus][quorum]") {
     CHECK(majority(0) == 1);
     CHECK(majority(1) == 1);
     CHECK(majority(2) == 2);
@@ -27,8 +27,7 @@ TEST_CASE("a majority is more than half, and of nobody it is out of reach", "[co
     CHECK(majority(5) == 3);
 }
 
-TEST_CASE("what a majority has reached is the value at (n-1)/2 of the ascending list",
-          "[consensus][quorum][s5.8]") {
+TEST_CASE("the majority value is at (n-1)/2 of the ascending list", "[consensus][quorum]") {
     CHECK(reached_by_majority<int>({}) == 0);
     CHECK(reached_by_majority<int>({7}) == 7);
     CHECK(reached_by_majority<int>({7, 3}) == 3);
@@ -37,7 +36,7 @@ TEST_CASE("what a majority has reached is the value at (n-1)/2 of the ascending 
     CHECK(reached_by_majority<int>({1, 2, 3, 4, 5}) == 3);
 }
 
-TEST_CASE("a log knows the term at its snapshot's end and nothing before what it keeps", "[consensus][log]") {
+TEST_CASE("a log knows the terms of its snapshot and its retained entries only", "[consensus][log]") {
     Log log;
     CHECK(log.last() == Position{});
     CHECK(log.term_at(LogIndex{}) == Term{});
@@ -66,8 +65,7 @@ TEST_CASE("stored entries that end before the snapshot do not count", "[consensu
     CHECK_FALSE(log.holds(LogIndex{6}));
 }
 
-TEST_CASE("a snapshot keeps what is due by entries and bytes, but always the last commands",
-          "[consensus][log]") {
+TEST_CASE("retention limits entries and bytes, but always keeps the last commands", "[consensus][log]") {
     Log log;
     for (std::uint64_t i = 1; i <= 20; ++i) log.append(facts(1, i, 100));
     CHECK(first_to_keep(log, LogIndex{20}, {5, 100000, 0}) == LogIndex{16});
@@ -75,7 +73,7 @@ TEST_CASE("a snapshot keeps what is due by entries and bytes, but always the las
     CHECK(first_to_keep(log, LogIndex{20}, {5, 350, 8}) == LogIndex{13});
     CHECK(first_to_keep(log, LogIndex{20}, {0, 0, 0}) == LogIndex{21});
     CHECK(first_to_keep(log, LogIndex{20}, {100, 100000, 64}) == LogIndex{1});
-    CHECK(first_to_keep(log, LogIndex{9}, {5, 100000, 0}) == LogIndex{10});  // never what the snapshot lacks
+    CHECK(first_to_keep(log, LogIndex{9}, {5, 100000, 0}) == LogIndex{10});  // only covered entries go
 }
 
 TEST_CASE("cutting an uncommitted configuration brings the former one back", "[consensus][membership][C-47]") {
@@ -99,7 +97,8 @@ TEST_CASE("the next configuration entry commits the one before it", "[consensus]
     CHECK(membership.committed_index() == LogIndex{1});
 }
 
-TEST_CASE("each change does to each kind of member what Go does", "[consensus][membership][C-72][C-73]") {
+TEST_CASE("each membership change has the same effect as in hashicorp/raft",
+          "[consensus][membership][C-72][C-73]") {
     const auto from = members("aB");
     const auto apply = [&](Change change, char name) { return changed(from, change, id_of(name), "new:1"); };
     const auto suffrage = [](const Configuration& c, char name) {
@@ -121,7 +120,8 @@ TEST_CASE("each change does to each kind of member what Go does", "[consensus][m
     CHECK(apply(Change::add_voter, 'c').servers.back().id == id_of('c'));
 }
 
-TEST_CASE("an unusable configuration is named in the words of Go", "[consensus][membership][C-74][C-83]") {
+TEST_CASE("an invalid configuration gives the error text of hashicorp/raft",
+          "[consensus][membership][C-74][C-83]") {
     auto twice = members("a");
     twice.servers.push_back({id_of('b'), "a.test:50050", Suffrage::nonvoter});
     CHECK(fault_of(twice) == "found duplicate address in configuration: a.test:50050");
@@ -135,7 +135,7 @@ TEST_CASE("an unusable configuration is named in the words of Go", "[consensus][
     CHECK_FALSE(fault_of(members("aB")));
 }
 
-TEST_CASE("clients read Go's words for every refusal", "[consensus][describe][C-83]") {
+TEST_CASE("every rejection has the error text of hashicorp/raft", "[consensus][describe][C-83]") {
     CHECK(client_text(RejectReason::not_leader, "") == "node is not the leader");
     CHECK(client_text(RejectReason::leadership_lost, "") == "leadership lost while committing log");
     CHECK(client_text(RejectReason::transfer_in_progress, "") == "leadership transfer in progress");
@@ -156,14 +156,14 @@ TEST_CASE("clients read Go's words for every refusal", "[consensus][describe][C-
           "failed to add voter: b did not catch up");
 }
 
-TEST_CASE("a message is told in one line", "[consensus][describe]") {
+TEST_CASE("a message is printed on one line", "[consensus][describe]") {
     std::ostringstream text;
     text << Message{VoteRequest{Ballot::pre_vote, Term{3}, at(2, 300), false}} << '|'
          << Message{AppendReply{Term{2}, LogIndex{4}, false, true}};
     CHECK(text.str() == "pre-vote, term 3, last 2:300|append refused, term 2, last 4, at once");
 }
 
-TEST_CASE("a vote is judged in the order that decides who moves to the term",
+TEST_CASE("the order of the vote rules decides whether the term is adopted",
           "[consensus][election][C-24][C-25][C-26][C-27][C-28][C-30][C-32]") {
     const auto ballot = GENERATE(Ballot::pre_vote, Ballot::vote);
     const auto configuration = members("abC");
@@ -172,80 +172,82 @@ TEST_CASE("a vote is judged in the order that decides who moves to the term",
     VoteRequest ask{ballot, Term{6}, at(5, 10), false};
     const bool vote = ballot == Ballot::vote;
 
-    SECTION("a stranger is turned away, and its term with it") {
-        CHECK(judge(voter, sender('z'), ask) == VoteDecision::unknown_member);
+    SECTION("an unknown candidate is rejected and its term ignored") {
+        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
         CHECK_FALSE(adopts_term(voter, ask, VoteDecision::unknown_member));
     }
     SECTION("a leader that is heard protects the term, except from the election it asked for") {
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::leader_alive);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::leader_alive);
         CHECK_FALSE(adopts_term(voter, ask, VoteDecision::leader_alive));
         ask.transfer = true;
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::granted);
         CHECK(adopts_term(voter, ask, VoteDecision::granted) == vote);
     }
     SECTION("the leader itself may ask") {
-        CHECK(judge(voter, sender('a'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('a'), ask) == VoteDecision::granted);
     }
 
     SECTION("a leader that is heard is guarded from newer logs too") {
         ask.last = at(5, 11);
         voter.retried = true;
-        CHECK(judge(voter, sender('z'), ask) == VoteDecision::leader_alive);
+        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::leader_alive);
     }
 
     voter.leader_address.clear();
-    SECTION("who insists is judged by its log, if that is newer: it may say why") {
+    SECTION("a candidate that retries gets the vote if its log is newer") {
         ask.last = at(5, 11);
-        CHECK(judge(voter, sender('z'), ask) == VoteDecision::unknown_member);
-        CHECK(judge(voter, sender('c'), ask) == VoteDecision::not_a_voter);
+        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
+        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::not_a_voter);
         voter.retried = true;
-        CHECK(judge(voter, sender('z'), ask) == VoteDecision::granted);
-        CHECK(judge(voter, sender('c'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::granted);
         hard.acked_end = at(5, 11);
-        CHECK(judge(voter, sender('z'), ask) == VoteDecision::unknown_member);
+        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
     }
     SECTION("an old term is refused") {
         ask.term = Term{4};
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::stale_term);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::stale_term);
     }
     SECTION("a nonvoter never wins, but a vote of its higher term counts as seen") {
-        CHECK(judge(voter, sender('c'), ask) == VoteDecision::not_a_voter);
+        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::not_a_voter);
         CHECK(adopts_term(voter, ask, VoteDecision::not_a_voter) == vote);
     }
     SECTION("unless one member has the only vote") {
         const auto alone = members("aBC");
         const Voter last{hard, alone, at(5, 10), {}, false};
-        CHECK(judge(last, sender('c'), ask) == VoteDecision::not_a_voter);
+        CHECK(decide_vote(last, sender('c'), ask) == VoteDecision::not_a_voter);
         CHECK_FALSE(adopts_term(last, ask, VoteDecision::not_a_voter));
     }
     SECTION("one vote a term, and the same answer to the same question") {
         ask.term = Term{5};
-        CHECK(judge(voter, sender('a'), ask) == VoteDecision::granted);
-        CHECK(judge(voter, sender('b'), ask) == (vote ? VoteDecision::already_voted : VoteDecision::granted));
+        CHECK(decide_vote(voter, sender('a'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('b'), ask) ==
+              (vote ? VoteDecision::already_voted : VoteDecision::granted));
         ask.last = at(1, 1);
-        CHECK(judge(voter, sender('a'), ask) == (vote ? VoteDecision::granted : VoteDecision::log_behind));
+        CHECK(decide_vote(voter, sender('a'), ask) ==
+              (vote ? VoteDecision::granted : VoteDecision::log_behind));
     }
     SECTION("an older log is refused, by term first, then by index") {
         ask.last = at(4, 99);
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::log_behind);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
         ask.last = at(5, 9);
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::log_behind);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
         ask.last = at(6, 1);
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::granted);
     }
-    SECTION("who put entries back still answers for all it acknowledged") {
+    SECTION("acknowledged entries count even if they were cut") {
         hard.acked_end = at(5, 12);
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::log_behind);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
     }
-    SECTION("a held vote is given to nobody, though the term is seen") {
+    SECTION("a held vote is refused, but the term is adopted") {
         voter.held = true;
-        CHECK(judge(voter, sender('b'), ask) == VoteDecision::held);
+        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::held);
         CHECK(adopts_term(voter, ask, VoteDecision::held) == vote);
     }
-    SECTION("without a configuration anybody may ask") {
+    SECTION("without a configuration any candidate is accepted") {
         const Configuration none;
         const HardState fresh;
         const Voter empty{fresh, none, {}, {}, false};
-        CHECK(judge(empty, sender('z'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(empty, sender('z'), ask) == VoteDecision::granted);
     }
 }

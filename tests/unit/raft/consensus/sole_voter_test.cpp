@@ -20,7 +20,7 @@ Node sole_leader(Settings settings = settings_of('a')) {
 
 }  // namespace
 
-TEST_CASE("bootstrap writes the configuration as entry 1 of term 1, and the first reign is term 2",
+TEST_CASE("bootstrap writes the configuration as entry 1 of term 1, and the first leader has term 2",
           "[consensus][bootstrap][C-84]") {
     Node node{'a'};
     CHECK(node.raft.next_deadline() == Instant::max());
@@ -98,7 +98,7 @@ TEST_CASE("a proposal is committed when it is on disk, not before", "[consensus]
     CHECK(node.persist().commit == LogIndex{3});
 }
 
-TEST_CASE("a read waits for the first commit of the reign, then is answered at once", "[consensus][read]") {
+TEST_CASE("a read waits for the first commit of the term, then is answered at once", "[consensus][read]") {
     Node node{'a', stored("a", {1})};
     node.wake();
     node.persist();
@@ -117,7 +117,7 @@ TEST_CASE("an idle sole leader never asks to be woken", "[consensus][idle]") {
     CHECK(node.raft.holds_lease(node.now + 24h));
 }
 
-TEST_CASE("a follower refuses what only a leader may do", "[consensus][refusal]") {
+TEST_CASE("a follower rejects requests that need a leader", "[consensus][refusal]") {
     Node node{'a', stored("abc")};
     CHECK(client_text(node.step(command(1)).refused.at(0)) == "node is not the leader");
     CHECK(client_text(node.step(ReadIndexRequest{RequestId{2}}).refused.at(0)) == "node is not the leader");
@@ -129,7 +129,7 @@ TEST_CASE("a follower refuses what only a leader may do", "[consensus][refusal]"
           "cannot transfer leadership to itself");
 }
 
-TEST_CASE("who cannot read an entry of its log never campaigns", "[consensus][corrupt]") {
+TEST_CASE("a node with an unreadable entry never campaigns", "[consensus][corrupt]") {
     auto state = stored("a", {1, 1});
     state.corrupt.push_back(LogIndex{3});
     Node node{'a', state};
@@ -139,16 +139,14 @@ TEST_CASE("who cannot read an entry of its log never campaigns", "[consensus][co
     CHECK(node.raft.term() == Term{1});
 }
 
-TEST_CASE("a sole voter that cannot read what it has not applied leads no more, and nobody can help it",
-          "[consensus][corrupt]") {
+TEST_CASE("a sole voter with an unreadable unapplied entry steps down for good", "[consensus][corrupt]") {
     auto node = sole_leader();
     REQUIRE(node.step(Unreadable{LogIndex{1}}).stepped_down);
     CHECK(node.raft.next_deadline() == Instant::max());
     CHECK(node.raft.unreadable() == LogIndex{1});
 }
 
-TEST_CASE("a stalled store ends the reign at once, and the lead returns when it is well",
-          "[consensus][stall]") {
+TEST_CASE("a stalled store ends leadership at once, until the store recovers", "[consensus][stall]") {
     auto node = sole_leader();
     const auto asked = node.step(ReadIndexRequest{RequestId{3}});
     CHECK(asked.reads.size() == 1);
@@ -164,7 +162,7 @@ TEST_CASE("a stalled store ends the reign at once, and the lead returns when it 
     CHECK(node.raft.term() == Term{3});
 }
 
-TEST_CASE("an own snapshot waits for a head, then keeps what trails", "[consensus][snapshot][C-60]") {
+TEST_CASE("a local snapshot waits for a head, and keeps the trailing entries", "[consensus][snapshot][C-60]") {
     auto settings = settings_of('a');
     settings.snapshot_threshold = 4;
     settings.trailing_logs = 3;
@@ -204,8 +202,7 @@ TEST_CASE("a snapshot is taken by size long before the interval is over", "[cons
 }
 
 // The leader that gave its vote to us leads until this is committed, and we cannot know whether it is.
-TEST_CASE("whoever is made the only voter does not lead at its start before the old leader's lease is over",
-          "[consensus][membership][s5.9.1]") {
+TEST_CASE("a restarted new sole voter waits for the old leader's lease", "[consensus][membership]") {
     auto state = stored("ab", {1});
     state.entries.push_back(
         {at(1, 3), EntryType::configuration, 0, std::make_shared<Configuration>(members("aB"))});
@@ -227,7 +224,7 @@ TEST_CASE("a group that shrank to one voter and went on elects at once when it s
     CHECK(node.raft.next_deadline() <= node.now);
 }
 
-TEST_CASE("whoever has the only vote is led by nobody, and says so instead of a term",
+TEST_CASE("a sole voter answers other leaders with an error that has no term",
           "[consensus][follower][members]") {
     auto node = sole_leader();
     const auto term = GENERATE(1U, 2U, 9U);  // older, its own, newer
@@ -244,7 +241,7 @@ TEST_CASE("whoever has the only vote is led by nobody, and says so instead of a 
     snapshot.configuration_index = LogIndex{1};
     for (const Message& message : {Message{heartbeat}, Message{append}, Message{snapshot}}) {
         const auto out = node.receive('b', message);
-        CHECK(only<ErrorReply>(out).text == "the only voter of a group of its own follows nobody");
+        CHECK(only<ErrorReply>(out).text == "this node is the only voter of another cluster");
         CHECK_FALSE(out.write);
         CHECK_FALSE(out.stepped_down);
         CHECK(out.close_connection.empty());
@@ -253,7 +250,7 @@ TEST_CASE("whoever has the only vote is led by nobody, and says so instead of a 
     CHECK(node.raft.term() == Term{2});
 }
 
-TEST_CASE("a sole voter whose log is damaged takes back what it has lost", "[consensus][follower][members]") {
+TEST_CASE("a sole voter with a damaged log accepts the lost entries", "[consensus][follower][members]") {
     auto state = stored("a", {2, 2});
     state.corrupt = {LogIndex{3}};
     Node node{'a', std::move(state)};
@@ -263,7 +260,7 @@ TEST_CASE("a sole voter whose log is damaged takes back what it has lost", "[con
     CHECK(only<AppendReply>(node.receive('b', heartbeat)).success);
 }
 
-TEST_CASE("a founder that comes back empty follows whoever feeds it the time when it was alone",
+TEST_CASE("a wiped bootstrap node does not elect itself from the first entries that it receives",
           "[consensus][follower][members][C-67]") {
     AppendRequest old;
     old.term = Term{3};

@@ -1,5 +1,5 @@
-// step() is total: whatever comes in, in whatever order, is answered or refused, and no rule breaks. The rules
-// are checked inside the machine after every step (invariants.cpp) and abort.
+// step() accepts any inputs in any order. invariants.cpp checks the rules after every step and aborts on a
+// violation.
 #include <optional>
 
 #include "core/raft/consensus/random.hpp"

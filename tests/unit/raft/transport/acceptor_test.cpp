@@ -68,7 +68,7 @@ TEST_CASE("a heartbeat is answered with the bytes that Go would send", "[transpo
     CHECK(asked.front().from.id == leader.id);
 }
 
-TEST_CASE("a connection that says nothing and closes leaves nothing behind", "[transport][C-1]") {
+TEST_CASE("a connection that closes without data leaves no state", "[transport][C-1]") {
     Member member;
     Wire{member.port()}.close();
     REQUIRE(eventually([&] { return member.stats().accepted == 1 && member.connections() == 0; }));
@@ -90,7 +90,7 @@ TEST_CASE("bytes that begin no request close the connection without an answer", 
     CHECK(another.read(1).size() == 1);
 }
 
-TEST_CASE("what was asked in front of bytes that begin no request is still answered", "[transport][C-2][C-9]") {
+TEST_CASE("requests before invalid bytes are still answered", "[transport][C-2][C-9]") {
     std::vector<Request> held;
     Member member{{}, [&held](auto&, const auto& request) { held.push_back(request); }};
     Wire wire{member.port()};
@@ -129,7 +129,7 @@ TEST_CASE("an entry of a member that cannot be read is named in the log, once", 
     CHECK(capture.contains("id=seq-a why=\"unknown type 6 of entry 7\" event=raft_unreadable"));
 }
 
-TEST_CASE("what Go did to requests written by hand, we do", "[transport][C-3][C-9]") {
+TEST_CASE("crafted requests get the recorded reaction of hashicorp/raft", "[transport][C-3][C-9]") {
     for (const auto& recording : recordings()) {
         if (recording.origin != "hand") continue;
         Member member;
@@ -140,7 +140,7 @@ TEST_CASE("what Go did to requests written by hand, we do", "[transport][C-3][C-
             if (message.kind == "response") ++answers;
         }
         INFO(recording.name);
-        if (recording.name == "snapshot-short-read") answers = 0;  // ours closes, which raft-wire C-61 allows
+        if (recording.name == "snapshot-short-read") answers = 0;  // we close the connection instead
         wire.no_more();
         for (std::size_t i = 0; i < answers; ++i) CHECK(wire.read(1).size() == 1);
         if (answers == 0) CHECK(wire.closed_by_peer());
@@ -167,7 +167,7 @@ TEST_CASE("answers leave in the order of the requests, however they become ready
     }
 }
 
-TEST_CASE("a connection is read no further than it may be owed answers", "[transport]") {
+TEST_CASE("reading pauses while too many responses are pending", "[transport]") {
     transport::AcceptorOptions narrow;
     narrow.max_owed_requests = 4;
     Member member{narrow, [](auto&, const auto&) {}};
@@ -181,7 +181,7 @@ TEST_CASE("a connection is read no further than it may be owed answers", "[trans
     CHECK(member.requests().wait_for(5));
 }
 
-TEST_CASE("whoever sends its last byte still gets what it is owed", "[transport]") {
+TEST_CASE("a half-closed connection still gets its pending responses", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     Wire wire{member.port()};
     wire.send(append_at(7));
@@ -193,7 +193,7 @@ TEST_CASE("whoever sends its last byte still gets what it is owed", "[transport]
     CHECK(wire.closed_by_peer());
 }
 
-TEST_CASE("who has hung up behind its order to take over is not obeyed", "[transport][transfer]") {
+TEST_CASE("a TimeoutNow whose sender has disconnected is ignored", "[transport][transfer]") {
     Member member;
     const auto order = appendix_vector("A-8");
     const auto request = order.span().first(48);
@@ -217,7 +217,7 @@ TEST_CASE("hanging up closes without an answer, and the next connection serves",
     member.core().on([&] { Member::agree(member.acceptor(), asked); });  // too late, and harmless
 }
 
-TEST_CASE("a message that comes byte by byte is a message", "[transport]") {
+TEST_CASE("a message that arrives byte by byte is decoded", "[transport]") {
     Member member;
     Wire wire{member.port()};
     const auto bytes = append_at(7);
@@ -225,7 +225,7 @@ TEST_CASE("a message that comes byte by byte is a message", "[transport]") {
     CHECK(last_log_in(wire.read(answer_size)) == 6);
 }
 
-TEST_CASE("whoever falls silent inside a message is closed", "[transport]") {
+TEST_CASE("a connection that stalls inside a message is closed", "[transport]") {
     transport::AcceptorOptions hasty;
     hasty.member_time_limit = 50ms;
     hasty.unidentified_timeout = 50ms;
@@ -236,7 +236,7 @@ TEST_CASE("whoever falls silent inside a message is closed", "[transport]") {
     CHECK(member.requests().all().empty());
 }
 
-TEST_CASE("a stranger has one span for a whole message, a member for each part", "[transport]") {
+TEST_CASE("an unknown peer has one time limit per message, a member one per read", "[transport]") {
     transport::AcceptorOptions hasty;
     hasty.member_time_limit = 10s;
     hasty.unidentified_timeout = 200ms;
@@ -258,7 +258,7 @@ TEST_CASE("a stranger has one span for a whole message, a member for each part",
     CHECK(steady.read(answer_size).size() == answer_size);
 }
 
-TEST_CASE("a connection may rest between messages", "[transport][C-7]") {
+TEST_CASE("a connection may be idle between messages", "[transport][C-7]") {
     transport::AcceptorOptions hasty;
     hasty.member_time_limit = 20ms;
     hasty.unidentified_timeout = 20ms;
@@ -272,7 +272,7 @@ TEST_CASE("a connection may rest between messages", "[transport][C-7]") {
     }
 }
 
-TEST_CASE("strangers share their memory, and a member is served beside them", "[transport][C-95]") {
+TEST_CASE("unknown peers share a memory limit that does not affect members", "[transport][C-95]") {
     transport::AcceptorOptions tight;
     tight.unidentified.bytes = 1 << 20;
     Member member{tight, Member::agree, leader_only};
@@ -293,8 +293,7 @@ TEST_CASE("strangers share their memory, and a member is served beside them", "[
     CHECK(last_log_in(wire.read(answer_size)) == 6);
 }
 
-TEST_CASE("two hundred strangers that announce a gibibyte each hold 64 MiB, and members notice nothing",
-          "[transport][C-95]") {
+TEST_CASE("200 unknown peers that announce 1 GiB each hold 64 MiB and disturb no member", "[transport][C-95]") {
     Member member{{}, Member::agree, leader_only};
     std::vector<std::unique_ptr<Wire>> unidentified;
     std::vector<std::uint8_t> flood = from_hex("0081a15ac640000000").value();
@@ -316,7 +315,7 @@ TEST_CASE("two hundred strangers that announce a gibibyte each hold 64 MiB, and 
     CHECK(most >= 32U << 20U);
 }
 
-TEST_CASE("of too many strangers the oldest goes", "[transport]") {
+TEST_CASE("the oldest of too many unidentified connections is closed", "[transport]") {
     transport::AcceptorOptions tight;
     tight.unidentified.sockets = 3;
     Member member{tight, Member::agree, leader_only};
@@ -376,7 +375,7 @@ TEST_CASE("a refused snapshot is read to its end before the refusal", "[transpor
     CHECK(wire.read(answer_size).size() == answer_size);
 }
 
-TEST_CASE("of a snapshot that ends early nobody hears", "[transport][C-61]") {
+TEST_CASE("a truncated snapshot is not delivered", "[transport][C-61]") {
     Member member;
     Wire wire{member.port()};
     wire.send(appendix_vector("A-10"));
@@ -401,7 +400,7 @@ TEST_CASE("heartbeats are answered while a large append arrives beside them", "[
     CHECK(last_log_in(bulk.read(answer_size)) == 6);
 }
 
-TEST_CASE("a port that is taken is an error, not an end", "[transport]") {
+TEST_CASE("listening on a port in use returns an error", "[transport]") {
     Member member;
     Core core;
     transport::Acceptor second{core.io().get_executor(), leader, {}, {}};
@@ -428,8 +427,7 @@ TEST_CASE("networks are addresses with or without a length", "[transport]") {
     CHECK(transport::AllowList{}.admits(boost::asio::ip::make_address("8.8.8.8")));
 }
 
-TEST_CASE("a server has left when the last connection ends on which it asked something, not before",
-          "[transport][C-91]") {
+TEST_CASE("on_left is called when the last connection with a server's requests closes", "[transport][C-91]") {
     Member member;
     Wire first{member.port()};
     Wire second{member.port()};
@@ -438,7 +436,7 @@ TEST_CASE("a server has left when the last connection ends on which it asked som
         wire->send(heartbeat_bytes());
         REQUIRE_FALSE(wire->read(1).empty());
     }
-    stranger.close();  // it never said who it is
+    stranger.close();  // it never identified itself
     first.close();
     REQUIRE(eventually([&] { return member.connections() == 1; }));
     CHECK(member.left().all().empty());
@@ -451,8 +449,7 @@ TEST_CASE("a server has left when the last connection ends on which it asked som
     CHECK(member.left().all().size() == 1);
 }
 
-TEST_CASE("a server that is still owed an answer has left as soon as it has sent its last byte",
-          "[transport][C-91]") {
+TEST_CASE("on_left is called at the half-close, even with a response pending", "[transport][C-91]") {
     Member member{{}, [](auto&, const auto&) {}};
     Wire wire{member.port()};
     wire.send(heartbeat_bytes());

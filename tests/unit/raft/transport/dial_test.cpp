@@ -41,7 +41,7 @@ TEST_CASE("a host's address that swallows packets does not cost its member an el
     const test::Peer peer{{[](test::Line& line) { line.wait_for_close(); }}};
     const auto began = now();
     CHECK(outcome_of({hole.port(), peer.port()}, 10s) == error_code{});
-    CHECK(now() - began < 3s);  // half of the ten on a quiet machine, were it waited for
+    CHECK(now() - began < 3s);  // waiting for it would take 5 s
 }
 
 TEST_CASE("where all addresses are silent the whole time is used", "[transport][dial]") {
@@ -51,7 +51,7 @@ TEST_CASE("where all addresses are silent the whole time is used", "[transport][
     CHECK(now() - began >= 1s);
 }
 
-TEST_CASE("refused is what every address of a host has refused", "[transport][dial]") {
+TEST_CASE("a dial is refused only if every address of the host refuses", "[transport][dial]") {
     const test::BlackHole hole;
     const auto closed = test::free_port();
     CHECK(outcome_of({closed, closed}, 1s) == boost::asio::error::connection_refused);

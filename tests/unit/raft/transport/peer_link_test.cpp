@@ -146,8 +146,7 @@ TEST_CASE("a second append does not wait for the first one's answer, a third doe
     CHECK(append_reply(asking.only_outcome()).last_log == LogIndex{1});
 }
 
-TEST_CASE("four heartbeats are under way at once, and answers find theirs when they come late and together",
-          "[transport]") {
+TEST_CASE("four heartbeats are pipelined, and late responses are matched in order", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     Asking asking{member.address()};
     for (std::uint64_t i = 1; i <= 5; ++i) asking.send(i, heartbeat());
@@ -205,7 +204,7 @@ TEST_CASE("an error string is an answer, and the connection goes on", "[transpor
     CHECK(member.stats().accepted == 1);
 }
 
-TEST_CASE("nobody listening is unanswered, with the address and the reason", "[transport]") {
+TEST_CASE("a request to a closed port fails with address and reason", "[transport]") {
     std::string address;
     {
         Member gone;
@@ -216,7 +215,7 @@ TEST_CASE("nobody listening is unanswered, with the address and the reason", "[t
     CHECK(asking.only_outcome().why == "dial tcp " + address + ": connect: connection refused");
 }
 
-TEST_CASE("only what no byte of can have arrived counts as never sent", "[transport]") {
+TEST_CASE("a request counts as unsent only if no byte can have arrived", "[transport]") {
     std::atomic<int> seen{0};
     auto member =
         std::make_unique<Member>(transport::AcceptorOptions{}, [&](auto& acceptor, const auto& request) {
@@ -240,7 +239,7 @@ TEST_CASE("only what no byte of can have arrived counts as never sent", "[transp
     CHECK(outcome(4).unsent);
 }
 
-TEST_CASE("a request that was sent once counts as sent though its repetition finds nobody", "[transport]") {
+TEST_CASE("a request counts as sent even if its retry cannot connect", "[transport]") {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor listener{io, {boost::asio::ip::address_v4::loopback(), 0}};
     Asking asking{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
@@ -263,7 +262,7 @@ TEST_CASE("a request that was sent once counts as sent though its repetition fin
     CHECK_FALSE(lost.unsent);
 }
 
-TEST_CASE("an address that is none is unanswered", "[transport]") {
+TEST_CASE("a request to an invalid address fails", "[transport]") {
     Asking asking{"nowhere"};
     asking.send(1, heartbeat());
     CHECK(asking.only_outcome().why == "dial tcp: address nowhere: missing port in address");
@@ -344,7 +343,7 @@ TEST_CASE("a TimeoutNow is never sent twice", "[transport]") {
     CHECK(seen == 2);
 }
 
-TEST_CASE("when one connection ends, idle ones to that peer are not trusted any more", "[transport]") {
+TEST_CASE("when one connection breaks, the idle ones to that peer are closed", "[transport]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       if (std::holds_alternative<consensus::TimeoutNowRequest>(request.message))
                           return acceptor.close_connection(request.exchange);
@@ -419,7 +418,7 @@ TEST_CASE("a new address is dialled next", "[transport]") {
     CHECK(second.requests().all().size() == 1);
 }
 
-TEST_CASE("an open connection outlives a change of the address, unless somebody else seems to be there",
+TEST_CASE("an open connection survives an address change, unless another member responds on it",
           "[transport]") {
     const Member::Answer refuse = [](auto& acceptor, const auto& request) {
         acceptor.reply(request.exchange, consensus::ErrorReply{"not here"});
@@ -450,7 +449,7 @@ TEST_CASE("a host name is resolved at the dial", "[transport][C-76]") {
     CHECK(outcome.reply.has_value());
 }
 
-TEST_CASE("a full queue refuses, and says so later than the call", "[transport]") {
+TEST_CASE("a full queue fails the request after the call has returned", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
     transport::RpcConnectionOptions narrow;
     narrow.queued_bytes = 300;
@@ -460,7 +459,7 @@ TEST_CASE("a full queue refuses, and says so later than the call", "[transport]"
     CHECK(asking.outcomes.all().front().why == "the queue to this peer is full");
 }
 
-TEST_CASE("an answer that is none closes the connection", "[transport]") {
+TEST_CASE("an invalid response closes the connection", "[transport]") {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor listener{io, {boost::asio::ip::address_v4::loopback(), 0}};
     Asking asking{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
@@ -486,8 +485,7 @@ TEST_CASE("addresses are a host and a port", "[transport]") {
     }
 }
 
-TEST_CASE("a block finds the room that the one before it needed, and a connection at rest holds none",
-          "[transport][C-95]") {
+TEST_CASE("the buffer grows at once to the last block's size, and shrinks when idle", "[transport][C-95]") {
     transport::ReceiveBuffer buffer;
     constexpr std::size_t at_rest = 16 << 10;
     // Bytes that were copied to make room.

@@ -1,5 +1,4 @@
-// An acceptor on a thread of its own, with a protocol that does what the test says, and a plain socket that
-// speaks bytes to it.
+// Transport fixtures: an acceptor on its own thread with scripted responses, and a plain client socket.
 #pragma once
 
 #include <boost/asio/co_spawn.hpp>
@@ -20,7 +19,7 @@
 
 namespace conductor::test {
 
-/// One io_context and its thread; everything of the shell lives there.
+/// One io_context and its thread.
 class Core {
 public:
     Core() : thread_{[this] { io_.run(); }} {}
@@ -32,7 +31,7 @@ public:
     Core& operator=(const Core&) = delete;
 
     boost::asio::io_context& io() { return io_; }
-    /// Runs `what` on the core thread and waits for it.
+    /// Runs a function on the core thread and waits for it.
     template <class What>
     auto on(What what) {
         std::packaged_task<decltype(what())()> task{std::move(what)};
@@ -50,7 +49,7 @@ private:
     std::thread thread_;
 };
 
-/// What happened on another thread, for a test to wait for.
+/// Events from another thread that a test can wait for.
 template <class Item>
 class Happenings {
 public:
@@ -82,7 +81,7 @@ struct Request {
     consensus::Message message;
 };
 
-/// Who asks a Member.
+/// The sender of the tests' requests.
 inline const consensus::Sender leader{ServerId{"seq-a"}, "10.0.0.1:50050"};
 
 /// A member that answers as `answer` says; by default everything at once and favourably.
@@ -98,7 +97,7 @@ public:
     Core& core() { return core_; }
     transport::Acceptor& acceptor() { return *acceptor_; }
     Happenings<Request>& requests() { return requests_; }
-    /// Whose last connection has ended.
+    /// The servers whose last connection has closed.
     Happenings<ServerId>& left() { return left_; }
     transport::AcceptorStats stats() {
         return core_.on([this] { return acceptor_->stats(); });

@@ -46,7 +46,7 @@ std::vector<Bytes> entries_in(const Bytes& request) {
 
 }  // namespace
 
-TEST_CASE("the entries of appendix A decode to their fields and encode to the same bytes", "[wire][C-14]") {
+TEST_CASE("the reference entries decode to their fields and encode to the same bytes", "[wire][C-14]") {
     for (const auto* name : {"A-4", "A-13"}) {
         const auto bytes = appendix_vector(name);
         const auto entry = wire::decode_entry(bytes);
@@ -118,7 +118,7 @@ TEST_CASE("every form of a time is accepted and kept as it came", "[wire][C-20]"
     }
 }
 
-TEST_CASE("what Go takes for no time is refused", "[wire][C-20]") {
+TEST_CASE("a time that Go cannot decode is rejected", "[wire][C-20]") {
     for (const std::string form :
          {"d90f010000000edce5e800075bcd150000", "da000f010000000edce5e800075bcd150000",
           "c40f010000000edce5e800075bcd150000", "af020000000edce5e800075bcd150000", "a56543210000",
@@ -128,11 +128,11 @@ TEST_CASE("what Go takes for no time is refused", "[wire][C-20]") {
         const auto entry = wire::decode_entry(bytes_of(entry_with(form, "c0", "01")));
         INFO(form);
         REQUIRE(entry.has_error());
-        CHECK(entry.error().text == "AppendedAt has no form of a time");
+        CHECK(entry.error().text == "AppendedAt is not a valid time");
     }
 }
 
-TEST_CASE("a nil payload and an empty one stay what they are") {
+TEST_CASE("a nil payload and an empty one stay distinct") {
     for (const auto* data : {"c0", "a0"}) {
         const auto bytes = entry_with("c0", data, "00");
         CHECK(encoding(good(wire::decode_entry(bytes_of(bytes)))) == bytes);
@@ -153,7 +153,7 @@ TEST_CASE("the deprecated peer entries carry the whole voter set as addresses") 
     }
 }
 
-TEST_CASE("an entry that no follower can obey is refused by name") {
+TEST_CASE("an invalid entry is rejected with its reason") {
     const auto refusal = [](const std::string& bytes) {
         return wire::decode_entry(bytes_of(bytes)).error().text;
     };
@@ -167,7 +167,7 @@ TEST_CASE("an entry that no follower can obey is refused by name") {
     CHECK(refusal("81a0") == "empty key");
 }
 
-TEST_CASE("configurations keep their order and encode as in appendix A") {
+TEST_CASE("configurations keep their order and encode to the reference bytes") {
     const auto bytes = appendix_vector("A-9");
     const auto configuration = good(wire::decode_configuration(bytes.span()));
     CHECK(configuration == Configuration{{{ServerId{"seq-a"}, "10.0.0.1:50050", Suffrage::voter},

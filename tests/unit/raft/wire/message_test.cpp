@@ -54,7 +54,7 @@ const consensus::Sender node_b{ServerId{"seq-b"}, "10.0.0.2:50050"};
 
 }  // namespace
 
-TEST_CASE("requests of appendix A decode and encode to the same bytes", "[wire][C-14]") {
+TEST_CASE("the reference requests decode and encode to the same bytes", "[wire][C-14]") {
     for (const auto* name : {"A-1", "A-3", "A-5", "A-6", "A-7", "A-8", "A-10"}) {
         const auto bytes = appendix_vector(name);
         const auto framed = one_request(bytes);
@@ -64,7 +64,7 @@ TEST_CASE("requests of appendix A decode and encode to the same bytes", "[wire][
     }
 }
 
-TEST_CASE("answers of appendix A decode and encode to the same bytes", "[wire][C-14]") {
+TEST_CASE("the reference responses decode and encode to the same bytes", "[wire][C-14]") {
     const std::map<std::string, Rpc> answers{{"A-2", Rpc::append_entries},     {"A-6r", Rpc::request_vote},
                                              {"A-7r", Rpc::request_pre_vote},  {"A-8r", Rpc::timeout_now},
                                              {"A-10r", Rpc::install_snapshot}, {"A-11", Rpc::append_entries},
@@ -78,7 +78,7 @@ TEST_CASE("answers of appendix A decode and encode to the same bytes", "[wire][C
     }
 }
 
-TEST_CASE("what the protocol says becomes the bytes of appendix A", "[wire][C-14]") {
+TEST_CASE("consensus messages encode to the reference bytes", "[wire][C-14]") {
     using namespace conductor::consensus;
     const auto sent = [](const Sender& self, const Message& message, std::uint64_t bytes = 0) {
         return encoded(request_of(self, message, bytes));
@@ -108,7 +108,7 @@ TEST_CASE("what the protocol says becomes the bytes of appendix A", "[wire][C-14
         {{node_a.id, node_a.address, Suffrage::voter}, {node_b.id, node_b.address, Suffrage::nonvoter}}};
     snapshot.configuration_index = LogIndex{3};
     auto request = std::get<InstallSnapshot>(request_of(node_a, snapshot, 200));
-    request.peers = bytes_of("91ae31302e302e302e313a3530303530");  // what Go adds for version 0
+    request.peers = bytes_of("91ae31302e302e302e313a3530303530");  // Go adds this for version 0
     CHECK(encoded(Request{request}) == vector("A-10"));
 
     CHECK(encoded(reply_of(node_b, Rpc::append_entries, AppendReply{Term{2}, LogIndex{2}, true, false})) ==
@@ -157,7 +157,7 @@ TEST_CASE("every answer that Go encoded decodes and encodes to the same bytes", 
     CHECK(seen == 134);
 }
 
-TEST_CASE("what a Go node says, we say with the same bytes", "[wire][C-18]") {
+TEST_CASE("our messages have the same bytes as those of a Go node", "[wire][C-18]") {
     std::size_t seen = 0;
     for (const auto& recording : test::recordings()) {
         if (recording.origin != "go") continue;
@@ -207,7 +207,7 @@ TEST_CASE("requests written by hand get Go's reaction, answer or close", "[wire]
     CHECK(seen == 25);
 }
 
-TEST_CASE("keys that we do not know are skipped, whatever they hold", "[wire][C-16]") {
+TEST_CASE("unknown keys are skipped with any value", "[wire][C-16]") {
     const auto plain = hex(appendix_vector("A-1").span());
     for (const auto* value : {"c0",
                               "c3",
@@ -272,7 +272,7 @@ TEST_CASE("values without keys are taken in the order in which Go declares the f
     CHECK(few.entries_are_nil);
 }
 
-TEST_CASE("what is missing or nil is zero", "[wire][C-17]") {
+TEST_CASE("a missing or nil field is zero", "[wire][C-17]") {
     const auto empty = std::get<AppendEntries>(one_request(bytes_of("0080")).message);
     CHECK(empty.header.version == 0);
     CHECK(empty.header.id.data() == nullptr);
@@ -312,7 +312,7 @@ TEST_CASE("a message ends exactly where the next one begins") {
     CHECK(second->consumed == two.size() / 2);
 }
 
-TEST_CASE("an answer is both objects, and neither alone", "[wire][C-3][C-5]") {
+TEST_CASE("a response is complete only with both objects", "[wire][C-3][C-5]") {
     const auto bytes = appendix_vector("A-11");
     ReplyDecoder decoder;
     CHECK_FALSE(good(decoder.advance(Rpc::append_entries, bytes.slice(0, bytes.size() - 1))).has_value());
@@ -328,7 +328,7 @@ TEST_CASE("bytes that begin no request close the connection", "[wire][C-2]") {
         const auto byte = static_cast<std::uint8_t>(type);
         CHECK(refusal(hex({&byte, 1})) == "unknown rpc type " + std::to_string(type));
     }
-    CHECK(refusal("00c1") == "byte c1 is no msgpack");
+    CHECK(refusal("00c1") == "byte c1 is not valid msgpack");
     CHECK(refusal("0001") == "expected a map, found a number");
     CHECK(refusal("0081a7456e747269657391c0") == "nil in place of an entry");
 }

@@ -57,7 +57,7 @@ TEST_CASE("strings and arrays never take a form younger than the old specificati
     CHECK(written([](Writer& w) { w.array(65536); }) == "dd00010000");
 }
 
-TEST_CASE("what is written reads back as the same number") {
+TEST_CASE("a written number reads back unchanged") {
     for (const std::int64_t value :
          {0LL, 1LL, -1LL, 127LL, 128LL, -32LL, -33LL, -128LL, -129LL, 32767LL, 32768LL, -32769LL,
           (1LL << 31) - 1, 1LL << 31, -(1LL << 31) - 1, (1LL << 62)}) {
@@ -98,7 +98,7 @@ TEST_CASE("a declared length costs no memory and is not believed") {
     }
 }
 
-TEST_CASE("a field of the wrong kind is refused with what was found") {
+TEST_CASE("the error for a field of the wrong type names the type found") {
     const auto refusal = [](const char* bytes, auto read) {
         Reader reader{bytes_of(bytes)};
         static_cast<void>((reader.*read)());
@@ -113,7 +113,7 @@ TEST_CASE("a field of the wrong kind is refused with what was found") {
     CHECK(refusal("92cd010000", &Reader::bytes) == "number above 255 among bytes");
     CHECK(refusal("a3aabb", &Reader::bytes) == "length reaches beyond the message");
     CHECK(refusal("", &Reader::bytes) == "message ends where a string should be");
-    CHECK(refusal("c1", &Reader::object) == "byte c1 is no msgpack");
+    CHECK(refusal("c1", &Reader::object) == "byte c1 is not valid msgpack");
 }
 
 TEST_CASE("bytes come as any string, any bin, an array of small numbers, or nil", "[wire][C-15]") {

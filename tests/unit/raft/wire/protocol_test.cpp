@@ -55,7 +55,7 @@ TEST_CASE("a heartbeat is an append of which nothing but term and sender is set"
     CHECK_FALSE(changed([](auto& m) { m.leader = {}, m.header.address = {}; }));
 }
 
-TEST_CASE("who names itself only in the deprecated field is known by it") {
+TEST_CASE("the deprecated address field identifies a sender without a header address") {
     auto append = heartbeat();
     append.header.address = {};
     CHECK(good(understand(append)).from.address == leader.address);
@@ -171,6 +171,6 @@ TEST_CASE("a declined request is an error string with an ordinary body") {
     CHECK(std::get<consensus::ErrorReply>(understood).text == reply.error);
 }
 
-TEST_CASE("an answer without error and without body is no answer") {
+TEST_CASE("a response without error and without body counts as an error") {
     CHECK(std::holds_alternative<consensus::ErrorReply>(understand(Rpc::request_vote, Reply{})));
 }

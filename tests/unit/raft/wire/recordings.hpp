@@ -1,4 +1,4 @@
-// What Go put on the wire, from tests/data/raft.
+// Recorded traffic of hashicorp/raft, from tests/data/raft.
 #pragma once
 
 #include <stdexcept>
@@ -34,7 +34,7 @@ struct Vector {
 [[nodiscard]] const std::vector<Vector>& appendix_vectors();
 [[nodiscard]] Bytes appendix_vector(const std::string& name);
 
-/// What must have worked for the test to go on.
+/// The value of a result that the test requires.
 template <class T>
 [[nodiscard]] T good(Result<T, ErrorText> result) {
     if (!result) throw std::runtime_error{result.error().text};
