@@ -106,8 +106,8 @@ plant(lease_from_the_answer raft/consensus/replication.cpp
   [[peer.contact = std::max(peer.contact, flight.sent_at);]]
   [[peer.contact = std::max(peer.contact, PLANTED ? now : flight.sent_at);]])
 plant(leads_while_handing_over raft/consensus/leader.cpp
-  [[if (leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up) return]]
-  [[if (!PLANTED && leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up) return]])
+  [[if (leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up)]]
+  [[if (!PLANTED && leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up)]])
 plant(leads_again_at_once raft/consensus/transfer.cpp
   [[    leader_state->announce_after = append_own(EntryType::noop, {}, nullptr).index;]]
   [[    if (!PLANTED) leader_state->announce_after = append_own(EntryType::noop, {}, nullptr).index;]])
