@@ -46,7 +46,9 @@ asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries
 /// The response with the newest configuration; of equal ones the leader's. Null if no member responded.
 const Query* best_informed(const Queries& queries) {
     const auto rank = [](const Report& report) {
-        return std::tuple{!report.servers.empty(), report.membership_version, report.leader};
+        // op-conductor always reports version 0, so its leader would lose against any conductord follower.
+        const bool go_leader = report.leader && report.membership_version == 0 && report.servers.size() > 1;
+        return std::tuple{!report.servers.empty(), go_leader, report.membership_version, report.leader};
     };
     const Query* best = nullptr;
     for (const auto& query : queries)
