@@ -21,10 +21,7 @@ HashCheck::~HashCheck() {
 }
 
 void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
-    {
-        const std::lock_guard lock{mutex_};
-        ++in_flight_;
-    }
+    ++in_flight_;
     auto answered = [this, envelope, done = std::move(done)](Result<void, control::CommitError> result) {
         done(std::move(result));
         enqueue(envelope);
@@ -33,9 +30,9 @@ void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
 }
 
 void HashCheck::enqueue(const payload::Envelope& envelope) {
-    const std::lock_guard lock{mutex_};
-    --in_flight_;
     last_answer_ = now();
+    --in_flight_;
+    const std::lock_guard lock{mutex_};
     if (queue_.size() >= queue_limit) {
         ++stats_.skipped;
         return;
@@ -44,11 +41,11 @@ void HashCheck::enqueue(const payload::Envelope& envelope) {
     if (queue_.size() == 1) changed_.notify_one();
 }
 
-// Polls, so that a commit need not wake this thread.
+// Polls, so that a commit need not wake this thread. Takes no lock: this thread has the lowest priority, and
+// the core thread would have to wait if it were preempted while holding one.
 void HashCheck::wait_for_quiet() {
-    std::unique_lock lock{mutex_};
-    while (!stopping_ && (in_flight_ > 0 || now() - last_answer_ < quiet_time))
-        changed_.wait_for(lock, quiet_time);
+    while (!stopping_ && (in_flight_ > 0 || now() - last_answer_.load() < quiet_time))
+        std::this_thread::sleep_for(quiet_time);
 }
 
 HashCheck::Stats HashCheck::stats() const {

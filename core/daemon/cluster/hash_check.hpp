@@ -3,6 +3,7 @@
 // payload is skipped and counted. A commit is never rejected or delayed. Thread-safe.
 #pragma once
 
+#include <atomic>
 #include <condition_variable>
 #include <cstdint>
 #include <deque>
@@ -41,13 +42,13 @@ private:
     void check(const payload::Envelope& envelope);
 
     control::Committer& next_;
-    mutable std::mutex mutex_;  // guards the members up to stopping_; never held while hashing
+    mutable std::mutex mutex_;  // guards queue_ and stats_; never held while hashing
     std::condition_variable changed_;
     std::deque<payload::Envelope> queue_;
     Stats stats_;
-    std::size_t in_flight_{0};
-    Instant last_answer_;
-    bool stopping_{false};
+    std::atomic<std::size_t> in_flight_{0};
+    std::atomic<Instant> last_answer_{Instant{}};
+    std::atomic<bool> stopping_{false};
     LogRateLimiter log_limiter_;
     std::uint64_t unlogged_{0};  // mismatches since the last log line
     std::thread thread_;
