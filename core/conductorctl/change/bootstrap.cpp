@@ -93,6 +93,20 @@ void check_single_founder(const Cluster& cluster) {
                            "OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
 }
 
+// A leader that is resumed while its head still counts as old stops its sequencer and transfers leadership.
+void plan_wait_for_healthy_leader(Change& change, const std::string& id) {
+    if (change.forced()) return;
+    change.step("wait until " + id + " is healthy", [&change, id] {
+        change.wait([&] {
+            const auto report = change.report(id);
+            const bool healthy = report.health == "healthy" || report.health == "degraded";
+            return healthy ? ""
+                           : id + " is not healthy" +
+                                 (report.health_reason.empty() ? "" : ": " + report.health_reason);
+        });
+    });
+}
+
 void plan_bootstrap(Change& change) {
     check_single_founder(change.cluster());
     check_file_is_current(change);
@@ -125,7 +139,7 @@ void plan_bootstrap(Change& change) {
 
     // The leader is resumed last. If it is not paused, an earlier run has finished, and pauses are intended.
     if (!standby && paused) {
-        if (starts) plan_wait_until_fit(change, leader);
+        if (starts || report.sequencing == true) plan_wait_for_healthy_leader(change, leader);
         for (const auto& wanted : members)
             if (wanted.id != leader && change.report(wanted.id).paused) plan_resume(change, wanted.id);
         plan_resume(change, leader);

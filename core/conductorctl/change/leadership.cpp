@@ -73,6 +73,14 @@ void plan_resuming(Change& change) {
     for (const auto& id : selection.responding) {
         if (!change.report(id).paused) continue;
         check_resume(change, change.session.member(id));
+        if (const auto report = change.report(id);
+            report.leader && report.sequencing == true && report.health == "unhealthy") {
+            const auto* next = best_successor(change.cluster(), id);
+            if (next == nullptr || unfit(change.cluster(), *next))
+                change.refuse("the leader " + id +
+                                  " is unhealthy and would stop its sequencer, and no voter can take over",
+                              "conductorctl health");
+        }
         plan_resume(change, id);
         leader_resumed = leader_resumed || change.report(id).leader;
     }

@@ -111,6 +111,10 @@ void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, b
 WantedMember joining_member(Change& change, const std::string& id, const std::string& address, bool voter) {
     check_raft_address(address, "RAFT_ADDRESS");
     locate(change, id, address);
+    if (change.context.has("--member-rpc"))
+        change.note(
+            "Add " + id +
+            " to peers.rpc on all members. Otherwise neither they nor this tool may find its conductor.");
     const bool leader_paused = change.report(change.leader()).paused;
     if (leader_paused) change.note("The leader is paused, so " + id + " is not resumed.");
     return {id, address, voter, !leader_paused};

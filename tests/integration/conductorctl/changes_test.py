@@ -29,7 +29,13 @@ class Changes(HostsTest):
         self.assert_says(ctl("transfer --to seq-3", 1), "blocks behind")
         self.assert_says(ctl("drain", 1), "no voter can take over")
         self.assert_says(ctl("undrain seq-2 --wait 200ms", 1), "gave up", "unhealthy")
+        ctl("pause")
+        hosts[1].sim("peerCount", 0)
+        eventually(lambda: not hosts[1].call("conductor_sequencerHealthy"))
+        self.assert_says(ctl("resume", 1), "would stop its sequencer")
+        hosts[1].sim("clearFaults")
         hosts[2].sim("clearFaults")
+        ctl("undrain")
 
         hosts[3].crash()
         for verb in ("remove", "demote"):

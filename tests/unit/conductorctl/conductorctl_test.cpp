@@ -104,7 +104,9 @@ TEST_CASE("plugin inspect shows a library's plugins and whether the daemon would
     CHECK(open.code == 0);
     CHECK(open.has("org.example.sample"));
     CHECK(open.has("would be refused: "));
-    CHECK(open.has("chmod"));
+    // The temporary directory may be below /tmp, whose mode must not be changed.
+    CHECK((open.has("chmod") || open.has("/usr/local/lib/conductord/plugins")));
+    CHECK_FALSE(open.has("'/tmp'"));
 
     const auto crashing = conductorctl({"plugin", "inspect", library("crash-in-constructor"), "--options"},
                                        {{"CONDUCTOR_TEST_CRASH", "1"}});
