@@ -24,9 +24,9 @@ target_link_libraries(sim PRIVATE sim_group)
 
 add_test(NAME sim COMMAND sim --seeds 500)
 add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
-# The hunt for all of them takes an hour (./dev check full); these are found within a few seeds each.
+# The hunt for all of them takes minutes (./dev check full); these are found within a few seeds each.
 add_test(NAME sim_planted COMMAND sim --planted --seeds 60 --hunt
-  votes_twice,acknowledges_before_the_disk,held_vote_is_given,obeys_an_old_leader,commits_an_old_term)
+  votes_twice,acknowledges_before_the_disk,held_vote_is_given,hold_waits_for_an_empty_append,replaces_a_leader_within_its_lease,obeys_an_old_leader,commits_an_old_term)
 add_test(NAME sim_planted_places COMMAND sim --places)
 add_test(NAME sim_shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_shrink.sh $<TARGET_FILE:sim> obeys_an_old_leader 1)
 # The daemon holds no planted fault; the same question about the simulator is answered with no.
