@@ -146,7 +146,8 @@ void ControlLoop::request_turn() {
 // Starts the health checks that are due, processes the queued events, and sets the alarm. An event that arrives
 // during the turn, such as an immediate response, gets the next turn.
 void ControlLoop::turn() {
-    if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact());
+    // Raft may have lost its leader while the event that says so is still queued.
+    if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
     const auto now = deps_.core.now();
     if (!finished_ && scheduler_.next_deadline(now) <= now) follow(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {

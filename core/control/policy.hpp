@@ -125,7 +125,7 @@ public:
     /// The latest time for the next Tick, which may be in the past. Empty if there is no deadline.
     [[nodiscard]] std::optional<Instant> next_deadline() const;
     /// Reports the time of the last message from the leader, for the following steps.
-    void set_leader_contact(std::optional<Instant> at) { s_.leader_contact = at; }
+    void set_leader_contact(Instant at) { s_.leader_contact = at; }
 
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.

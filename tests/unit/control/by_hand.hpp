@@ -57,7 +57,7 @@ private:
     std::optional<std::pair<Instant, std::function<void()>>> alarm_;
 };
 
-class HandLane final : public CallPort {
+class HandPort final : public CallPort {
 public:
     struct Made {
         Action action;
@@ -146,6 +146,7 @@ public:
                                          {},
                                          [this](const Eligibility& told) { eligible.push_back(told); },
                                          [this] { ++asked_to_leave; }};
+        around.leader_contact = [this] { return leader_contact; };
         for (auto& check : checks) {
             CheckPlan plan;
             plan.settings.instance = "check-" + std::to_string(around.checks.size());
@@ -156,8 +157,8 @@ public:
         conductor.emplace(std::move(policy), std::move(rounds), std::move(around));
         core.run();
     }
-    void answer(HandLane& lane, const std::string& name, Answer answer) {
-        lane.last(name).done(std::move(answer));
+    void answer(HandPort& port, const std::string& name, Answer answer) {
+        port.last(name).done(std::move(answer));
         core.run();
     }
     void lead(Term term = Term{2}) {
@@ -179,11 +180,12 @@ public:
     }
 
     HandCore core;
-    HandLane node, group;
+    HandPort node, group;
     HandObserver observer;
     std::vector<HandCheck> checks;
     std::vector<Eligibility> eligible;
     int asked_to_leave{0};
+    std::optional<Instant> leader_contact{Instant::max()};
     std::optional<ControlLoop> conductor;
 };
 

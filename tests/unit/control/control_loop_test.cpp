@@ -410,3 +410,19 @@ TEST_CASE("callbacks do not reach a destroyed control loop", "[control][conducto
     bench.core.run();
     CHECK(bench.core.idle());
 }
+
+TEST_CASE("a start by hand survives an event that is queued before the loss of the leader",
+          "[control][leaderless]") {
+    Bench bench;
+    bench.conductor->leader_changed(true);
+    bench.answer(bench.node, "active", ActiveIs{false});
+    bench.leader_contact = bench.core.time;
+    bench.core.pass(2s);
+    bench.answer(bench.node, "active", ActiveIs{true});
+    REQUIRE(bench.conductor->policy().situation().sequencing());
+    bench.leader_contact.reset();
+    bench.conductor->peers_seen({});
+    bench.conductor->leader_changed(false);
+    bench.core.run();
+    CHECK(bench.node.count("stop") == 0);
+}
