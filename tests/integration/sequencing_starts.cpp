@@ -136,9 +136,9 @@ TEST_CASE("a node of another network causes a warning and is still controlled",
     SequencingHost host{"other-network", {{"OP_CONDUCTOR_NETWORK", "base-mainnet"}}};
     REQUIRE(host.start_daemon());
     CHECK(host.logs("network=base-mainnet fact=chain_id configured=8453 node=901 method=eth_chainId"));
-    CHECK(
-        host.logs("network=base-mainnet fact=forks.canyon configured=1704992401 node=0 "
-                  "method=optimism_rollupConfig"));
+    CHECK(host.logs("optimism_rollupConfig differences="));
+    CHECK(host.logs("forks.canyon"));
+    CHECK(host.logged("event=network_mismatch") == 1);
     CHECK(host.says("conductor_leader", "true"));
     CHECK(host.daemon().stop() == 0);
 }
@@ -198,8 +198,8 @@ TEST_CASE("a value that is invalid for any option is refused with its line", "[s
     PluginHost host{"no-option", "org.example.sample", "mode = 2026-01-01, paths = [[1]]"};
     const auto said = host.refusal(1);
     INFO(said);
-    CHECK(said.find("mode: a date or time is no value of an option") != std::string::npos);
-    CHECK(said.find("paths: an array is no value of an option") != std::string::npos);
+    CHECK(said.find("mode: a date or time is not a valid option value") != std::string::npos);
+    CHECK(said.find("paths: an array is not a valid option value") != std::string::npos);
 }
 
 TEST_CASE("a file that is no library is no plugin", "[sequencing][plugins]") {
