@@ -5,4 +5,3 @@ conductor_module(chain_state
 conductor_module(chain_log
   SOURCES chain_log.cpp
   LINK conductor_chain_state conductor_raft)
-add_library(conductor_raft_node ALIAS conductor_chain_log)  # TEMPORARY

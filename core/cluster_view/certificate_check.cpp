@@ -21,7 +21,7 @@ boost::asio::awaitable<void> verify_by_handshake(const http::Endpoint& server, C
     TlsSession tls{*server.trust};
     tls.begin(socket.native_handle(), server.url.host);
     while (!error) {
-        const auto step = tls.greet();
+        const auto step = tls.handshake();
         if (step == TlsSession::Step::done) state.expires_in = tls.expires_in();
         if (step == TlsSession::Step::broken) state.error = tls.why();
         if (step == TlsSession::Step::done || step == TlsSession::Step::broken) co_return;

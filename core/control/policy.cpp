@@ -16,7 +16,7 @@ void turn_to_go(PolicySettings& settings) {
     settings.transfer_rate.first = settings.transfer_rate.most = std::chrono::milliseconds{100};
     settings.transfer_at_shutdown = false;
     settings.rules.startup_grace = false;
-    settings.rules.start_when_nobody_takes_over = false;
+    settings.rules.start_after_failed_transfer = false;
     settings.start.repairs = false;
     settings.start.empty_rule = false;
     settings.start.peers_withhold = false;
@@ -104,7 +104,7 @@ void Policy::gained_lead() {
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_gained",
         {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
-    elected_idle_ = hands_off();
+    elected_idle_ = paused_or_not_ready();
     yielded_ = warned_no_successor_ = false;
     // Leadership has returned soon after a transfer, so that target counts as failed.
     if (last_transfer_at_ && !last_target_.empty() && now_ - *last_transfer_at_ < settings_.target_memory)
@@ -176,7 +176,7 @@ void Policy::on(const MembershipChanged& event) {
 
 void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
-    if (s_.leads && !hands_off()) s_.sibling = true;
+    if (s_.leads && !paused_or_not_ready()) s_.sibling = true;
 }
 
 void Policy::on(const PauseRequest& event) {
@@ -295,7 +295,7 @@ std::optional<Instant> Policy::next_deadline() const {
     consider(shutdown_deadline_);
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
-    if (hands_off() || s_.stopping) return next;
+    if (paused_or_not_ready() || s_.stopping) return next;
     consider(retry_at_);
     consider(recheck_at_);
     consider(settle_until_);
@@ -311,7 +311,7 @@ void Policy::advance() {
         if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);
         return;
     }
-    if (hands_off()) return while_idle();
+    if (paused_or_not_ready()) return while_idle();
     if (s_.leads) s_.started_by = StartedBy::loop;
 
     s_.stays_until = stays_until();

@@ -203,7 +203,7 @@ private:
     void log(Level level, const char* message, const char* event, std::vector<Fact> facts);
     void log_step(const char* message, const char* event);
     void log_failed_step(const std::string& error, const char* event);
-    [[nodiscard]] bool hands_off() const { return s_.paused || !s_.ready; }
+    [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
     [[nodiscard]] bool refreshing() const;
     [[nodiscard]] StartInputs start_inputs() const { return {s_.term, s_.peers, waived_, newest_}; }
     [[nodiscard]] Duration limit_of(const Task& task) const;

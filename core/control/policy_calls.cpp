@@ -15,8 +15,8 @@ void Policy::issue(Task task) {
 
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
-    if (starts || stops) CONDUCTOR_CHECK(!hands_off());  // invariant "quiet pause"
-    if (starts) CONDUCTOR_CHECK(s_.leads);               // invariant "confirmed start"
+    if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);                         // invariant "confirmed start"
     if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
     if (starts) log_step("starting sequencer", "seq_start");
     if (stops) log_step("stopping sequencer", "seq_stop");

@@ -111,7 +111,7 @@ void Policy::active_reported(const Answer& answer) {
     s_.node_silent = std::holds_alternative<Failed>(answer);
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);
-        if (!hands_off() && plan_ == Plan::none && action_ == LoopAction::ask_active &&
+        if (!paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active &&
             s_.active == Active::unknown)
             row_failed("failed to get sequencer active status: " + failed->text, "active",
                        name_of(failed->kind));
@@ -121,7 +121,7 @@ void Policy::active_reported(const Answer& answer) {
     CONDUCTOR_CHECK(reported != nullptr);
     const auto before = std::exchange(s_.active, peer_status::tristate(reported->active));
     if (reported->active && before != Active::yes) s_.active_since = now_;
-    if (!reported->active && (!s_.leads || hands_off())) s_.started_by = StartedBy::other;
+    if (!reported->active && (!s_.leads || paused_or_not_ready())) s_.started_by = StartedBy::other;
     // op-conductor asks the node before its loop begins, so the first response also sets the previous state.
     if (std::exchange(prev_presumed_, false)) s_.prev.active = reported->active;
     if (before != s_.active) {

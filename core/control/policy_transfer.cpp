@@ -104,7 +104,7 @@ void Policy::consider_yield() {
 // is if it is paused or not ready, if no member can take over, or if `shutdown.transfer-leadership` is off.
 void Policy::begin_shutdown() {
     // A member that has just lost leadership stops its sequencer first, or two sequencers would run.
-    if (settings_.transfer_at_shutdown && !hands_off() && !s_.leads &&
+    if (settings_.transfer_at_shutdown && !paused_or_not_ready() && !s_.leads &&
         (plan_ == Plan::stop || next_action(now_, s_, settings_.rules).action == LoopAction::stop)) {
         shutdown_deadline_ = now_ + settings_.shutdown_limit;
         if (plan_ == Plan::stop) return;
@@ -112,7 +112,7 @@ void Policy::begin_shutdown() {
         return begin_stop(LoopAction::stop);
     }
     const bool has_successor = std::ranges::any_of(s_.peers.rows, peer_status::candidate);
-    if (!settings_.transfer_at_shutdown || !s_.leads || hands_off() || !has_successor) {
+    if (!settings_.transfer_at_shutdown || !s_.leads || paused_or_not_ready() || !has_successor) {
         finished_ = true;
         return;
     }

@@ -68,7 +68,7 @@ Choice unhealthy_and_stopped(Instant now, const Situation& s, const LoopRules& r
     const bool node_down = s.verdict.fault == FaultClass::node_down;
     if (!s.prev.leader && !s.prev.active && !node_down) return {LoopAction::start_stalled};
     if (s.verdict.only_stale && s.fell_idle) return {LoopAction::start_stalled};
-    if (s.verdict.only_stale && rules.start_when_nobody_takes_over && s.transfer_failed)
+    if (s.verdict.only_stale && rules.start_after_failed_transfer && s.transfer_failed)
         return {LoopAction::start_stalled};
     if (s.fell_idle && lacks_builder_alone(s, rules))
         return {.action = LoopAction::start_stalled,

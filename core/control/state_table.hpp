@@ -24,9 +24,9 @@ enum class StartedBy : std::uint8_t {
 };
 
 struct LoopRules {
-    bool startup_grace{true};                 ///< no stop until a leader is known or the grace period ends
-    bool hold_partial{true};                  ///< `rollup-boost.hold-partial`
-    bool start_when_nobody_takes_over{true};  ///< start on a stalled chain after a failed transfer
+    bool startup_grace{true};                ///< no stop until a leader is known or the grace period ends
+    bool hold_partial{true};                 ///< `rollup-boost.hold-partial`
+    bool start_after_failed_transfer{true};  ///< start on a stalled chain after a failed transfer
     Duration startup_grace_span{std::chrono::seconds{3}};    ///< `control.startup-grace`
     Duration recovery_grace{std::chrono::seconds{30}};       ///< `control.recovery-grace`
     Duration recovery_settle{std::chrono::seconds{3}};       ///< 3 check intervals; see waiting()

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/daemon/operator/diagnostics.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/raft/consensus/describe.hpp"
 #include "core/runtime/clock.hpp"
@@ -111,10 +111,10 @@ int Daemon::run() {
         stop(exit_failed);
     }
     core_.run();
-    if (!failure_.empty() && opener_ && !runs_on_) opener_->remove_unused_directory();
+    if (!failure_.empty() && opener_ && !thread_stuck_) opener_->remove_unused_directory();
     // As in op-conductor, the last log line gives the reason.
     if (!failure_.empty()) logging::crit("Application failed", {{"message", failure_}});
-    if (runs_on_) {
+    if (thread_stuck_) {
         std::fflush(nullptr);
         ::_exit(exit_code_);  // destructors would free objects that the stuck thread uses
     }
@@ -200,15 +200,15 @@ bool Daemon::start_metrics() {
     }
     logging::info("started metrics server",
                   {{"endpoint", "http://" + settings_.metrics.addr + ":" + std::to_string(*port)}});
-    show_levels();
+    update_gauges();
     return true;
 }
 
-void Daemon::show_levels() {
-    control_->show_levels();
+void Daemon::update_gauges() {
+    control_->update_gauges();
     levels_timer_.expires_after(levels_period);
     levels_timer_.async_wait([this](const auto& error) {
-        if (!error) show_levels();
+        if (!error) update_gauges();
     });
 }
 
@@ -390,13 +390,13 @@ void Daemon::loop_finished() {
 
 void Daemon::rpc_stopped() {
     // A thread that hangs in a disk call is abandoned; run() then exits without destructors.
-    if (opener_ && !opener_->stop(store_close_limit)) runs_on_ = true;
+    if (opener_ && !opener_->stop(store_close_limit)) thread_stuck_ = true;
     control_->stop([this] { control_stopped(); });
 }
 
 void Daemon::control_stopped() {
     store_.reset();  // if Raft never started
-    if (raft_node_ && !raft_node_->stop(store_close_limit)) runs_on_ = true;
+    if (raft_node_ && !raft_node_->stop(store_close_limit)) thread_stuck_ = true;
     if (!links_) return links_closed();
     boost::asio::co_spawn(core_, close_links(), [this](const std::exception_ptr&) { links_closed(); });
 }
@@ -409,7 +409,7 @@ boost::asio::awaitable<void> Daemon::close_links() {
 
 void Daemon::links_closed() {
     plugins_->close([this](bool all_ended) {
-        runs_on_ = runs_on_ || !all_ended;
+        thread_stuck_ = thread_stuck_ || !all_ended;
         if (!metrics_server_) return end();
         boost::asio::co_spawn(net_.next(), metrics_server_->stop(), [this](const std::exception_ptr&) {
             boost::asio::post(core_, [this] { end(); });

@@ -17,15 +17,15 @@
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
-#include "core/daemon/control_runtime.hpp"
+#include "core/daemon/control/control_runtime.hpp"
 #include "core/daemon/flashblocks.hpp"
 #include "core/daemon/operator/node_admin.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reloader.hpp"
 #include "core/daemon/rpc_log.hpp"
-#include "core/daemon/service_manager.hpp"
-#include "core/daemon/store_opener.hpp"
+#include "core/daemon/startup/service_manager.hpp"
+#include "core/daemon/startup/store_opener.hpp"
 #include "core/http/server.hpp"
 #include "core/metrics/metrics.hpp"
 #include "core/raft/storage/posix_files.hpp"
@@ -84,8 +84,8 @@ private:
     void bootstrap_on_request(const control::OperatorDone& done);
     [[nodiscard]] NodeAdmin node_admin();
     void override_expires(const std::function<void()>& clear);
-    [[nodiscard]] raft_node::Events raft_events();
-    void show_levels();
+    [[nodiscard]] chain_log::Events raft_events();
+    void update_gauges();
     [[nodiscard]] std::string status() const;
     void fail(int code, const std::string& message);
 
@@ -106,7 +106,7 @@ private:
     int exit_code_{exit_ok};
     std::string failure_;  ///< the reason for a failed start
     bool stopping_{false};
-    bool runs_on_{false};  ///< a thread is stuck in a plugin or in a disk call
+    bool thread_stuck_{false};  ///< a thread is stuck in a plugin or in a disk call
     Origin origin_;
 
     storage::PosixFiles files_;        // before core_, whose handlers may own the open store
@@ -128,7 +128,7 @@ private:
     bool port_requested_{false};
     std::optional<RaftAddress> address_;
     bool peers_asked_{false};
-    std::optional<raft_node::RaftNode> raft_node_;
+    std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate gate_;
     std::unique_ptr<HashCheck> hash_check_;  ///< null unless `commit.check-hash` is `async`
     std::optional<ControlRuntime> control_;

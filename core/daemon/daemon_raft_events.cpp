@@ -7,8 +7,8 @@
 
 namespace conductor::daemon {
 
-raft_node::Events Daemon::raft_events() {
-    raft_node::Events events;
+chain_log::Events Daemon::raft_events() {
+    chain_log::Events events;
     // The control loop logs the change of leadership. This line adds Raft's reason.
     events.stepped_down = [](const consensus::SteppedDown& down) {
         logging::info("stepped down", {{"term", down.term}, {"why", down.why}, {"event", "stepped_down"}});

@@ -6,7 +6,7 @@
 
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/operator/tool_methods.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/rpc/conductor_methods.hpp"
 #include "core/rpc/operator_methods.hpp"
 #include "core/rpc/peer_methods.hpp"

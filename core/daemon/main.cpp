@@ -8,8 +8,8 @@
 
 #include "core/base/text.hpp"
 #include "core/config/load.hpp"
-#include "core/daemon/check.hpp"
 #include "core/daemon/daemon.hpp"
+#include "core/daemon/startup/check.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/runtime/logging.hpp"
 

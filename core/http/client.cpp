@@ -14,7 +14,7 @@
 #include "core/runtime/clock.hpp"
 #include "core/runtime/connect.hpp"
 #include "core/runtime/deadline.hpp"
-#include "core/runtime/errno_words.hpp"
+#include "core/runtime/errno_text.hpp"
 
 namespace conductor::http {
 
@@ -93,7 +93,7 @@ public:
         socket_.native_non_blocking(true, error);
         if (error) co_return error;
         tls_.emplace(*trust_).begin(socket_.native_handle(), host);
-        TlsStep step = [this] { return tls_->greet(); };
+        TlsStep step = [this] { return tls_->handshake(); };
         co_return co_await complete(std::move(step));
     }
 
@@ -121,7 +121,7 @@ public:
         if (tls_ && !tls_->why().empty()) return tls_->why();
         error_code ignored;
         return operation + " tcp " + shown(socket_.local_endpoint(ignored)) + "->" +
-               shown(socket_.remote_endpoint(ignored)) + ": " + operation + ": " + errno_words(error);
+               shown(socket_.remote_endpoint(ignored)) + ": " + operation + ": " + errno_text(error);
     }
 
     /// An idle connection is usable if the server has neither closed it nor sent unexpected bytes.
@@ -183,7 +183,7 @@ asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(const Call&
         if (now() >= until) co_return deadline_exceeded();
         const auto failed = socket.error();
         co_return Failure{failed.code == asio::error::connection_refused ? Errc::refused : Errc::unreachable,
-                          "dial tcp " + shown(failed.endpoint) + ": connect: " + errno_words(failed.code)};
+                          "dial tcp " + shown(failed.endpoint) + ": connect: " + errno_text(failed.code)};
     }
     auto connection = std::make_unique<Connection>(std::move(*socket), call);
     if (call.trust) {

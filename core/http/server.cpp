@@ -12,7 +12,7 @@
 #include "core/base/check.hpp"
 #include "core/http/connection.hpp"
 #include "core/runtime/clock.hpp"
-#include "core/runtime/errno_words.hpp"
+#include "core/runtime/errno_text.hpp"
 #include "core/runtime/listener.hpp"
 #include "core/runtime/log_rate_limiter.hpp"
 #include "core/runtime/logging.hpp"
@@ -161,7 +161,7 @@ Result<std::uint16_t, ErrorText> HttpServer::bind() {
     if (!error) return bound.port();
     const auto wanted = shared_->options.address + ":" + std::to_string(shared_->options.port);
     return ErrorText{"failed to bind to address \"" + wanted + "\": listen tcp " + wanted +
-                     ": bind: " + errno_words(error)};
+                     ": bind: " + errno_text(error)};
 }
 
 asio::awaitable<void> HttpServer::stop() {

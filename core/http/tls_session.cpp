@@ -109,7 +109,7 @@ void TlsSession::begin(int socket, const std::string& host) {
     ::SSL_set_fd(ssl_, socket);
 }
 
-TlsSession::Step TlsSession::greet() {
+TlsSession::Step TlsSession::handshake() {
     if (!why_.empty()) return Step::broken;
     ::ERR_clear_error();
     const int done = ::SSL_connect(ssl_);

@@ -50,9 +50,9 @@ public:
     TlsSession& operator=(const TlsSession&) = delete;
 
     /// Call first. `socket` must be connected and non-blocking, and must outlive the session. The certificate
-    /// must be valid for `host` without its IPv6 zone or final dot. greet() then performs the handshake.
+    /// must be valid for `host` without its IPv6 zone or final dot. handshake() then performs the handshake.
     void begin(int socket, const std::string& host);
-    [[nodiscard]] Step greet();
+    [[nodiscard]] Step handshake();
     /// Removes the sent bytes from the front of `bytes`. Returns `done` when none is left.
     [[nodiscard]] Step send(std::string_view& bytes);
     /// Sets `got` to the number of bytes read. `done` with 0 bytes is the end of the stream.

@@ -50,7 +50,7 @@ public:
     Metrics(const Metrics&) = delete;
     Metrics& operator=(const Metrics&) = delete;
 
-    /// The response of the metrics port: Prometheus text 0.0.4, families and series sorted as Go sorts them.
+    /// The response of the metrics port: Prometheus text v0.0.4, families and series sorted as Go sorts them.
     /// Counts the scrape.
     [[nodiscard]] std::string scrape();
 

@@ -25,8 +25,7 @@ constexpr std::size_t block_number = 436;
 constexpr std::size_t gas_limit = 444;
 constexpr std::size_t gas_used = 452;
 constexpr std::size_t timestamp = 460;
-constexpr std::size_t extra_data_offset =
-    468;  ///< its value identifies the version
+constexpr std::size_t extra_data_offset = 468;  ///< its value identifies the version
 constexpr std::size_t base_fee_per_gas = 472;
 constexpr std::size_t block_hash = 504;
 constexpr std::size_t transactions_offset = 536;

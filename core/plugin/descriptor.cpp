@@ -114,7 +114,8 @@ Result<Descriptor, ErrorText> read_descriptor(const conductor_descriptor& table)
     }
     for (const char* const* reason = table.reasons; reason != nullptr && *reason != nullptr; ++reason) {
         if (!is_slug(*reason))
-            return ErrorText{"declares the reason \"" + mended(*reason) + "\", which is not a valid slug"};
+            return ErrorText{"declares the reason \"" + sanitize_text(*reason) +
+                             "\", which is not a valid slug"};
         if (out.reasons.size() == count_limit) return ErrorText{"its list of reasons does not end"};
         out.reasons.emplace_back(*reason);
     }

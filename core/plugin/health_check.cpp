@@ -40,7 +40,7 @@ control::Finding finding_of(const Answer& answer, const Descriptor& descriptor,
     if (raw.fault_class <= CONDUCTOR_BUILDER_DOWN)
         out.fault = static_cast<control::FaultClass>(raw.fault_class);
     out.since_unix = std::chrono::nanoseconds{raw.since_unix_ns};
-    out.detail = mended(answer.detail.text(), secrets);
+    out.detail = sanitize_text(answer.detail.text(), secrets);
     if (out.status != control::CheckStatus::healthy)
         out.reason = answer.reason.cut() ? "other" : descriptor.reason_or_other(answer.reason.text());
     return out;

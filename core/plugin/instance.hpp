@@ -117,7 +117,7 @@ public:
         if (outcome == CallOutcome::finished) {
             error.status = status_;
             error.text = threw_ ? "an exception left the plugin"
-                                : mended(frame.error_text(), life_->services->secrets());
+                                : sanitize_text(frame.error_text(), life_->services->secrets());
             if (error.text.empty()) error.text = std::string{"failed: "} + status_name(status_);
         }
         done_(error.status, &error);

@@ -26,7 +26,7 @@ void NetworkProfile::list(Instance::Limit limit, Done<std::vector<std::string>> 
             if (out.cut()) return too_long();
             std::vector<std::string> names;
             for (const auto line : text::split(out.text(), '\n'))
-                if (!line.empty()) names.push_back(mended(line));
+                if (!line.empty()) names.push_back(sanitize_text(line));
             return names;
         },
         std::move(done));

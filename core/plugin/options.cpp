@@ -26,7 +26,7 @@ ErrorText bad_value(const TomlNode& node, const std::string& problem) {
     std::string shown;
     if (const auto* flag = node.as<bool>()) shown = *flag ? "true" : "false";
     if (const auto* integer = node.as<std::int64_t>()) shown = std::to_string(*integer);
-    if (const auto* string = node.as<std::string>()) shown = '"' + mended(*string) + '"';
+    if (const auto* string = node.as<std::string>()) shown = '"' + sanitize_text(*string) + '"';
     if (const auto* real = node.as<double>()) {
         char digits[32];
         shown.assign(digits, std::to_chars(digits, digits + sizeof digits, *real).ptr);
@@ -94,7 +94,8 @@ Converted convert_text(const OptionSpec& spec, const TomlNode& node,
                        const std::vector<std::string>& endpoints) {
     const auto* string = node.as<std::string>();
     if (string == nullptr) return bad_value(node, "is not text; write it in quotes");
-    if (spec.type == OptionType::string) return of_valid_length(spec, *string, '"' + mended(*string) + '"');
+    if (spec.type == OptionType::string)
+        return of_valid_length(spec, *string, '"' + sanitize_text(*string) + '"');
     const bool choice = spec.type == OptionType::choice;
     const auto& names = choice ? spec.choices : endpoints;
     if (std::ranges::find(names, *string) != names.end()) return OptionValue{*string};
@@ -140,7 +141,7 @@ Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vecto
 std::string unknown_option(const Descriptor& descriptor, const std::string& key) {
     std::vector<std::string> keys(descriptor.options.size());
     std::ranges::transform(descriptor.options, keys.begin(), &OptionSpec::key);
-    return "unknown option \"" + mended(key) + "\";" + did_you_mean(key, keys) +
+    return "unknown option \"" + sanitize_text(key) + "\";" + did_you_mean(key, keys) +
            (keys.empty() ? " it takes none" : " it accepts: " + text::join(keys));
 }
 

@@ -36,7 +36,7 @@ std::string skipped_files(const std::vector<std::string>& why) {
 }
 
 std::string quote(std::string_view text) {
-    return '"' + mended(text) + '"';
+    return '"' + sanitize_text(text) + '"';
 }
 
 ErrorText refused(const Installed& found, const std::string& why) {
@@ -96,7 +96,8 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
         for (const auto& directory : directories_) {
             searched.push_back(directory.path.string());
             for (const auto& file : libraries_in(directory.path))
-                if (const auto notes = read_notes(file); !notes) unread.push_back(mended(notes.error().text));
+                if (const auto notes = read_notes(file); !notes)
+                    unread.push_back(sanitize_text(notes.error().text));
         }
         return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
                          " is not installed;" + did_you_mean(request.id, ids) +
@@ -110,7 +111,7 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
 Result<void, ErrorText> Registry::vet_file(const Request& request, const Installed& found) const {
     const auto& note = found.note;
     if (!speaks_abi(note.abi_major, note.abi_minor))
-        return ErrorText{"is installed as " + mended(note.version) + " for ABI " + abi_of(note) +
+        return ErrorText{"is installed as " + sanitize_text(note.version) + " for ABI " + abi_of(note) +
                          "; this conductord speaks ABI " + own_abi()};
     if (note.kind.starts_with(draft) && !settings_.drafts)
         return ErrorText{"is of the draft kind " + quote(note.kind) + "; plugins.drafts = true allows it"};

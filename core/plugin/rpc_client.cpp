@@ -15,7 +15,7 @@ constexpr int http_ok = 200;
 constexpr std::size_t quoted_body = 256;  // bytes of a bad response: enough to recognise a proxy's error page
 
 std::string error_object(std::string_view message, int http) {
-    return json::Object{}.add("code", 0).add("message", mended(message)).add("http", http).text();
+    return json::Object{}.add("code", 0).add("message", sanitize_text(message)).add("http", http).text();
 }
 
 RpcReply failed(const HttpError& error) {

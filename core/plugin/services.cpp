@@ -62,7 +62,7 @@ struct ServiceTables {
         std::uint64_t dropped_before = 0;
         if (!mine.may_log(dropped_before)) return;
         const auto cleaned = [&mine](conductor_text text, std::size_t bound) {
-            return mended(as_view(text).substr(0, bound), mine.secrets());
+            return sanitize_text(as_view(text).substr(0, bound), mine.secrets());
         };
         std::vector<LogPair> flat;
         for (std::uint32_t i = 0; i < std::min(count, pairs_limit); ++i)
@@ -246,7 +246,7 @@ const MetricSpec* HostServices::declared(const char* name, bool counter) const {
 MetricSeries HostServices::series(const MetricSpec& spec, std::string_view label_value) {
     MetricSeries out{name_, spec.name, spec.summary, spec.label, {}};
     if (spec.label.empty()) return out;
-    out.label_value = mended(label_value.substr(0, reason_bound), secrets());
+    out.label_value = sanitize_text(label_value.substr(0, reason_bound), secrets());
     const std::scoped_lock lock{mutex_};
     auto& seen = label_values_[spec.name];
     if (seen.contains(out.label_value)) return out;

@@ -57,7 +57,7 @@ std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
     return mine.cut_ ? 0 : 1;
 }
 
-std::string mended(std::string_view text, std::span<const std::string> secrets) {
+std::string sanitize_text(std::string_view text, std::span<const std::string> secrets) {
     std::string clear;
     if (!secrets.empty()) {
         // Mask before replacing characters, which could alter a secret. Mask the longest first, because one

@@ -53,7 +53,7 @@ private:
 /// Replaces invalid UTF-8 by U+FFFD, control characters by a space, and each secret by `***`. If the text ends
 /// with the first 4 or more bytes of a secret, these are masked too, because truncation may have removed the
 /// rest.
-[[nodiscard]] std::string mended(std::string_view text, std::span<const std::string> secrets = {});
+[[nodiscard]] std::string sanitize_text(std::string_view text, std::span<const std::string> secrets = {});
 
 /// Whether `text` is a slug: [a-z0-9._-], 1 to 64 bytes.
 [[nodiscard]] bool is_slug(std::string_view text) noexcept;

@@ -36,7 +36,7 @@ asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
 }
 
 asio::awaitable<void> connect_socket(tcp::socket& socket, tcp::endpoint to, boost::system::error_code& error) {
-    open_caller(socket, to);
+    open_outgoing(socket, to);
     co_await socket.async_connect(to, asio::redirect_error(asio::use_awaitable, error));
 }
 

@@ -47,7 +47,7 @@ asio::awaitable<void> Channel::start_tls(const http::Endpoint& server) {
     tls_ = std::make_unique<TlsSession>(*server.trust);
     tls_->begin(socket_.native_handle(), server.url.host);
     while (socket_.is_open()) {
-        const auto step = tls_->greet();
+        const auto step = tls_->handshake();
         if (step == Step::done) co_return;
         if (step == Step::broken) co_return close(tls_->why());
         error_code error;

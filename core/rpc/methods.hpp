@@ -75,12 +75,13 @@ public:
     /// For a method that reads its parameters itself.
     void add_raw(std::string name, Access access,
                  std::function<boost::asio::awaitable<Answer>(const Params&)> f) {
-        add_asked(std::move(name), access,
-                  [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
+        add_with_peer(
+            std::move(name), access,
+            [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
     }
 
     /// For a method that needs the client's address. `peer` is `host:port` and valid until the method returns.
-    void add_asked(std::string name, Access access, Method::Coroutine f) {
+    void add_with_peer(std::string name, Access access, Method::Coroutine f) {
         insert(std::move(name), {access, {}, std::move(f)});
     }
 

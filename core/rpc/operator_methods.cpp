@@ -116,7 +116,7 @@ asio::awaitable<Answer> change(GroupOperator& group, MemberChange what, std::str
 
 void add_control_methods(MethodTable& table, ControlOperator& control) {
     const auto write = Access::write;
-    table.add_asked("conductor_pause", write, [&control](const Params& params, std::string_view peer) {
+    table.add_with_peer("conductor_pause", write, [&control](const Params& params, std::string_view peer) {
         return pause(control, params, std::string{peer});
     });
     const auto add = [&](const char* name, auto operation) {
@@ -126,9 +126,10 @@ void add_control_methods(MethodTable& table, ControlOperator& control) {
     add("conductor_resume", &ControlOperator::resume);
     add("conductor_stop", &ControlOperator::stop);
     add("conductor_waivePeerCheck", &ControlOperator::waive_peer_check);
-    table.add_asked("conductor_overrideLeader", write, [&control](const Params& params, std::string_view peer) {
-        return override_leader(control, params, std::string{peer});
-    });
+    table.add_with_peer("conductor_overrideLeader", write,
+                        [&control](const Params& params, std::string_view peer) {
+                            return override_leader(control, params, std::string{peer});
+                        });
 }
 
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {

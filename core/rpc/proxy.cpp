@@ -118,7 +118,7 @@ asio::awaitable<Answer> forward(ProxyPorts ports, Route route, std::string metho
 
 }  // namespace
 
-std::vector<std::string> proxy_complaints(const std::vector<std::string>& methods) {
+std::vector<std::string> proxy_method_errors(const std::vector<std::string>& methods) {
     std::vector<std::string> out;
     for (const auto& method : std::set<std::string>{methods.begin(), methods.end()})
         if (!route_of(method)) out.push_back(not_proxiable(method));

@@ -28,7 +28,7 @@ struct ProxyPorts {
 };
 
 /// One error message for each method that add_proxied_methods() would reject.
-[[nodiscard]] std::vector<std::string> proxy_complaints(const std::vector<std::string>& methods);
+[[nodiscard]] std::vector<std::string> proxy_method_errors(const std::vector<std::string>& methods);
 
 /// Adds `methods` (`proxy.methods`) to the table. op-conductor's six methods validate their parameters as it
 /// does. Other methods of `eth net web3 txpool optimism opp2p` are forwarded unchecked. Other methods of

@@ -18,7 +18,7 @@ using boost::system::error_code;
 namespace {
 
 asio::awaitable<void> connect_one(tcp::socket& socket, tcp::endpoint endpoint, error_code& error) {
-    open_caller(socket, endpoint);
+    open_outgoing(socket, endpoint);
     const auto [result] = co_await socket.async_connect(endpoint, asio::as_tuple(asio::use_awaitable));
     error = result;
 }

@@ -32,7 +32,7 @@ error_code listen_at(tcp::acceptor& acceptor, tcp::endpoint place) {
     return error;
 }
 
-void open_caller(tcp::socket& caller, const tcp::endpoint& to) {
+void open_outgoing(tcp::socket& caller, const tcp::endpoint& to) {
     error_code ignored;
     caller.open(to.protocol(), ignored);
     caller.set_option(tcp::socket::reuse_address{true}, ignored);

@@ -18,7 +18,7 @@ namespace conductor {
 
 /// Opens an outgoing socket with SO_REUSEADDR. Linux gives it any local port from 32768 up, possibly the port
 /// on which a restarting conductor must listen. If opening fails, the following connect reports the error.
-void open_caller(boost::asio::ip::tcp::socket& caller, const boost::asio::ip::tcp::endpoint& to);
+void open_outgoing(boost::asio::ip::tcp::socket& caller, const boost::asio::ip::tcp::endpoint& to);
 
 /// Converts an IPv4-mapped IPv6 address, as a dual-stack socket reports it, to IPv4.
 [[nodiscard]] boost::asio::ip::address plain(const boost::asio::ip::address& address);

@@ -1,4 +1,4 @@
-// The page of recordings: what it says is kept is kept, and run by the test that it names.
+// Every recording that tests/data/recordings.md lists must exist and be used by the named test.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <cstdlib>

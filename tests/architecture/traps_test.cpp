@@ -1,4 +1,4 @@
-// The traps of the house, each once paid for in days, as far as a text search can see them.
+// The traps of docs/design/cpp-traps.md that a text search can find.
 #include <algorithm>
 #include <catch2/catch.hpp>
 

@@ -44,7 +44,7 @@ int main(int argc, char** argv) {
     const TempDir work{"bench-commit"};
     ConductorDaemon daemon{{daemon_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
-    if (!daemon.leads()) fail("the daemon does not lead:\n" + daemon.process().last_words());
+    if (!daemon.leads()) fail("the daemon does not lead:\n" + daemon.process().state_and_log());
     const FloorServer floor{work.path()};
 
     const auto client = daemon.client();

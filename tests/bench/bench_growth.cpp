@@ -30,7 +30,7 @@ public:
     Node(const std::string& folder, const char* id)
         : directory_{folder}, daemon_{{daemon_program(), directory_.path(), id, {}, {}}} {
         daemon_.start();
-        if (!daemon_.leads()) fail("the daemon does not lead:\n" + daemon_.process().last_words());
+        if (!daemon_.leads()) fail("the daemon does not lead:\n" + daemon_.process().state_and_log());
         client_ = daemon_.client();
     }
     /// Milliseconds that the commit of the next block took.

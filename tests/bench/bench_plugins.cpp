@@ -189,7 +189,7 @@ std::unique_ptr<ConductorDaemon> leader(const std::filesystem::path& work, const
     }
     auto daemon = std::make_unique<ConductorDaemon>(DaemonSetup{daemon_program(), work, "seq-1", more, {}});
     daemon->start();
-    if (!daemon->leads(10s)) fail("the daemon does not lead:\n" + daemon->process().last_words());
+    if (!daemon->leads(10s)) fail("the daemon does not lead:\n" + daemon->process().state_and_log());
     return daemon;
 }
 

@@ -77,11 +77,11 @@ struct Stopping {
 Stopping fault_to_stop(SequencingHost& host) {
     const auto stops = host.logged("stopped sequencer");
     const auto start = Clock::now();
-    host.sicken(true);
+    host.make_head_stale(true);
     if (!eventually(time_limit, [&] { return host.logged("stopped sequencer") > stops; })) fail("no stop");
     const auto from_fault = ms_since(start);
     const Stopping took{between(host, "Health state changed", "stopped sequencer"), from_fault};
-    host.sicken(false);
+    host.make_head_stale(false);
     if (!host.says("conductor_sequencerHealthy", "true") || !host.says("conductor_active", "true") ||
         !host.produces(2))
         fail("no blocks after the fault");

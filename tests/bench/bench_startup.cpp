@@ -34,10 +34,10 @@ Times start(ConductorDaemon& daemon) {
         return std::chrono::duration<double, std::milli>(Clock::now() - start).count();
     };
     daemon.start();
-    if (!daemon.serves()) fail("the daemon does not serve:\n" + daemon.process().last_words());
+    if (!daemon.serves()) fail("the daemon does not serve:\n" + daemon.process().state_and_log());
     if (rpc_call(*daemon.client(), "conductor_active").empty()) fail("no answer");
     const auto answer = since();
-    if (!daemon.leads()) fail("the daemon does not lead:\n" + daemon.process().last_words());
+    if (!daemon.leads()) fail("the daemon does not lead:\n" + daemon.process().state_and_log());
     return {answer, since()};
 }
 

@@ -1,4 +1,5 @@
-/* The shared memory in which call_trace.c records the system calls of all members for `bench_group breakdown`. */
+/* The shared memory in which call_trace.c records the system calls of all members for `bench_group breakdown`.
+ */
 #pragma once
 
 enum TracedKind { traced_receive, traced_send, traced_write, traced_flush, traced_wake };

@@ -98,7 +98,7 @@ void Stage::serve(std::size_t which) {
     auto& site = *sites_[which];
     site.daemon.start();
     if (!site.daemon.serves() || site.daemon.raft_address().empty())
-        fail(id_of(which) + " does not serve:\n" + site.daemon.process().last_words());
+        fail(id_of(which) + " does not serve:\n" + site.daemon.process().state_and_log());
     site.client = site.daemon.client();
     if (site.node)
         site.node->sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(site.daemon.port()) + "\"]");

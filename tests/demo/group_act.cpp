@@ -37,7 +37,7 @@ public:
     void start(std::size_t which) {
         if (!sites.start(which))
             throw Failed{std::string{id(which)} + " does not start; its log:\n" +
-                         sites.at(which).daemon.process().last_words()};
+                         sites.at(which).daemon.process().state_and_log()};
     }
     std::size_t leader() {
         int found = -1;

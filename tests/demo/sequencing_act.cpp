@@ -149,7 +149,7 @@ void sequencing_act(const std::filesystem::path& conductord, const std::filesyst
                          "node",
                          {"--block-time-ms=50", "--payload-bytes=50000", "--genesis-time=" + now_s()}}};
     node.start();
-    if (!node.serves()) throw Failed{"the node does not start: " + node.process().last_words()};
+    if (!node.serves()) throw Failed{"the node does not start: " + node.process().state_and_log()};
     node.sim("sim_peerCount", "[1]");
     step("the node runs and does not sequence: consensus client %s, engine %s", node.cl_url().c_str(),
          node.el_url().c_str());

@@ -60,7 +60,8 @@ void quote(const std::string& line) {
 void quote_log(test::ConductorDaemon& daemon, const std::string& text, std::chrono::milliseconds limit) {
     const auto line = daemon.process().line_with(text, limit);
     if (!line)
-        throw Failed{"conductord did not write \"" + text + "\"; its log:\n" + daemon.process().last_words()};
+        throw Failed{"conductord did not write \"" + text + "\"; its log:\n" +
+                     daemon.process().state_and_log()};
     const auto level = line->find("lvl=");
     quote(level == std::string::npos ? *line : line->substr(level));
 }
@@ -69,9 +70,10 @@ void start(test::ConductorDaemon& daemon, const char* what) {
     const Stopwatch watch;
     daemon.start();
     if (!daemon.serves())
-        throw Failed{"conductord does not answer; its log:\n" + daemon.process().last_words()};
+        throw Failed{"conductord does not answer; its log:\n" + daemon.process().state_and_log()};
     const auto answers_ms = watch.ms();
-    if (!daemon.leads()) throw Failed{"conductord does not lead; its log:\n" + daemon.process().last_words()};
+    if (!daemon.leads())
+        throw Failed{"conductord does not lead; its log:\n" + daemon.process().state_and_log()};
     step("%s: RPC answers after %.0f ms, leader after %.0f ms (pid %d)", what, answers_ms, watch.ms(),
          daemon.process().pid());
 }
@@ -80,7 +82,7 @@ void stop(test::ConductorDaemon& daemon) {
     const Stopwatch watch;
     if (daemon.stop() != 0)
         throw Failed{"conductord did not end cleanly after SIGTERM; its log:\n" +
-                     daemon.process().last_words()};
+                     daemon.process().state_and_log()};
     step("conductord gets SIGTERM: ended with code 0 after %.0f ms", watch.ms());
 }
 

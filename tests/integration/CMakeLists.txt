@@ -48,7 +48,7 @@ add_dependencies(test_failover conductord simnode)
 # What goes wrong between them, and under them.
 conductor_test(group_faults
   SOURCES conductord.cpp group_clock_test.cpp group_disk_test.cpp group_links_test.cpp group_members_test.cpp group_wire_test.cpp
-          heartbeat_test.cpp odd_member.cpp raft_voice.cpp
+          heartbeat_test.cpp faulty_member.cpp raft_client.cpp
   LINK conductor_test_sites conductor_wire
   LABELS integration)
 target_compile_definitions(test_group_faults PRIVATE

@@ -8,9 +8,9 @@
 #include <fstream>
 #include <thread>
 
+#include "tests/integration/faulty_member.hpp"
 #include "tests/integration/group.hpp"
-#include "tests/integration/odd_member.hpp"
-#include "tests/integration/raft_voice.hpp"
+#include "tests/integration/raft_client.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -195,7 +195,7 @@ TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and ca
 
 TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order costs the other two nothing",
           "[group][wire][C-5]") {
-    OddMember odd{"odd-3"};
+    FaultyMember odd{"odd-3"};
     Sites sites{three("group-odd-voter")};
     REQUIRE(sites.start(0));
     REQUIRE(sites.start(1));

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "tests/integration/conductord.hpp"
-#include "tests/integration/raft_voice.hpp"
+#include "tests/integration/raft_client.hpp"
 #include "tests/support/daemon_process.hpp"
 
 using namespace conductor;

@@ -117,7 +117,7 @@ SequencingHost& RecordedStage::host_for(const Line& recorded) {
     if (phase(recorded) > 2) return host;
     put(host, contains(state, "paused") || state.starts_with("quorum lost"), contains(state, "overridden"));
     if (const auto healthy = recorded_health(recorded)) {
-        if (phase(recorded) != 1 && sick_ == *healthy) host.sicken(!*healthy);
+        if (phase(recorded) != 1 && sick_ == *healthy) host.make_head_stale(!*healthy);
         sick_ = !*healthy;
         (void)host.says("conductor_sequencerHealthy", *healthy ? "true" : "false");
     }

@@ -23,7 +23,7 @@ SimnodeSetup node_setup(const std::filesystem::path& work, std::vector<std::stri
 SimnodeProcess serving(SimnodeSetup setup) {
     SimnodeProcess node{std::move(setup)};
     node.start();
-    if (!node.serves()) throw std::runtime_error("simnode does not serve: " + node.process().last_words());
+    if (!node.serves()) throw std::runtime_error("simnode does not serve: " + node.process().state_and_log());
     (void)node.sim("sim_peerCount", "[1]");
     return node;
 }

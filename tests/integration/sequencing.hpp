@@ -72,7 +72,7 @@ public:
     /// Ends every fault of the node.
     void heal();
     /// Makes the unsafe head look too old, or undoes that.
-    void sicken(bool sick) { (void)node_.sim("sim_skew", sick ? "[100000,0]" : "[0,0]"); }
+    void make_head_stale(bool sick) { (void)node_.sim("sim_skew", sick ? "[100000,0]" : "[0,0]"); }
 
 private:
     const std::string name_;

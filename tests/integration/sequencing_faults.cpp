@@ -41,7 +41,7 @@ void stop_one_behind(SequencingHost& host) {
 /// A failed stop is retried until it succeeds.
 void stops_in_the_end(SequencingHost& host, const std::string& how) {
     spoil(host, {"cl", "admin_stopSequencer"}, how);
-    host.sicken(true);
+    host.make_head_stale(true);
     CHECK(eventually(time_limit, [&] { return host.calls("admin_stopSequencer") > 0; }));
     CHECK(host.ask("conductor_leader") == "true");
     host.heal();
@@ -164,7 +164,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             const auto before = host.calls(asked.method);
             spoil(host, asked, R"("kind":"hang","ms":4000)");
             if (asked.method == std::string{"admin_stopSequencer"})
-                host.sicken(true);
+                host.make_head_stale(true);
             else
                 stop_one_behind(host);
             REQUIRE(eventually(time_limit, [&] { return host.calls(asked.method) > before; }));
@@ -176,7 +176,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             CHECK(later.result == "true");
             best = std::min(best, pause.took - std::max(earlier.took, later.took));
             host.heal();
-            host.sicken(false);
+            host.make_head_stale(false);
             REQUIRE(host.says("conductor_sequencerHealthy", "true"));
             REQUIRE(eventually(time_limit, [&] { return host.ask("conductor_resume") == "null"; }));
             REQUIRE(host.produces(1));

@@ -58,7 +58,7 @@ TEST_CASE("metrics show a failing check, and omit values that no check reads fro
           "[sequencing][metrics]") {
     SequencingHost host{"metrics-sick", measured()};
     REQUIRE(host.sequence());
-    host.sicken(true);
+    host.make_head_stale(true);
     CHECK(host.says("conductor_sequencerHealthy", "false"));
     CHECK(eventually(time_limit, [&] {
         return host.figure("health_check_ok{check=\"op-node-sync\"}") == 0.0 &&

@@ -28,7 +28,7 @@ void start_sick(SequencingHost& host) {
     options.directory = host.daemon().store().string();
     const auto held = storage::LogStore::open(files, options);
     REQUIRE(held.has_value());
-    host.sicken(true);
+    host.make_head_stale(true);
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_sequencerHealthy", "false"));
     CHECK(host.says("conductor_leader", "false"));
@@ -76,12 +76,12 @@ TEST_CASE(
 TEST_CASE("a follower starts, stops and transfers nothing while its health comes and goes",
           "[sequencing][S-36]") {
     SequencingHost host{"follower", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
-    host.sicken(true);
+    host.make_head_stale(true);
     REQUIRE(host.start_daemon());
     REQUIRE(host.says("conductor_sequencerHealthy", "false"));
-    host.sicken(false);
+    host.make_head_stale(false);
     REQUIRE(host.says("conductor_sequencerHealthy", "true"));
-    host.sicken(true);
+    host.make_head_stale(true);
     REQUIRE(host.says("conductor_sequencerHealthy", "false"));
     CHECK(host.calls(start_call) == 0);
     CHECK(host.calls(stop_call) == 0);
@@ -131,13 +131,13 @@ TEST_CASE("an unhealthy sole voter stops, finds no successor, and sequences agai
           "[sequencing][S-24][S-39]") {
     SequencingHost host{"unhealthy"};
     REQUIRE(host.sequence());
-    host.sicken(true);
+    host.make_head_stale(true);
     CHECK(host.logs("Sequencer is unhealthy"));
     CHECK(host.logs("stopped sequencer"));
     CHECK(host.logs("cannot find peer"));
     CHECK(host.calls(stop_call) == 1);
     CHECK(host.says("conductor_leader", "true"));
-    host.sicken(false);
+    host.make_head_stale(false);
     CHECK(host.produces(2));
     CHECK(host.says("conductor_active", "true"));
     CHECK(host.says("conductor_sequencerHealthy", "true"));
@@ -147,7 +147,7 @@ TEST_CASE("a failed stop is retried until it succeeds", "[sequencing][S-39]") {
     SequencingHost host{"stop-fails"};
     REQUIRE(host.sequence());
     host.fault("cl", R"({"method":"admin_stopSequencer","kind":"error","text":"not now","times":2})");
-    host.sicken(true);
+    host.make_head_stale(true);
     CHECK(host.logs("failed to stop sequencer: "));
     CHECK(host.logs("stopped sequencer"));
     CHECK(host.calls(stop_call) >= 3);
@@ -165,7 +165,7 @@ TEST_CASE("on a stalled chain a new leader starts although it is not healthy, an
     CHECK(host.produces(2));
     CHECK(host.calls(stop_call) == stops);
     CHECK(host.logged("transferring leadership") == 0);
-    host.sicken(false);
+    host.make_head_stale(false);
     CHECK(host.says("conductor_sequencerHealthy", "true"));
     CHECK(host.produces(2));
     CHECK(host.calls(stop_call) == stops);
@@ -215,9 +215,9 @@ TEST_CASE("a paused leader makes no call when its health changes, and a second p
     CHECK(host.ask("conductor_pause") == "null");
     const auto starts = host.calls(start_call);
     for (int i = 0; i < 2; ++i) {
-        host.sicken(true);
+        host.make_head_stale(true);
         REQUIRE(host.says("conductor_sequencerHealthy", "false"));
-        host.sicken(false);
+        host.make_head_stale(false);
         REQUIRE(host.says("conductor_sequencerHealthy", "true"));
     }
     CHECK(host.calls(start_call) == starts);

@@ -152,7 +152,7 @@ TEST_CASE("the largest limits that op-conductor accepts are accepted", "[sequenc
                          {"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT", most}}};
     REQUIRE(host.start_daemon());
     CHECK(host.logs("peer count is below minimum"));
-    host.sicken(true);
+    host.make_head_stale(true);
     CHECK(host.says("conductor_sequencerHealthy", "false"));
     CHECK(host.logged("unsafe head is falling behind") == 0);
 }
@@ -161,7 +161,7 @@ TEST_CASE("a check from the configuration file is added to those from flags", "[
     PluginHost host{"beside", "org.example.sample", "mode = \"healthy\""};
     REQUIRE(host->sequence(1));
     REQUIRE(host->logs("sequencer is healthy"));
-    host->sicken(true);
+    host->make_head_stale(true);
     CHECK(host->says("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("unsafe head is falling behind the unsafe interval"));
 }

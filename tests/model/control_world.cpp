@@ -95,7 +95,7 @@ std::string to_text(const Turn& turn) {
                                      "peers",  "crash",       "revive", "block",  "sibling",
                                      "pause",  "resume",      "waive",  "stop"};
     std::string text = names[static_cast<std::size_t>(turn.kind)];
-    if (is_call(turn.kind)) text += turn.lane == CallTarget::node ? " node" : " group";
+    if (is_call(turn.kind)) text += turn.callee == CallTarget::node ? " node" : " group";
     constexpr const char* health[] = {"well", "stale", "hard", "node-down"};
     constexpr const char* peers[] = {"unasked", "silent", "fine", "stalled", "overridden"};
     if (turn.kind == Turn::Kind::health) text += std::string{" "} + health[turn.argument];
@@ -136,9 +136,9 @@ Head World::el() const {
     return block(el_number_, forked_);
 }
 
-const Action* World::flight(CallTarget lane) const {
+const Action* World::flight(CallTarget callee) const {
     for (const auto& action : in_flight_)
-        if (target_of(action.task) == lane) return &action;
+        if (target_of(action.task) == callee) return &action;
     return nullptr;
 }
 
@@ -147,18 +147,18 @@ std::vector<Turn> World::turns() const {
     std::vector<Turn> turns;
     if (finished_) return turns;
     if (policy_.next_deadline()) turns.push_back({Kind::time});
-    for (const auto lane : {CallTarget::node, CallTarget::group}) {
-        const auto* action = flight(lane);
+    for (const auto callee : {CallTarget::node, CallTarget::group}) {
+        const auto* action = flight(callee);
         if (!action) continue;
-        turns.push_back({Kind::answer, lane});
+        turns.push_back({Kind::answer, callee});
         // A fault of a call is an external event and uses up budget.
         if (budget <= 0) continue;
-        turns.push_back({Kind::refuse, lane});
+        turns.push_back({Kind::refuse, callee});
         const auto& task = action->task;
         if (std::holds_alternative<StartSequencer>(task) || std::holds_alternative<StopSequencer>(task) ||
             std::holds_alternative<CommitPayload>(task) || std::holds_alternative<TransferLead>(task))
-            turns.push_back({Kind::lose_answer, lane});
-        if (std::holds_alternative<TransferLead>(task)) turns.push_back({Kind::hollow, lane});
+            turns.push_back({Kind::lose_answer, callee});
+        if (std::holds_alternative<TransferLead>(task)) turns.push_back({Kind::hollow, callee});
     }
     turns.push_back({Kind::cycle});
     if (ghost_) turns.push_back({Kind::late_effect});
@@ -199,13 +199,13 @@ void World::take(const Turn& turn) {
         case Kind::cycle:
             return give(HealthReported{verdict_of(fitness_)});
         case Kind::answer:
-            return carry_out(turn.lane, true, true);
+            return carry_out(turn.callee, true, true);
         case Kind::refuse:
-            return carry_out(turn.lane, false, false);
+            return carry_out(turn.callee, false, false);
         case Kind::lose_answer:
-            return carry_out(turn.lane, true, false);
+            return carry_out(turn.callee, true, false);
         case Kind::hollow: {
-            const auto call = flight(turn.lane)->call;
+            const auto call = flight(turn.callee)->call;
             std::erase_if(in_flight_, [&](const Action& action) { return action.call == call; });
             return give(Answered{call, Done{}});
         }
@@ -309,8 +309,8 @@ Answer World::perform(const Task& task) {
     return Done{};
 }
 
-void World::carry_out(CallTarget lane, bool effect, bool tell) {
-    const auto action = *flight(lane);
+void World::carry_out(CallTarget callee, bool effect, bool tell) {
+    const auto action = *flight(callee);
     std::erase_if(in_flight_, [&](const Action& other_action) { return other_action.call == action.call; });
     const bool led = leads_;
     Answer answer = Failed{FailureKind::remote_error, "refused"};
@@ -387,10 +387,10 @@ void World::look_at(const Decision& decision) {
     if (finished_ && !decision.actions.empty()) violate("an action after the end");
     if (policy_.situation().leads != leads_ && !decision.actions.empty() && leads_)
         violate("leadership is believed otherwise than consensus says");
-    const auto lanes = std::count_if(in_flight_.begin(), in_flight_.end(), [](const Action& action) {
+    const auto node_calls = std::count_if(in_flight_.begin(), in_flight_.end(), [](const Action& action) {
         return target_of(action.task) == CallTarget::node;
     });
-    if (lanes > 1 || std::ssize(in_flight_) - lanes > 1) violate("two calls in one lane");
+    if (node_calls > 1 || std::ssize(in_flight_) - node_calls > 1) violate("two calls to one callee");
     const auto due = policy_.next_deadline();
     if (!in_flight_.empty() && !due) violate("a call without a bound");
     at_this_instant_ += static_cast<int>(decision.actions.size());

@@ -55,7 +55,7 @@ struct Turn {
         stop,
     };
     Kind kind{};
-    CallTarget lane{CallTarget::node};
+    CallTarget callee{CallTarget::node};
     std::uint8_t argument{0};
 };
 [[nodiscard]] std::string to_text(const Turn& turn);
@@ -80,12 +80,12 @@ private:
     void give(const Event& event);
     void look_at(const Decision& decision);
     void look_at(const Action& action);
-    void carry_out(CallTarget lane, bool effect, bool tell);
+    void carry_out(CallTarget callee, bool effect, bool tell);
     [[nodiscard]] Answer perform(const Task& task);
     void see_peers(Peers peers);
     void violate(const std::string& what);
     void forget_failures();
-    [[nodiscard]] const Action* flight(CallTarget lane) const;
+    [[nodiscard]] const Action* flight(CallTarget callee) const;
     [[nodiscard]] Head fsm() const;
     [[nodiscard]] Head el() const;
     [[nodiscard]] bool settled(bool as_leader) const;

@@ -101,7 +101,7 @@ std::string DaemonProcess::output() const {
     return text.str();
 }
 
-std::string DaemonProcess::last_words() {
+std::string DaemonProcess::state_and_log() {
     const auto code = wait(0ms);
     return (code ? "ended with " + std::to_string(*code) : std::string{"still runs"}) + "\n" +
            last_lines(output());

@@ -41,7 +41,7 @@ public:
     /// The output of this run of the process.
     [[nodiscard]] std::string output() const;
     /// For the message of a test that fails: whether it runs or how it ended, and its last_lines().
-    [[nodiscard]] std::string last_words();
+    [[nodiscard]] std::string state_and_log();
     /// The first line of output() that contains `text`, once it is there; nothing after `limit`, or when the
     /// process has ended without it.
     [[nodiscard]] std::optional<std::string> line_with(const std::string& text,

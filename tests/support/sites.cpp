@@ -148,8 +148,8 @@ std::string Sites::add_voter(std::size_t leader, std::size_t which) {
 
 std::string Sites::form() {
     for (std::size_t i = 0; i < size(); ++i)
-        if (!start(i)) return at(i).id + " does not start: " + at(i).daemon.process().last_words();
-    if (leader() != 0) return "seq-1 does not lead: " + at(0).daemon.process().last_words();
+        if (!start(i)) return at(i).id + " does not start: " + at(i).daemon.process().state_and_log();
+    if (leader() != 0) return "seq-1 does not lead: " + at(0).daemon.process().state_and_log();
     for (std::size_t i = 1; i < size(); ++i)
         if (auto answer = add_voter(0, i); !answer.empty()) return answer;
     return {};

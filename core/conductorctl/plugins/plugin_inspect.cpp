@@ -42,7 +42,7 @@ const char* type_name(plugin::OptionType type) {
 
 std::string type_of(const plugin::OptionSpec& spec) {
     std::string out = spec.list ? std::string{"list of "} + type_name(spec.type) : type_name(spec.type);
-    for (const auto& choice : spec.choices) out += " " + plugin::mended(choice);
+    for (const auto& choice : spec.choices) out += " " + plugin::sanitize_text(choice);
     if (spec.secret) out += ", secret";
     return out;
 }
@@ -50,19 +50,19 @@ std::string type_of(const plugin::OptionSpec& spec) {
 Table options_of(const plugin::Descriptor& descriptor) {
     Table table{{"option", "type", "default", "live", "summary"}};
     for (const auto& spec : descriptor.options)
-        table.add({plugin::mended(spec.key), type_of(spec),
-                   spec.fallback   ? plugin::mended(*spec.fallback)
+        table.add({plugin::sanitize_text(spec.key), type_of(spec),
+                   spec.fallback   ? plugin::sanitize_text(*spec.fallback)
                    : spec.required ? "(required)"
                                    : "",
-                   spec.live ? "yes" : "no", plugin::mended(spec.summary)});
+                   spec.live ? "yes" : "no", plugin::sanitize_text(spec.summary)});
     return table;
 }
 
 Table metrics_of(const plugin::Descriptor& descriptor) {
     Table table{{"metric", "type", "label", "summary"}};
     for (const auto& spec : descriptor.metrics)
-        table.add({plugin::mended(spec.name), spec.counter ? "counter" : "gauge", plugin::mended(spec.label),
-                   plugin::mended(spec.summary)});
+        table.add({plugin::sanitize_text(spec.name), spec.counter ? "counter" : "gauge",
+                   plugin::sanitize_text(spec.label), plugin::sanitize_text(spec.summary)});
     return table;
 }
 
@@ -91,11 +91,12 @@ std::string declared(const ChosenLibrary& chosen, Format format) {
                        .text();
             continue;
         }
-        out += "\n" + plugin::mended(descriptor.id) + ": " + plugin::mended(descriptor.summary) + "\n";
+        out += "\n" + plugin::sanitize_text(descriptor.id) + ": " + plugin::sanitize_text(descriptor.summary) +
+               "\n";
         if (!descriptor.options.empty()) out += "\n" + options_of(descriptor).text();
         if (!descriptor.metrics.empty()) out += "\n" + metrics_of(descriptor).text();
         if (!descriptor.reasons.empty())
-            out += "\nreasons: " + plugin::mended(text::join(descriptor.reasons)) + "\n";
+            out += "\nreasons: " + plugin::sanitize_text(text::join(descriptor.reasons)) + "\n";
     }
     return out;
 }
@@ -106,8 +107,8 @@ int plugin_inspect(const Context& context) {
     const auto chosen = choose(context, context.value("PLUGIN"));
     Table notes{{"id", "kind", "version", "abi"}};
     for (const auto& note : chosen.notes)
-        notes.add({plugin::mended(note.id), plugin::mended(note.kind), plugin::mended(note.version),
-                   plugin::abi_of(note)});
+        notes.add({plugin::sanitize_text(note.id), plugin::sanitize_text(note.kind),
+                   plugin::sanitize_text(note.version), plugin::abi_of(note)});
     const auto refused = refusal(chosen);
     ChildResult child;
     if (context.has("--options"))

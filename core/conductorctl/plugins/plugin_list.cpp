@@ -16,7 +16,7 @@ namespace {
 std::string short_kind(const std::string& kind) {
     const auto dot = kind.find('.');
     const auto slash = kind.rfind('/');
-    return plugin::mended(dot == std::string::npos ? kind : kind.substr(dot + 1, slash - dot - 1));
+    return plugin::sanitize_text(dot == std::string::npos ? kind : kind.substr(dot + 1, slash - dot - 1));
 }
 
 /// The daemon may know the file by a relative path or through a link.
@@ -57,8 +57,8 @@ int plugin_list(const Context& context) {
 
     Table table{{"id", "kind", "version", "abi", "from", "state"}};
     for (const auto& found : registry_of(context).installed())
-        table.add({plugin::mended(found.note.id), short_kind(found.note.kind),
-                   plugin::mended(found.note.version), plugin::abi_of(found.note),
+        table.add({plugin::sanitize_text(found.note.id), short_kind(found.note.kind),
+                   plugin::sanitize_text(found.note.version), plugin::abi_of(found.note),
                    found.bundled ? "bundled" : found.file.parent_path().string(),
                    state_of(found, json::View::parse(instances))});
     context.out << table.in(context.format);

@@ -28,7 +28,7 @@ constexpr char line_end = '\x1e';
 
 std::string encoded(char tag, const std::vector<std::string>& fields) {
     std::string out{tag};
-    for (const auto& field : fields) out += plugin::mended(field) + field_end;
+    for (const auto& field : fields) out += plugin::sanitize_text(field) + field_end;
     return out + line_end;
 }
 
@@ -116,7 +116,7 @@ int plugin_validate(const Context& context) {
                  {}});
         for (const auto& line : result.lines) {
             if (!line.problem.empty()) ++problems;
-            table.add({plugin::mended(note.id), line.name, line.problem.empty() ? "ok" : "FAILED",
+            table.add({plugin::sanitize_text(note.id), line.name, line.problem.empty() ? "ok" : "FAILED",
                        line.problem.empty() ? line.note : line.problem});
         }
     }

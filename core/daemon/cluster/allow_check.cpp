@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/raft/transport/dial.hpp"
 #include "core/runtime/logging.hpp"
 #include "core/runtime/resolver.hpp"

@@ -9,7 +9,7 @@
 #include <memory>
 
 #include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "core/rpc/pending.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/deadline.hpp"

@@ -8,9 +8,9 @@
 #include <optional>
 #include <string>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/control/interfaces.hpp"
 #include "core/peer_status/table.hpp"
-#include "core/raft/node/raft_node.hpp"
 #include "core/runtime/task_group.hpp"
 
 namespace conductor::daemon {
@@ -30,7 +30,7 @@ public:
         : core_{core}, self_{std::move(self)}, transfer_limit_{transfer_limit}, deps_{std::move(deps)} {}
 
     /// Call on the core thread when the log is open. The argument must outlive stop().
-    void open(raft_node::RaftNode& raft_node) { raft_node_ = &raft_node; }
+    void open(chain_log::ChainLog& raft_node) { raft_node_ = &raft_node; }
     /// Cancels running commands. Await it on the core thread before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
     /// `began` runs on the core thread when an operator's transfer begins. An empty target lets Raft choose.
@@ -61,7 +61,7 @@ private:
     Dependencies deps_;
     std::function<void(const ServerId&)> on_transfer_ = [](const ServerId&) {};
     bool resetting_{false};
-    raft_node::RaftNode* raft_node_{nullptr};
+    chain_log::ChainLog* raft_node_{nullptr};
     TaskGroup tasks_;
 };
 

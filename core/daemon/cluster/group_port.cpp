@@ -61,7 +61,7 @@ control::RoundRobin round_robin(const std::vector<ServerId>& targets, const Vote
 
 }  // namespace
 
-void GroupPort::open(raft_node::RaftNode& raft_node) {
+void GroupPort::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
     if (eligibility_) raft_node_->set_eligibility(*eligibility_);
 }
@@ -101,7 +101,7 @@ void GroupPort::make(const control::Action& action, Done done) {
 
 void GroupPort::confirm(Done done) {
     raft_node_->confirm(
-        [done = std::move(done)](Result<raft_node::ConfirmedHead, raft_node::RequestError> head) {
+        [done = std::move(done)](Result<chain_log::ConfirmedHead, raft_node::RequestError> head) {
             if (!head) return done(failed(head.error()));
             control::Confirmed confirmed;
             confirmed.term = head->term;

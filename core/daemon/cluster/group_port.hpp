@@ -7,11 +7,11 @@
 #include <optional>
 #include <set>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/control/loop_interfaces.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/peer_status/table.hpp"
 #include "core/plugin/leader_transfer.hpp"
-#include "core/raft/node/raft_node.hpp"
 
 namespace conductor::daemon {
 
@@ -22,7 +22,7 @@ public:
 
     /// Call when the log is open; until then this node is not the leader. The argument must outlive this
     /// object.
-    void open(raft_node::RaftNode& raft_node);
+    void open(chain_log::ChainLog& raft_node);
     /// Passed on to consensus.
     void set_eligibility(const control::Eligibility& eligibility);
     /// Sets the plugin that ranks transfer targets; without one consensus chooses. Both arguments must stay
@@ -45,7 +45,7 @@ private:
 
     ServerId self_;
     FetchedPayload& fetched_payload_;
-    raft_node::RaftNode* raft_node_{nullptr};
+    chain_log::ChainLog* raft_node_{nullptr};
     std::optional<consensus::EligibilityChanged> eligibility_;
     plugin::LeaderTransfer* strategy_{nullptr};
     std::function<peer_status::View()> peers_;

@@ -4,15 +4,15 @@
 
 #include <atomic>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/control/interfaces.hpp"
-#include "core/raft/node/raft_node.hpp"
 
 namespace conductor::daemon {
 
 class RaftNodeGate final : public control::Committer, public control::GroupView {
 public:
     /// `raft_node` outlives every later call.
-    void open(raft_node::RaftNode& raft_node) { raft_node_.store(&raft_node); }
+    void open(chain_log::ChainLog& raft_node) { raft_node_.store(&raft_node); }
     /// The probe of op-node has succeeded. Until then not_ready() returns `starting`.
     void node_answered() { node_answered_.store(true); }
 
@@ -23,7 +23,7 @@ public:
     [[nodiscard]] std::string not_ready() const override;
 
 private:
-    std::atomic<raft_node::RaftNode*> raft_node_{nullptr};
+    std::atomic<chain_log::ChainLog*> raft_node_{nullptr};
     std::atomic<bool> node_answered_{false};
 };
 

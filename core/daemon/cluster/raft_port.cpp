@@ -7,9 +7,9 @@
 #include <optional>
 
 #include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "core/runtime/deadline.hpp"
-#include "core/runtime/errno_words.hpp"
+#include "core/runtime/errno_text.hpp"
 #include "core/runtime/listener.hpp"
 #include "core/runtime/logging.hpp"
 #include "core/runtime/resolver.hpp"
@@ -116,7 +116,8 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
         if (!place) co_return Outcome{ErrorText{refused + transport::fault_of(consensus.advertised)}};
         const auto found = co_await look_up_soon(place->host, place->port);
         if (!found.address)
-            co_return Outcome{ErrorText{refused + transport::words_for(consensus.advertised, found.error)}};
+            co_return Outcome{
+                ErrorText{refused + transport::dial_error_text(consensus.advertised, found.error)}};
         if (found.address->is_unspecified())
             co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable +
                                         ": consensus.advertised is " + consensus.advertised}};
@@ -136,7 +137,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
     const auto host = co_await look_up_soon(consensus.addr, consensus.port);
     if (!host.address)
         co_return Outcome{
-            ErrorText{no_transport + ("listen tcp: " + transport::words_for(wanted, host.error))}};
+            ErrorText{no_transport + ("listen tcp: " + transport::dial_error_text(wanted, host.error))}};
     const bool everywhere = host.address->is_unspecified();
     if (everywhere && consensus.advertised.empty() && compat_go)
         co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable}};
@@ -158,7 +159,7 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
         const auto* hint =
             listening.error() == boost::system::errc::address_not_available ? advertise_hint : "";
         co_return Outcome{ErrorText{
-            no_transport + ("listen tcp " + wanted + ": bind: " + errno_words(listening.error())) + hint}};
+            no_transport + ("listen tcp " + wanted + ": bind: " + errno_text(listening.error())) + hint}};
     }
     if (named.address) {
         address.configured = name + ":" + std::to_string(links.port());

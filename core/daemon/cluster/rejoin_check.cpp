@@ -42,7 +42,7 @@ RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& setting
       timer_{core} {}
 
 // Handlers that call Raft are posted, because events arrive from inside a Raft step.
-void RejoinCheck::listen_to(raft_node::Events& events) {
+void RejoinCheck::listen_to(chain_log::Events& events) {
     events.vote_waits = [this](const consensus::Sender& candidate) {
         asio::post(core_, [this, candidate] { candidate_came(candidate); });
     };
@@ -75,7 +75,7 @@ bool RejoinCheck::ask_first(const consensus::StoredState& stored, std::function<
     return true;
 }
 
-void RejoinCheck::begin(raft_node::RaftNode& raft_node, RaftAddress own, std::function<void()> found) {
+void RejoinCheck::begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> found) {
     const auto known = raft_node.vote_hold();
     if (!known || stopped_) return;
     raft_node_ = &raft_node;

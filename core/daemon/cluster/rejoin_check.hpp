@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/config/settings.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/peer_status/membership_query.hpp"
-#include "core/raft/node/raft_node.hpp"
 
 namespace conductor::daemon {
 
@@ -25,14 +25,14 @@ public:
     RejoinCheck(boost::asio::io_context& core, const config::Settings& settings, peer_status::AddressBook book);
 
     /// Call it before the Raft node is created.
-    void listen_to(raft_node::Events& events);
+    void listen_to(chain_log::Events& events);
     /// Call it before the Raft port opens. No leader can have added this member yet, so a conductor that lists
     /// it has known it before. `ready` is called when all have responded or timed out. Returns false, and calls
     /// `ready` at once, if no query is needed.
     bool ask_first(const consensus::StoredState& stored, std::function<void()> ready);
     /// Call it when the log has been read; `raft_node` outlives stop(). `found` is called, possibly before this
     /// returns, if `raft.bootstrap` is set and no conductor reports a cluster.
-    void begin(raft_node::RaftNode& raft_node, RaftAddress own, std::function<void()> found);
+    void begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> found);
     /// Decides whether `conductor_bootstrap` may create a cluster, and if so releases the vote. This member
     /// must have no Raft state, and every conductor in `peers.rpc` must report that it is in no cluster.
     void allow_bootstrap(const control::OperatorDone& done);
@@ -60,7 +60,7 @@ private:
     peer_status::MembershipQuery bootstrap_query_;
     bool bootstrapping_{false};
     boost::asio::steady_timer timer_;
-    raft_node::RaftNode* raft_node_{nullptr};
+    chain_log::ChainLog* raft_node_{nullptr};
     RaftAddress own_;
     std::function<void()> found_;      ///< the bootstrap that waits for the responses
     std::optional<PeerAnswer> first_;  ///< the responses to ask_first()

@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::daemon {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/config/settings.hpp"
 #include "core/control/control_loop.hpp"
 #include "core/control/status_provider.hpp"
 #include "core/daemon/node/execution_head.hpp"
-#include "core/raft/node/raft_node.hpp"
 
 namespace conductor::daemon {
 
@@ -31,7 +31,7 @@ public:
 
     /// Asks the execution client for its newest block. The result is empty after a timeout. Core thread.
     void ask_head(ExecutionHead::Done done) { head_.ask(std::move(done)); }
-    void open(const raft_node::RaftNode& raft_node) { raft_node_ = &raft_node; }
+    void open(const chain_log::ChainLog& raft_node) { raft_node_ = &raft_node; }
     /// Call it on the core thread before destruction. Pending requests get no response.
     boost::asio::awaitable<void> stop() { return head_.stop(); }
 
@@ -52,7 +52,7 @@ private:
     Sources sources_;
     ServerId self_;
     Duration lease_timeout_;
-    const raft_node::RaftNode* raft_node_{nullptr};
+    const chain_log::ChainLog* raft_node_{nullptr};
     ExecutionHead head_;
 };
 

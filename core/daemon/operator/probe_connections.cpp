@@ -7,7 +7,7 @@
 #include "core/base/json_write.hpp"
 #include "core/cluster_view/certificate_check.hpp"
 #include "core/daemon/operator/probes.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/http/jsonrpc_client.hpp"
 #include "core/raft/transport/dial.hpp"
 #include "core/relay/builder_link.hpp"

@@ -10,7 +10,7 @@
 
 #include "core/base/json_write.hpp"
 #include "core/daemon/operator/probes.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::daemon {

@@ -2,7 +2,7 @@
 // `conductor_bootstrap` creates a cluster without a restart.
 #pragma once
 
-#include "core/daemon/control_runtime.hpp"
+#include "core/daemon/control/control_runtime.hpp"
 #include "core/rpc/methods.hpp"
 
 namespace conductor::daemon {

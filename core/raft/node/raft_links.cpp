@@ -126,7 +126,7 @@ void RaftLinks::set_members(const consensus::Configuration& members) {
         } else {
             peer.link = std::make_unique<transport::PeerLink>(core_.get_executor(), self_,
                                                               consensus::Sender{server.id, server.address},
-                                                              options_.lanes, link_events(server.id));
+                                                              options_.connections, link_events(server.id));
         }
     }
     for (auto& [id, peer] : peers_) {

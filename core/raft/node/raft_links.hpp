@@ -26,7 +26,7 @@ class RaftLinks final : public Links {
 public:
     struct Options {
         transport::AcceptorOptions inbound;
-        transport::RpcConnectionOptions lanes;
+        transport::RpcConnectionOptions connections;
         /// How long the link to a removed member stays open, so that it can receive the entry that removes it.
         std::chrono::milliseconds farewell{1000};
         /// `raft.fast-failover`: report a leader whose host refuses connections.

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "core/raft/transport/receive_buffer.hpp"
 #include "core/raft/wire/protocol.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/daemon/store_opener.hpp"
+#include "core/daemon/startup/store_opener.hpp"
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <catch2/catch.hpp>

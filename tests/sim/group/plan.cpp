@@ -84,7 +84,8 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     plan.raft.trailing_logs = 2 + below(60);
     plan.raft.trailing_payloads = 1 + below(8);
     // A batch has the daemon's size limit on the wire, or one entry.
-    plan.raft.max_append_bytes = std::min<std::uint64_t>(1000ULL << below(6), (4ULL << 20U) / plan.bytes_declared);
+    plan.raft.max_append_bytes =
+        std::min<std::uint64_t>(1000ULL << below(6), (4ULL << 20U) / plan.bytes_declared);
     plan.raft.max_append_entries = 1 + below(64);
 
     constexpr auto later = static_cast<std::size_t>(Trouble::replacing);

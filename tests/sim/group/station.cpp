@@ -21,9 +21,9 @@ control::Failed failed(control::FailureKind kind, const char* text) {
 
 }  // namespace
 
-class Station::NodeLane final : public control::CallPort {
+class Station::NodeCalls final : public control::CallPort {
 public:
-    explicit NodeLane(Station& station) : station_{station} {}
+    explicit NodeCalls(Station& station) : station_{station} {}
     void make(const control::Action& action, std::function<void(control::Answer)> done) override {
         const bool starts = std::holds_alternative<control::StartSequencer>(action.task);
         const bool stops = std::holds_alternative<control::StopSequencer>(action.task);
@@ -50,9 +50,9 @@ private:
     Station& station_;
 };
 
-class Station::GroupLane final : public control::CallPort {
+class Station::GroupCalls final : public control::CallPort {
 public:
-    explicit GroupLane(Station& station) : station_{station} {}
+    explicit GroupCalls(Station& station) : station_{station} {}
     void make(const control::Action& action, std::function<void(control::Answer)> done) override {
         station_.group_call(action, std::move(done));
     }
@@ -65,8 +65,8 @@ private:
 Station::Station(NodeHost& world, Node& node)
     : world_{world},
       node_{node},
-      node_lane_{std::make_unique<NodeLane>(*this)},
-      group_lane_{std::make_unique<GroupLane>(*this)} {
+      node_port_{std::make_unique<NodeCalls>(*this)},
+      group_port_{std::make_unique<GroupCalls>(*this)} {
     sequencer.moved_at = world.schedule.now();
     node.on_elected = [this](Term term) {
         if (conductor_) conductor_->elected(term);
@@ -96,8 +96,8 @@ void Station::boot() {
         policy, rounds,
         control::ControlLoop::Dependencies{
             *this,
-            *node_lane_,
-            *group_lane_,
+            *node_port_,
+            *group_port_,
             *this,
             {this},
             [this](const control::Eligibility& e) {
@@ -112,7 +112,7 @@ void Station::died() {
     ++epoch_;
     ++alarm_;
     conductor_.reset();
-    shelf_.reset();
+    fetched_.reset();
     committing_ = false;
     handed_over_.clear();  // the rate limit does not survive a restart
     told_ = seen_ = seen_before_ = {};
@@ -188,7 +188,7 @@ control::Answer Station::answer_of(const control::Task& task, BlockNumber floor)
     if (const auto* ask = std::get_if<control::FetchPayload>(&task)) {
         const auto* known = sequencer.find(ask->block.hash);
         if (known == nullptr) return failed(FailureKind::not_found, "not found");
-        shelf_ = *known;
+        fetched_ = *known;
         return control::Done{};
     }
     if (const auto* ask = std::get_if<control::StartSequencer>(&task)) return started(ask->head, floor);
@@ -228,8 +228,8 @@ void Station::group_call(const control::Action& action, std::function<void(contr
             answer(failed(control::FailureKind::other, "it did not work"));
         });
     }
-    if (!shelf_) return answer(failed(control::FailureKind::other, "the payload is gone"));
-    node_.commit(shelf_->block, shelf_->bytes, [answer](bool stored) {
+    if (!fetched_) return answer(failed(control::FailureKind::other, "the payload is gone"));
+    node_.commit(fetched_->block, fetched_->bytes, [answer](bool stored) {
         if (stored) return answer(control::Done{});
         answer(failed(control::FailureKind::other, "not committed"));
     });

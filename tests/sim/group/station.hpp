@@ -48,8 +48,8 @@ public:
     std::function<void(const Sequencer::Known&)> on_block = [](const auto&) {};
 
 private:
-    class NodeLane;
-    class GroupLane;
+    class NodeCalls;
+    class GroupCalls;
     void later(Duration wait, std::function<void()> work);
     [[nodiscard]] peer_status::Status status() const;
     void check_start() const;
@@ -88,13 +88,13 @@ private:
     Instant seen_at_;
     std::deque<Instant> handed_over_;  ///< successful transfers since the last published block
     BlockNumber out_then_;
-    std::optional<Sequencer::Known> shelf_;
+    std::optional<Sequencer::Known> fetched_;
     BlockNumber floor_;                      ///< the newest published block when leadership was confirmed
     std::optional<Sequencer::Known> drawn_;  ///< a block that is not committed yet
     bool committing_{false};
     std::uint64_t commits_{0};
-    std::unique_ptr<NodeLane> node_lane_;
-    std::unique_ptr<GroupLane> group_lane_;
+    std::unique_ptr<NodeCalls> node_port_;
+    std::unique_ptr<GroupCalls> group_port_;
     std::unique_ptr<control::ControlLoop> conductor_;
 };
 

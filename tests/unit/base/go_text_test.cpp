@@ -50,7 +50,7 @@ TEST_CASE("durations are read as Go reads them", "[base][go]") {
 }
 
 TEST_CASE("an invalid duration is rejected with Go's message", "[base][go]") {
-    const auto [text, complaint] = GENERATE(table<std::string, std::string>({
+    const auto [text, failure] = GENERATE(table<std::string, std::string>({
         {"", "time: invalid duration \"\""},
         {"5", "time: missing unit in duration \"5\""},
         {"1s5", "time: missing unit in duration \"1s5\""},
@@ -69,7 +69,7 @@ TEST_CASE("an invalid duration is rejected with Go's message", "[base][go]") {
     CAPTURE(text);
     const auto read = parse_go_duration(text);
     REQUIRE(read.has_error());
-    CHECK(read.error().text == complaint);
+    CHECK(read.error().text == failure);
 }
 
 TEST_CASE("text is quoted as Go quotes it", "[base][go]") {

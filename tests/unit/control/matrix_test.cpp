@@ -12,7 +12,7 @@ constexpr const char* step_failed = "failed to execute step, queueing another on
 const LoopState sick_follower{false, false, false};
 const LoopState sick_leader{true, false, false};
 
-PolicySettings ladder_off() {
+PolicySettings without_head_repair() {
     auto made = settings();
     made.start.repairs = false;
     return made;
@@ -36,7 +36,7 @@ void transfer_works(Loop& loop) {
 
 TEST_CASE("an unhealthy follower that is elected and cannot start tries once, then transfers",
           "[control][S-35]") {
-    Loop loop{ladder_off()};
+    Loop loop{without_head_repair()};
     promote_sick(loop);
     const bool fsm_readable = GENERATE(true, false);
     if (fsm_readable) {

@@ -134,7 +134,7 @@ TEST_CASE("a large TLS response arrives whole, and a truncated one is an error",
 
 TEST_CASE("a request on a dying TLS connection is retried only with Repeat::once", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, answer_of("yes"), {.answers = 1, .falls_mute = true}};
+    TlsServer server{certificate, answer_of("yes"), {.answers = 1, .drops_last_request = true}};
     TlsWorld world{certificate.file()};
     CHECK(world.body_or_error(server.url()) == "yes");
     const auto lost = world.ask(server.url());

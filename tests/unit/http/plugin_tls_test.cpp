@@ -165,7 +165,7 @@ TEST_CASE("an idle connection that the server closed is not reused", "[plugin][t
 
 TEST_CASE("after a reused connection fails, a GET is repeated and a POST is not", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.answers = 1, .falls_mute = true}};
+    TlsServer server{certificate, yes, {.answers = 1, .drops_last_request = true}};
     const auto http = to(server.url(), certificate.file());
     CHECK(said(ask(*http)) == "yes");
     const auto lost = ask(*http);  // taken, and not answered

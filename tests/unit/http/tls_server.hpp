@@ -73,10 +73,10 @@ private:
 
 /// The behaviour of the server.
 struct Manner {
-    int answers{1000};       ///< per connection; the server then closes it
-    bool silent{false};      ///< never performs the handshake
-    bool falls_mute{false};  ///< reads one more request before it closes
-    int together{1};         ///< waits for this many connections before the first response
+    int answers{1000};               ///< per connection; the server then closes it
+    bool silent{false};              ///< never performs the handshake
+    bool drops_last_request{false};  ///< reads one more request before it closes
+    int together{1};                 ///< waits for this many connections before the first response
 };
 
 /// Serves each connection on its own thread.
@@ -152,7 +152,7 @@ private:
                 SSL_write(ssl, answer.data(), static_cast<int>(answer.size()));
                 ++answered;
             }
-            if (manner_.falls_mute) (void)take_request(ssl, fd);
+            if (manner_.drops_last_request) (void)take_request(ssl, fd);
             SSL_shutdown(ssl);
         }
         SSL_free(ssl);

@@ -85,10 +85,10 @@ TEST_CASE("large payloads have the recorded true hash", "[payload][hash][big]") 
         const auto envelope = envelope_from_json(test::generated_json(recipe));
         REQUIRE(envelope.has_value());
         CHECK(to_hex(*block_hash(*envelope)) == one.need("true_block_hash"));
-        const auto complaint = check_block_hash(*envelope);
-        REQUIRE(complaint.has_error());
-        CHECK(complaint.error().text == "payload has bad block hash: " + one.need("claimed_block_hash") +
-                                            ", actual block hash is: " + one.need("true_block_hash"));
+        const auto failure = check_block_hash(*envelope);
+        REQUIRE(failure.has_error());
+        CHECK(failure.error().text == "payload has bad block hash: " + one.need("claimed_block_hash") +
+                                          ", actual block hash is: " + one.need("true_block_hash"));
     }
 }
 

@@ -35,37 +35,37 @@ TEST_CASE("an empty slice may have a null pointer", "[plugin][text]") {
 }
 
 TEST_CASE("malformed UTF-8 and control characters never reach a log", "[plugin][text]") {
-    CHECK(mended("plain ü €") == "plain ü €");
-    CHECK(mended("a\xff") == "a\xef\xbf\xbd");
-    CHECK(mended("\xc3(") == "\xef\xbf\xbd(");
-    CHECK(mended("line\nnext\x7f") == "line next ");
-    CHECK(mended("a\xc2\x9b"
-                 "31m") == "a 31m");                                          // a terminal escape
-    CHECK(mended("\xed\xa0\x80") == "\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd");  // a surrogate
-    CHECK(mended("\xc0\xaf") == "\xef\xbf\xbd\xef\xbf\xbd");                  // overlong
-    CHECK(mended("\xf0\x9f\x98\x80") == "\xf0\x9f\x98\x80");
-    CHECK(mended("\xf0\x9f") == "\xef\xbf\xbd\xef\xbf\xbd");
+    CHECK(sanitize_text("plain ü €") == "plain ü €");
+    CHECK(sanitize_text("a\xff") == "a\xef\xbf\xbd");
+    CHECK(sanitize_text("\xc3(") == "\xef\xbf\xbd(");
+    CHECK(sanitize_text("line\nnext\x7f") == "line next ");
+    CHECK(sanitize_text("a\xc2\x9b"
+                        "31m") == "a 31m");                                          // a terminal escape
+    CHECK(sanitize_text("\xed\xa0\x80") == "\xef\xbf\xbd\xef\xbf\xbd\xef\xbf\xbd");  // a surrogate
+    CHECK(sanitize_text("\xc0\xaf") == "\xef\xbf\xbd\xef\xbf\xbd");                  // overlong
+    CHECK(sanitize_text("\xf0\x9f\x98\x80") == "\xf0\x9f\x98\x80");
+    CHECK(sanitize_text("\xf0\x9f") == "\xef\xbf\xbd\xef\xbf\xbd");
 }
 
 TEST_CASE("every occurrence of a secret is masked", "[plugin][text]") {
     const std::vector<std::string> secrets{"hunter2", ""};
-    CHECK(mended("hunter2 and hunter2!", secrets) == "*** and ***!");
+    CHECK(sanitize_text("hunter2 and hunter2!", secrets) == "*** and ***!");
     const std::vector<std::string> binary{
         "a\tb\xff"
         "c"};
-    CHECK(mended("it is a\tb\xff"
-                 "c.",
-                 binary) == "it is ***.");
+    CHECK(sanitize_text("it is a\tb\xff"
+                        "c.",
+                        binary) == "it is ***.");
     const std::vector<std::string> nested{"abc", "abcdef"};
-    CHECK(mended("abcdef abc", nested) == "*** ***");
+    CHECK(sanitize_text("abcdef abc", nested) == "*** ***");
 }
 
 TEST_CASE("a truncated secret at the end of a text is masked", "[plugin][text]") {
     const std::vector<std::string> secrets{"hunter2-hunter2"};
-    CHECK(mended("token hunter2-hun", secrets) == "token ***");
-    CHECK(mended("token hunter2-hunter", secrets) == "token ***");
-    CHECK(mended("a hun", secrets) == "a hun");  // three bytes are not masked
-    CHECK(mended("hunter2-hunt goes on", secrets) == "hunter2-hunt goes on");
+    CHECK(sanitize_text("token hunter2-hun", secrets) == "token ***");
+    CHECK(sanitize_text("token hunter2-hunter", secrets) == "token ***");
+    CHECK(sanitize_text("a hun", secrets) == "a hun");  // three bytes are not masked
+    CHECK(sanitize_text("hunter2-hunt goes on", secrets) == "hunter2-hunt goes on");
 }
 
 TEST_CASE("a slug has small letters, digits, dots, dashes and underscores", "[plugin][text]") {

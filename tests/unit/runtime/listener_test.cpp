@@ -55,7 +55,7 @@ TEST_CASE("the local port of an outgoing connection can be bound during and afte
     tcp::acceptor far{context};
     REQUIRE_FALSE(listen_at(far, {ours, 0}));
     tcp::socket caller{context};
-    open_caller(caller, far.local_endpoint());
+    open_outgoing(caller, far.local_endpoint());
     caller.bind({ours, 0});
     caller.connect(far.local_endpoint());
     const auto port = caller.local_endpoint().port();

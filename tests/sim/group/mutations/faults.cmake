@@ -163,7 +163,7 @@ plant(starts_on_any_head control/sequencer_start.cpp
   [[    if (head.hash == node_.hash) return start(inputs, head);]]
   [[    if (PLANTED || head.hash == node_.hash) return start(inputs, PLANTED ? node_ : head);]])
 plant(acts_while_paused control/policy.cpp
-  [[    if (hands_off()) return while_idle();]] [[    if (hands_off() && !PLANTED) return while_idle();]])
+  [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
 plant(passes_leadership_round control/transfer_rate_limit.cpp
   [[    if (made < free)]] [[    if (PLANTED || made < free)]])
 

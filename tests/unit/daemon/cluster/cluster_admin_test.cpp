@@ -4,7 +4,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "core/runtime/logging.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/played_group.hpp"
@@ -247,7 +247,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     }));
     const logging::Capture log;
     MemoryDisk disk;
-    raft_node::Options options;
+    chain_log::Options options;
     options.raft.heartbeat_timeout = 200ms;
     options.raft.election_timeout = late ? 200ms : 20s;
     raft_node::test::PlayedGroup group{disk, options};
@@ -282,7 +282,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
 TEST_CASE("a transfer to a member that does not catch up fails without further waiting", "[daemon][admin]") {
     const logging::Capture quiet;
     MemoryDisk disk;
-    raft_node::Options options;
+    chain_log::Options options;
     options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
     raft_node::test::PlayedGroup group{disk, options};
     ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 30s};

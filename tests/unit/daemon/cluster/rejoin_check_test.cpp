@@ -61,12 +61,12 @@ public:
     Blank(MemoryDisk& disk, const config::Settings& settings, const std::vector<std::uint16_t>& listed,
           std::uint16_t rpc_port = 0)
         : question{core, settings, book(listed, rpc_port)} {
-        raft_node::Options options;
+        chain_log::Options options;
         options.raft.self = {ServerId{"seq-1"}, own_place};
         options.raft.heartbeat_timeout = options.raft.election_timeout =
             60ms;  // a held vote means no responses for 2 election timeouts and a lease
         options.raft.lease_timeout = 50ms;
-        raft_node::Events events;
+        chain_log::Events events;
         question.listen_to(events);
         node.emplace(core, std::move(options), disk.open(), links, std::move(events));
         node->start([this] { question.begin(*node, {own_place, own_place}, [this] { ++founded; }); });
@@ -124,7 +124,7 @@ public:
         feed.prev = first.position;
         node->receive({consensus::Exchange{78}, rival, feed, {}});
     }
-    [[nodiscard]] bool is_free_once_fed() {
+    [[nodiscard]] bool votes_after_replication() {
         auto next = std::chrono::steady_clock::now();
         return until([&] {
             if (std::chrono::steady_clock::now() >= next) {
@@ -141,7 +141,7 @@ public:
     Overheard links;
     int founded{0};
     RejoinCheck question;
-    std::optional<raft_node::RaftNode> node;
+    std::optional<chain_log::ChainLog> node;
 
 private:
     static peer_status::AddressBook book(const std::vector<std::uint16_t>& listed, std::uint16_t rpc_port) {
@@ -169,7 +169,7 @@ TEST_CASE("an empty node that a conductor lists holds its vote until it has a le
     Blank again{disk, settings_of(false), {}};  // the state is on disk
     REQUIRE(again.node->vote_hold() == VoteHold::held);
     CHECK_FALSE(again.votes(3));
-    REQUIRE(again.is_free_once_fed());
+    REQUIRE(again.votes_after_replication());
     CHECK(again.node->not_ready().empty());
     CHECK(again.logged("this node votes again"));
     CHECK(again.votes(5));
@@ -227,7 +227,7 @@ TEST_CASE("a node that receives entries during its query holds its vote until th
     MemoryDisk disk;
     Blank node{disk, settings_of(false), {conductor::test::free_port()}};
     REQUIRE(node.node->vote_hold() == VoteHold::asking);
-    REQUIRE(node.is_free_once_fed());
+    REQUIRE(node.votes_after_replication());
     CHECK(node.logged("a leader sends it entries"));
     CHECK(node.votes(5));
 }
@@ -319,7 +319,7 @@ TEST_CASE("a node with a log makes no query, with or without the bootstrap flag"
     MemoryDisk disk;
     {
         Blank node{disk, settings_of(false), {}};
-        REQUIRE(node.is_free_once_fed());
+        REQUIRE(node.votes_after_replication());
     }
     const auto bootstrap = GENERATE(true, false);
     const auto lists = conductor_in("12");

@@ -5,7 +5,7 @@
 #include "core/base/json_write.hpp"
 #include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/node/execution_head.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/runtime/logging.hpp"
 #include "tests/unit/http/tls_server.hpp"
 

@@ -1,11 +1,11 @@
-#include "core/daemon/control_runtime.hpp"
+#include "core/daemon/control/control_runtime.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <random>
 #include <utility>
 
-#include "core/daemon/control_settings.hpp"
+#include "core/daemon/control/control_settings.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -105,7 +105,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
     if (auto* strategy = deps_.plugins.transfer()) group_.rank_by(*strategy, [this] { return peers_.view(); });
 }
 
-void ControlRuntime::listen_to(raft_node::Events& events) {
+void ControlRuntime::listen_to(chain_log::Events& events) {
     events.elected = [this, log = std::move(events.elected)](Term term) {
         log(term);
         history_.elected();
@@ -145,7 +145,7 @@ void ControlRuntime::listen_to(raft_node::Events& events) {
     if (!settings_.commit.go_on_sibling) events.sibling_refused = [this] { conductor_.sibling_refused(); };
 }
 
-void ControlRuntime::open(raft_node::RaftNode& raft_node) {
+void ControlRuntime::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
     group_.open(raft_node);
     cluster_admin_.open(raft_node);
@@ -240,7 +240,7 @@ void ControlRuntime::update_members() {
     });
 }
 
-void ControlRuntime::show_levels() {
+void ControlRuntime::update_gauges() {
     const auto& policy = conductor_.policy();
     const auto& situation = policy.situation();
     metrics::NodeFigures node;

@@ -1,4 +1,4 @@
-#include "core/daemon/check.hpp"
+#include "core/daemon/startup/check.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
@@ -9,10 +9,10 @@
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/flashblocks.hpp"
-#include "core/daemon/part_options.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 #include "core/rpc/proxy.hpp"
 
 namespace conductor::daemon {
@@ -71,7 +71,7 @@ std::vector<std::string> problems_of_start(const config::Settings& settings) {
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);
     if (const auto builder = Flashblocks::check(settings); !builder) problems.push_back(builder.error().text);
     if (settings.rpc.enable_proxy) {
-        for (const auto& problem : rpc::proxy_complaints(settings.rpc.proxy_methods))
+        for (const auto& problem : rpc::proxy_method_errors(settings.rpc.proxy_methods))
             problems.push_back("failed to initialize rpc server: " + problem);
         if (const auto nodes = proxied_nodes(settings); !nodes)
             problems.push_back("failed to initialize rpc server: " + nodes.error().text);

@@ -25,12 +25,12 @@ enum class Manner : std::uint8_t {
     garbage,
 };
 
-class OddMember {
+class FaultyMember {
 public:
-    explicit OddMember(std::string id);
-    ~OddMember();
-    OddMember(const OddMember&) = delete;
-    OddMember& operator=(const OddMember&) = delete;
+    explicit FaultyMember(std::string id);
+    ~FaultyMember();
+    FaultyMember(const FaultyMember&) = delete;
+    FaultyMember& operator=(const FaultyMember&) = delete;
 
     [[nodiscard]] std::string address() const { return address_; }
     /// Ends its connections, so that it is asked again at once.

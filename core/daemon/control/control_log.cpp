@@ -1,4 +1,4 @@
-#include "core/daemon/control_log.hpp"
+#include "core/daemon/control/control_log.hpp"
 
 #include <utility>
 #include <vector>

@@ -1,4 +1,4 @@
-#include "tests/integration/raft_voice.hpp"
+#include "tests/integration/raft_client.hpp"
 
 #include <netinet/in.h>
 #include <sys/socket.h>

@@ -7,6 +7,6 @@
 namespace conductor {
 
 /// The system's message with a lower-case first letter: `connection refused`.
-[[nodiscard]] std::string errno_words(const boost::system::error_code& error);
+[[nodiscard]] std::string errno_text(const boost::system::error_code& error);
 
 }  // namespace conductor

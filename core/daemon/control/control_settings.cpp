@@ -1,4 +1,4 @@
-#include "core/daemon/control_settings.hpp"
+#include "core/daemon/control/control_settings.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -1,4 +1,4 @@
-#include "core/daemon/store_opener.hpp"
+#include "core/daemon/startup/store_opener.hpp"
 
 #include <algorithm>
 #include <boost/asio/post.hpp>

@@ -1,9 +1,9 @@
-#include "core/raft/transport/dial_words.hpp"
+#include "core/raft/transport/dial_errors.hpp"
 
 #include <boost/asio/error.hpp>
 
 #include "core/raft/transport/dial.hpp"
-#include "core/runtime/errno_words.hpp"
+#include "core/runtime/errno_text.hpp"
 
 namespace conductor::transport {
 
@@ -39,7 +39,7 @@ std::string fault_of(const std::string& address) {
     return {};
 }
 
-std::string words_for(const std::string& address, const boost::system::error_code& error) {
+std::string dial_error_text(const std::string& address, const boost::system::error_code& error) {
     if (error.category() == asio::error::get_netdb_category() ||
         error.category() == asio::error::get_addrinfo_category()) {
         const auto place = split_address(address);
@@ -47,12 +47,12 @@ std::string words_for(const std::string& address, const boost::system::error_cod
     }
     if (error == boost::system::errc::timed_out || error == asio::error::timed_out)
         return address + ": i/o timeout";
-    return address + ": connect: " + errno_words(error);
+    return address + ": connect: " + errno_text(error);
 }
 
 std::string failed_dial(const std::string& address, const boost::system::error_code& error) {
     if (const auto fault = fault_of(address); !fault.empty()) return "dial tcp: " + fault;
-    const auto words = words_for(address, error);
+    const auto words = dial_error_text(address, error);
     return "dial tcp" + (words.starts_with("lookup ") ? ": " + words : " " + words);
 }
 

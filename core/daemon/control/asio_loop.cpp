@@ -1,4 +1,4 @@
-#include "core/daemon/asio_loop.hpp"
+#include "core/daemon/control/asio_loop.hpp"
 
 #include <algorithm>
 #include <boost/asio/post.hpp>

@@ -3,10 +3,10 @@
 
 #include <string>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/config/settings.hpp"
 #include "core/http/server.hpp"
 #include "core/raft/node/raft_links.hpp"
-#include "core/raft/node/raft_node.hpp"
 #include "core/raft/storage/log_store.hpp"
 #include "core/rpc/node_upstream.hpp"
 #include "core/rpc/routes.hpp"
@@ -14,7 +14,7 @@
 namespace conductor::daemon {
 
 /// `header` is this member's address in the header of Raft messages.
-[[nodiscard]] raft_node::Options raft_node_options(const config::Settings& settings, const std::string& header);
+[[nodiscard]] chain_log::Options raft_node_options(const config::Settings& settings, const std::string& header);
 [[nodiscard]] raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft);
 [[nodiscard]] storage::StoreOptions store_options(const config::Settings& settings);
 [[nodiscard]] rpc::RouteOptions route_options(const config::Settings& settings, const std::string& version);

@@ -1,4 +1,4 @@
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -17,8 +17,8 @@ std::string ca_of(std::string_view endpoint, const config::PluginSettings& plugi
 
 }  // namespace
 
-raft_node::Options raft_node_options(const config::Settings& settings, const std::string& header) {
-    raft_node::Options options;
+chain_log::Options raft_node_options(const config::Settings& settings, const std::string& header) {
+    chain_log::Options options;
     auto& raft = options.raft;
     raft.self = {ServerId{settings.raft.server_id}, header};
     raft.heartbeat_timeout = settings.raft.heartbeat_timeout;

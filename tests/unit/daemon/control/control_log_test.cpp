@@ -1,5 +1,5 @@
 // Lines of the control loop as operators read them.
-#include "core/daemon/control_log.hpp"
+#include "core/daemon/control/control_log.hpp"
 
 #include <catch2/catch.hpp>
 

@@ -5,7 +5,7 @@
 
 #include "core/base/go_duration.hpp"
 #include "core/base/text.hpp"
-#include "core/daemon/control_runtime.hpp"
+#include "core/daemon/control/control_runtime.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::daemon {

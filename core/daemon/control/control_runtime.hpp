@@ -8,16 +8,17 @@
 #include <optional>
 #include <string>
 
+#include "core/chain_log/chain_log.hpp"
 #include "core/config/settings.hpp"
 #include "core/control/control_loop.hpp"
 #include "core/control/reminders.hpp"
-#include "core/daemon/asio_loop.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/group_port.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/readiness.hpp"
-#include "core/daemon/control_log.hpp"
+#include "core/daemon/control/asio_loop.hpp"
+#include "core/daemon/control/control_log.hpp"
 #include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/daemon/node/node_port.hpp"
@@ -26,7 +27,6 @@
 #include "core/daemon/operator/node_status.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/metrics/metrics.hpp"
-#include "core/raft/node/raft_node.hpp"
 
 namespace conductor::daemon {
 
@@ -60,9 +60,9 @@ public:
     void report(std::function<void(cluster_view::Report)> done);
 
     /// Forwards Raft's events to the loop.
-    void listen_to(raft_node::Events& events);
+    void listen_to(chain_log::Events& events);
     /// `raft_node` outlives this object.
-    void open(raft_node::RaftNode& raft_node);
+    void open(chain_log::ChainLog& raft_node);
     /// Probes the node; the driver must be open. `done` receives a fatal error or an empty text. The loop
     /// begins to act once the probe has succeeded and open() has been called.
     void ask_node(std::function<void(std::string)> done);
@@ -71,7 +71,7 @@ public:
     /// Begins the shutdown of the control loop; `finished` follows.
     void shut_down(std::function<void()> finished);
     /// Updates the gauges.
-    void show_levels();
+    void update_gauges();
     /// Ends all background tasks, then calls `done`.
     void stop(std::function<void()> done);
 
@@ -92,7 +92,7 @@ private:
 
     const config::Settings& settings_;
     Dependencies deps_;
-    raft_node::RaftNode* raft_node_{nullptr};
+    chain_log::ChainLog* raft_node_{nullptr};
     bool stopping_{false};
     bool probe_succeeded_{false};  ///< the probe of the node has succeeded
     Readiness readiness_{deps_.group, ServerId{settings_.raft.server_id}};

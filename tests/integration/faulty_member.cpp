@@ -1,4 +1,4 @@
-#include "tests/integration/odd_member.hpp"
+#include "tests/integration/faulty_member.hpp"
 
 #include <netinet/in.h>
 #include <poll.h>
@@ -36,7 +36,7 @@ wire::Reply sane_reply(const wire::Request& request, const consensus::Sender& se
 
 }  // namespace
 
-OddMember::OddMember(std::string id) : id_{std::move(id)} {
+FaultyMember::FaultyMember(std::string id) : id_{std::move(id)} {
     listener_ = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in here{};
     here.sin_family = AF_INET;
@@ -50,14 +50,14 @@ OddMember::OddMember(std::string id) : id_{std::move(id)} {
     accepting_ = std::thread{[this] { accept(); }};
 }
 
-OddMember::~OddMember() {
+FaultyMember::~FaultyMember() {
     ending_.store(true);
     accepting_.join();
     for (auto& thread : serving_) thread.join();
     ::close(listener_);
 }
 
-void OddMember::accept() {
+void FaultyMember::accept() {
     while (!ending_.load()) {
         pollfd look{listener_, POLLIN, 0};
         if (::poll(&look, 1, 50) <= 0) continue;
@@ -66,7 +66,7 @@ void OddMember::accept() {
     }
 }
 
-void OddMember::serve(int socket) {
+void FaultyMember::serve(int socket) {
     wire::RequestDecoder decoder;
     std::vector<std::uint8_t> received;
     std::string held;
@@ -95,7 +95,7 @@ void OddMember::serve(int socket) {
     ::close(socket);
 }
 
-std::string OddMember::answer(const wire::Request& request, Manner manner, std::string& held) {
+std::string FaultyMember::answer(const wire::Request& request, Manner manner, std::string& held) {
     const auto sane = bytes_of(sane_reply(request, {ServerId{id_}, address_}));
     switch (manner) {
         case Manner::silent:
@@ -123,7 +123,7 @@ std::string OddMember::answer(const wire::Request& request, Manner manner, std::
     return std::exchange(held, {}) + sane;
 }
 
-void OddMember::say(int socket, const std::string& bytes, Manner manner) {
+void FaultyMember::say(int socket, const std::string& bytes, Manner manner) {
     const auto send = [&](const char* data, std::size_t size) {
         return ::send(socket, data, size, MSG_NOSIGNAL) == static_cast<ssize_t>(size);
     };

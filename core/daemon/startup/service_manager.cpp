@@ -1,4 +1,4 @@
-#include "core/daemon/service_manager.hpp"
+#include "core/daemon/startup/service_manager.hpp"
 
 #include <errno.h>
 #include <sys/socket.h>

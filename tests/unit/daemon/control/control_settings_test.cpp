@@ -1,11 +1,11 @@
 // How the options reach the control loop and the servers.
-#include "core/daemon/control_settings.hpp"
+#include "core/daemon/control/control_settings.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/node/execution_head.hpp"
-#include "core/daemon/part_options.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/rpc/metrics_route.hpp"
 
 using namespace conductor;
@@ -101,7 +101,7 @@ TEST_CASE("compat=go disables the rules that have no option, and an explicit dep
     CHECK_FALSE(go.start.repairs);
     CHECK_FALSE(go.start.empty_rule);
     CHECK_FALSE(go.start.peers_withhold);
-    CHECK_FALSE(go.rules.start_when_nobody_takes_over);
+    CHECK_FALSE(go.rules.start_after_failed_transfer);
     made.values.set("unsafe-repair-depth", "5");
     CHECK(policy_settings(made, 1).start.repairs);
     made.compat_go = false;
