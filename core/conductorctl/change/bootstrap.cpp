@@ -56,7 +56,7 @@ void plan_configuration(Change& change, std::vector<WantedMember> members, bool 
     if (working <= voters / 2)
         change.refuse("the voters of the file have no working quorum", "conductorctl status");
     // The leader goes last: then only voters that stay can succeed it.
-    std::ranges::stable_partition(demoted, [&](const std::string& id) { return id != change.leader(); });
+    std::ranges::partition(demoted, [&](const std::string& id) { return id != change.leader(); });
     if (demoted.size() > 1 && demoted.back() == change.leader() && promoted == 0)
         throw CommandError{
             "refused: the file makes the leader and another voter nonvoters",

@@ -27,10 +27,16 @@ std::string versions(std::uint64_t planned, std::uint64_t current) {
     return "version " + std::to_string(current) + ", expected " + std::to_string(planned);
 }
 
+// True for a moment after a restart. A plan would refuse such a member.
+bool awaits_first_health_result(const Member& member) {
+    return member.report && member.report->not_ready.empty() && member.report->health.empty();
+}
+
 }  // namespace
 
 int Change::run(const std::function<void(Change&)>& planner) {
     session.connect();
+    settle([this] { return std::ranges::none_of(cluster().members, awaits_first_health_result); });
     if (const auto wanted = text::to_integer<std::uint64_t>(context.value("--if-version"));
         wanted && *wanted != cluster().version)
         throw concurrent_change(versions(*wanted, cluster().version));
