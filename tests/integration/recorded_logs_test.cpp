@@ -98,7 +98,8 @@ std::string member_story(const std::string& format, const std::string& level, co
     REQUIRE(host.produces(2));
     CHECK(host.ask("conductor_paused") == "false");
     REQUIRE(host.logs("sequencer is healthy"));
-    CHECK(host.ask("conductor_pause") == "null");
+    // The stop by hand makes the resume log the node's state. At the start, the election may come first.
+    REQUIRE(host.rest());
     CHECK(host.ask("conductor_resume") == "null");
     REQUIRE(host.produces(2));
     CHECK(host.daemon().stop() == 0);
