@@ -31,6 +31,7 @@ JsonText json_of(const Bytes& command, const PayloadPosition& expected) {
 ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
                    std::unique_ptr<storage::LogStore> store, raft_node::Links& links, const Events& events)
     : HeadState{events.head_moved},
+      // NOLINTNEXTLINE(cppcoreguidelines-slicing): the loop gets only its own options and events
       NodeLoop{core, options, std::move(store), links, *this, events},
       executor_{core.get_executor()},
       refuse_siblings_{options.refuse_siblings},
