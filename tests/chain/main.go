@@ -46,7 +46,9 @@ func play(stage *Stage) {
 	group := newChain(stage)
 	group.found()
 	group.load()
+	group.upgradeLeader()
 	group.migrate(stage.become)
+	group.upgradeLeader()
 	group.handRound()
 	group.loseTheLeader()
 	group.surprise()
@@ -54,6 +56,7 @@ func play(stage *Stage) {
 		say("no disaster beside op-conductor: it does not ask whether another member is overridden")
 	} else {
 		group.disaster()
+		group.operate()
 	}
 	group.account()
 }

@@ -60,3 +60,12 @@ func (g *Group) handRound() {
 		})
 	}
 }
+
+// upgradeLeader restarts the leader's conductor with SIGTERM and no other step, as a service manager does.
+func (g *Group) upgradeLeader() {
+	h := g.sequencer()
+	g.step(fmt.Sprintf("upgrade: %s of the leader %s is restarted", h.kind, h.id), func() {
+		h.conductor.stop()
+		h.startConductor(false)
+	})
+}
