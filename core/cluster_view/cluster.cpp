@@ -5,7 +5,6 @@
 #include <cctype>
 #include <ctime>
 #include <set>
-#include <tuple>
 
 namespace conductor::cluster_view {
 
@@ -115,13 +114,20 @@ std::vector<Event> history(const Cluster& cluster) {
         }
     }
     std::vector<Event> out;
-    std::set<std::tuple<std::uint64_t, std::string, std::string>> seen;
+    std::map<std::string, double> ended_at;  // by leader
     for (const auto& [time, event] : by_time) {
         // The winner's own event has the reason, so it replaces those of the followers.
-        if (event.kind == "new_leader" && won_terms.contains(event.term)) continue;
-        const bool seen_by_followers = event.kind == "new_leader" || event.kind == "leader_lost";
-        if (!seen_by_followers || seen.emplace(event.term, event.kind, event.member).second)
-            out.push_back(event);
+        if (event.kind == "new_leader" && !won_terms.insert(event.term).second) continue;
+        if (is_election(event)) ended_at.erase(event.member);
+        if (event.kind == "leader_lost" || event.kind == "stepped_down") {
+            // Followers may notice one loss in different terms, so its time identifies it.
+            constexpr double same_loss_ms = 3000;
+            const auto at = static_cast<double>(time);
+            const bool known = ended_at.contains(event.member) && at - ended_at[event.member] < same_loss_ms;
+            if (known && event.kind == "leader_lost") continue;
+            ended_at[event.member] = at;
+        }
+        out.push_back(event);
     }
     return out;
 }

@@ -95,7 +95,7 @@ TEST_CASE("the last failover runs from its cause to the next start, with each ev
     auto cluster = healthy_cluster();
     cluster.members[2].report->events = {{1, 1, "elected", "c", ""}, {2, 1, "sequencer_started", "c", ""}};
     cluster.members[1].report->events = {
-        {11, 1, "leader_lost", "c", ""}, {19, 2, "new_leader", "a", ""}, {90, 2, "unhealthy", "b", ""}};
+        {11, 2, "leader_lost", "c", ""}, {19, 2, "new_leader", "a", ""}, {90, 2, "unhealthy", "b", ""}};
     cluster.members[0].report->events = {{10, 1, "leader_lost", "c", "timeout"},
                                          {20, 2, "elected", "a", ""},
                                          {25, 2, "sequencer_started", "a", ""}};
