@@ -4,6 +4,8 @@ target_include_directories(conductor_flags INTERFACE ${PROJECT_SOURCE_DIR})
 target_compile_options(conductor_flags INTERFACE
   -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wnon-virtual-dtor -Wold-style-cast -Werror
   $<$<CXX_COMPILER_ID:GNU>:-Wno-error=maybe-uninitialized -Wno-restrict>)
+# Clang 19 reports a deprecated call inside std::stable_sort of libstdc++ 12. GCC still rejects such calls in our code.
+target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:Clang>:-Wno-error=deprecated-declarations>)
 if(CONDUCTOR_SANITIZE)
   target_compile_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all)

@@ -14,8 +14,8 @@ namespace conductor::plugin {
 inline constexpr std::size_t error_bound = 1024;
 inline constexpr std::size_t reason_bound = 64;
 inline constexpr std::size_t detail_bound = 4096;
-inline constexpr std::size_t profile_bound = 256 * 1024;
-inline constexpr std::size_t payload_bound = 32 * 1024 * 1024;
+inline constexpr std::size_t profile_bound = std::size_t{256} * 1024;
+inline constexpr std::size_t payload_bound = std::size_t{32} * 1024 * 1024;
 
 [[nodiscard]] inline conductor_text as_slice(std::string_view text) noexcept {
     return {text.data(), text.size()};
