@@ -64,6 +64,29 @@ TEST_CASE("calls to one server share a connection", "[runtime][http]") {
     CHECK(world.client.kept() == 1);
 }
 
+TEST_CASE("the number of idle connections is limited", "[runtime][http]") {
+    std::vector<std::unique_ptr<Peer>> peers;
+    World world;
+    while (peers.size() <= Client::kept_in_all) {
+        peers.emplace_back(new Peer{{answer_all}});
+        REQUIRE(world.ask(call_to(peers.back()->port())).has_value());
+    }
+    CHECK(world.client.kept() == Client::kept_in_all);
+}
+
+TEST_CASE("a connection is closed after the idle limit", "[runtime][http][slow]") {
+    Peer first{{answer_all}};
+    World world;
+    REQUIRE(world.ask(call_to(first.port())).has_value());
+    const auto kept_after_another_call = [&] {
+        CHECK_FALSE(world.ask(call_to(test::free_port())).has_value());
+        return world.client.kept();
+    };
+    CHECK(kept_after_another_call() == 1);
+    std::this_thread::sleep_for(Client::idle_limit);
+    CHECK(kept_after_another_call() == 0);
+}
+
 TEST_CASE("a refused connection has Go's error text", "[runtime][http]") {
     World world;
     const auto port = test::free_port();
