@@ -18,6 +18,10 @@ std::string command(const std::string& words, const Member& member) {
     return "conductorctl " + words + " " + shell_word(member.id);
 }
 
+bool has_moved(const Report& report) {
+    return report.not_ready.starts_with("listed as ");
+}
+
 class Diagnosis {
 public:
     explicit Diagnosis(const Cluster& cluster)
@@ -102,6 +106,12 @@ private:
                            member->id + " follows " + followed->id + ", which cannot be asked from here.",
                            "Ask the leader itself: conductorctl status --rpc URL");
         }
+        if (const auto moved = select(has_moved); moved.size() >= cluster_.quorum())
+            return add(critical, "majority_moved", nullptr,
+                       "The cluster has no leader, because these members have new Raft addresses: " +
+                           ids_of(moved) + ".",
+                       "Restore the old addresses. Or stop all conductors, keep the one with the newest log, "
+                       "and add the others again: conductorctl recover --address NEW_ADDRESS");
         if (cluster_.responding_voters() >= cluster_.quorum())
             return add(critical, "no_leader", nullptr,
                        "The cluster has no leader, although a majority of its voters responds.",
@@ -151,11 +161,22 @@ private:
             return add(critical, "leader_paused", leader_,
                        "The leader " + id + " is paused, and no sequencer produces blocks.",
                        command("resume", *leader_));
-        const auto* next = successor();
         add(critical, "no_sequencer", leader_,
             "The leader " + id + " does not produce blocks" +
                 (report.start_error.empty() ? "." : ": " + report.start_error),
-            next != nullptr ? command("transfer --to", *next) : command("health", *leader_));
+            fix_for_start(report.start_error));
+    }
+
+    // The first two errors would stop the next leader as well.
+    [[nodiscard]] std::string fix_for_start(const std::string& error) const {
+        if (error.find("no unsafe head") != std::string::npos)
+            return "If no silent voter sequences or has newer blocks: conductorctl waive-peer-check";
+        const auto* next = successor();
+        const bool same_head = next == nullptr || next->report->head == leader_->report->head;
+        if (same_head && error.find("unsafe head mismatch") != std::string::npos)
+            return "Let the node sync. If its branch is the right one after a reorganisation: conductorctl "
+                   "reset-head";
+        return next != nullptr ? command("transfer --to", *next) : command("health", *leader_);
     }
 
     void check_silent(const Member& member) {
@@ -181,11 +202,9 @@ private:
             if (cluster_.voters() > 0 && !report.leader)
                 add(warning, "not_a_member", &member, member.id + " is not a member of the cluster.", add_it);
         } else if (!report.not_ready.empty()) {
-            const bool moved = leader_ != nullptr && !report.address.empty() &&
-                               report.address != member.address &&
-                               report.not_ready.find("advertises") != std::string::npos;
-            add(warning, "not_ready", &member, member.id + " is not ready: " + report.not_ready,
-                moved ? add_it : "conductorctl doctor");
+            std::string fix = "conductorctl doctor";
+            if (has_moved(report)) fix = leader_ != nullptr ? add_it : "Give it the listed address again.";
+            add(warning, "not_ready", &member, member.id + " is not ready: " + report.not_ready, fix);
         } else if (leader_ != nullptr && &member != leader_ && report.leader_id.empty() && !report.overridden) {
             add(warning, "cut_off", &member, member.id + " has no contact with the leader " + leader_->id + ".",
                 "conductorctl doctor");

@@ -81,6 +81,28 @@ class Changes(HostsTest):
         hosts[1].ctl(f"member replace seq-2 seq-2 {hosts[2].raft}")
         hosts[1].ctl("transfer --to seq-3")
 
+    def test_all_members_return_under_new_addresses(self):
+        hosts = self.make_hosts().bootstrap()
+        port = hosts.reserve_port()
+        for host in reversed(hosts.all):  # the leader stops last, so it has the newest log
+            host.stop()
+            host.raft = f"{host.ip}:{port}"
+            host.set(CONSENSUS_PORT=str(port), CONSENSUS_ADVERTISED=host.raft)
+        for host in hosts.all:
+            host.start()
+        eventually(lambda: "conductorctl recover --address" in hosts[1].ctl("status", 4).text)
+        for host in hosts.all:
+            host.stop()
+        for host in hosts.all[1:]:
+            (host.folder / "data").rename(host.folder / "old")
+        hosts[1].ctl(f"recover --address {hosts[1].raft} --i-fenced-the-others")
+        for host in hosts.all:
+            host.start()
+        self.assert_one_growing_chain()
+        for host in hosts.all[1:]:
+            hosts[1].ctl(f"member add {host.id} {host.raft}")
+        eventually(lambda: hosts[1].ctl("status", None).returncode == 0)
+
     def test_two_clusters_are_not_mixed(self):
         hosts = self.make_hosts(2, RAFT_BOOTSTRAP="true", PEERS_RPC="")
         for host in hosts.all:

@@ -66,6 +66,15 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         cluster.members[0].conductord = false;
         CHECK(codes(cluster).empty());
     }
+    SECTION("a start error that a transfer would not cure") {
+        a.sequencing = false;
+        a.start_error = "no unsafe head";
+        CHECK(fix().ends_with("conductorctl waive-peer-check"));
+        a.start_error = "unsafe head mismatch";
+        CHECK(fix().ends_with("conductorctl reset-head"));
+        b.head->hash = "0x02";
+        CHECK(fix() == "conductorctl transfer --to b");
+    }
     SECTION("two members lead") {
         b.leader = true;
         CHECK(codes(cluster) == Texts{"!two_leaders"});
