@@ -81,8 +81,9 @@ class Process:
         case.addCleanup(self.kill)
 
     def launch(self):
+        sanitizers = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
         with self.output.open("w") as output:
-            self.child = subprocess.Popen(self.command, env=self.environment, stdout=output, stderr=output)
+            self.child = subprocess.Popen(self.command, env=sanitizers | self.environment, stdout=output, stderr=output)
         return self
 
     def log(self):
