@@ -57,7 +57,7 @@ std::string request_text(const Call& call) {
     if (call.method != "GET") text += "Content-Length: " + std::to_string(call.body.size()) + "\r\n";
     bool authorized = call.url.authorization.empty();
     for (const auto& [name, value] : call.fields) {
-        text += name + ": " + value + "\r\n";
+        text.append(name).append(": ").append(value).append("\r\n");
         authorized = authorized || name == "Authorization";
     }
     if (!authorized) text += "Authorization: " + call.url.authorization + "\r\n";
