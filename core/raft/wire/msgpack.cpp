@@ -15,6 +15,7 @@ std::uint64_t big_endian(ByteSpan bytes, std::size_t at, std::size_t count) {
 }
 
 std::uint64_t sign_extend(std::uint64_t value, std::size_t bytes) {
+    if (bytes == 0 || bytes >= 8) return value;
     const auto unused = 64U - 8U * static_cast<unsigned>(bytes);
     return static_cast<std::uint64_t>(static_cast<std::int64_t>(value << unused) >> unused);
 }

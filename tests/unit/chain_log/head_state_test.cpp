@@ -53,6 +53,7 @@ TEST_CASE("a replay that skips a reset entry does not keep the head from before 
 TEST_CASE("applying only the last effective entry gives the same head as applying all", "[chain_log]") {
     std::mt19937_64 random{GENERATE(range(1U, 51U))};
     std::vector<Bytes> log;
+    log.reserve(40);
     for (std::uint8_t i = 0; i < 40; ++i)
         log.push_back(random() % 6 == 0 ? reset_to(random() % 20) : small_block(random() % 20, i));
     auto state = state_with(log);

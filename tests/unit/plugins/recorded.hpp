@@ -87,10 +87,10 @@ private:
             if (!answer) return answer;
             const auto error = json_slice(answer->body, "/error");
             const auto result = json_slice(answer->body, "/result");
-            all = R"({"jsonrpc":"2.0","id":)" + std::string{*json_slice(*one, "/id")} +
-                  (error ? R"(,"error":)" + std::string{*error}
-                         : R"(,"result":)" + std::string{result.value_or("null")}) +
-                  "}" + (all.empty() ? "" : ",") + all;
+            all.insert(0, R"({"jsonrpc":"2.0","id":)" + std::string{*json_slice(*one, "/id")} +
+                              (error ? R"(,"error":)" + std::string{*error}
+                                     : R"(,"result":)" + std::string{result.value_or("null")}) +
+                              "}" + (all.empty() ? "" : ","));
         }
         asked_.push_back(std::string{call.endpoint} + " batch of " + std::to_string(count));
         if (batches_.empty()) return HttpReply{200, "[" + all + "]"};
