@@ -14,12 +14,12 @@
 #include <time.h>
 #include <unistd.h>
 
-static atomic_long hang_until; /* in seconds of the monotonic clock; 0: not hanging yet */
+static atomic_long hang_until; /* in milliseconds of the monotonic clock; 0: not hanging yet */
 
 static long now(void) {
     struct timespec time;
     clock_gettime(CLOCK_MONOTONIC, &time);
-    return time.tv_sec;
+    return time.tv_sec * 1000 + time.tv_nsec / 1000000;
 }
 
 /* Reads the control file. Returns 0 if there is none. */
@@ -45,7 +45,7 @@ static int suffer(void) {
     if (sscanf(text, "hang %ld", &amount) != 1) return 0;
 
     long none = 0;
-    atomic_compare_exchange_strong(&hang_until, &none, now() + amount);
+    atomic_compare_exchange_strong(&hang_until, &none, now() + amount * 1000);
     while (now() < atomic_load(&hang_until)) usleep(20000);
     return 0;
 }
