@@ -40,10 +40,9 @@ bool Raft::State::takes_needed_vote(const PendingChange& change) const {
     const bool takes = change.change == Change::demote_voter || change.change == Change::remove_server;
     const auto voters = count_voters(members);
     if (!takes || voters < 2 || !is_voter(members, change.id)) return false;
-    const auto there =
-        std::count_if(leader_state->peers.begin(), leader_state->peers.end(), [&](const Progress& peer) {
-            return peer.id != change.id && is_voter(members, peer.id) && !peer.lost_log && is_reachable(peer);
-        });
+    const auto there = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
+        return peer.id != change.id && is_voter(members, peer.id) && !peer.lost_log && is_reachable(peer);
+    });
     const bool counts = change.id != settings.self.id && is_voter(members, settings.self.id);
     return static_cast<std::size_t>(there) + (counts ? 1 : 0) < majority(voters - 1);
 }
@@ -146,10 +145,9 @@ std::optional<Position> Raft::State::append_configuration(const PendingChange& c
 // Whether the present voters can commit while one more voter is still catching up. If not, having the leader's
 // no-op is not enough for a vote: the no-op may be old, and commits would stop until the rest is sent.
 bool Raft::State::has_quorum_without_new_voter() const {
-    const auto there =
-        std::count_if(leader_state->peers.begin(), leader_state->peers.end(), [&](const Progress& peer) {
-            return peer.voter && !peer.lost_log && is_reachable(peer) && keeps_up(peer);
-        });
+    const auto there = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
+        return peer.voter && !peer.lost_log && is_reachable(peer) && keeps_up(peer);
+    });
     return static_cast<std::size_t>(there) + 1 >= majority(count_voters(membership.latest()) + 1);
 }
 

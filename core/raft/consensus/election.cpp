@@ -27,8 +27,7 @@ bool Raft::State::may_campaign() const {
     // If the bootstrapping node returns with an empty disk, the first entries that it receives list it as the
     // only voter. It must not elect itself then. In that case it has no stored vote for itself, and its term is
     // the sending leader's, not that of its last entry.
-    const auto& members = membership.latest();
-    const bool sole = count_voters(members) == 1 && is_voter(members, settings.self.id);
+    const bool sole = is_only_voter(membership.latest(), settings.self.id);
     if (sole && !voted_for_itself() && log.last().term != hard.term) return false;
     return membership.known() && voter && trusted && !stalled && hold == VoteHold::none;
 }
@@ -50,9 +49,7 @@ bool Raft::State::voted_for_itself() const {
 // Whether no other member can be leader. A leader that gives up its vote leads until that entry is committed.
 // This node knows of the commit from the commit index, or from a later membership change.
 bool Raft::State::is_sole_voter() const {
-    const auto sole = [&](const Configuration& members) {
-        return count_voters(members) == 1 && is_voter(members, settings.self.id);
-    };
+    const auto sole = [&](const Configuration& members) { return is_only_voter(members, settings.self.id); };
     const bool first = membership.committed_index() == LogIndex{};
     const bool settled = membership.latest_index() <= commit || first || sole(membership.committed());
     return may_campaign() && sole(membership.latest()) && settled;
@@ -99,6 +96,11 @@ Voter Raft::State::voter() const {
 
 void Raft::State::restart_timer() {
     election_at = now + random_election_timeout();
+}
+
+// Called when this node becomes able to campaign. A sole voter need not wait for another leader.
+void Raft::State::start_timer() {
+    election_at = is_sole_voter() ? now : now + random_election_timeout();
 }
 
 void Raft::State::heard_leader() {
@@ -165,8 +167,7 @@ void Raft::State::ask_for_votes() {
 }
 
 void Raft::State::count_votes() {
-    const auto& servers = membership.latest().servers;
-    const auto votes = std::count_if(servers.begin(), servers.end(), [&](const Server& server) {
+    const auto votes = std::ranges::count_if(membership.latest().servers, [&](const Server& server) {
         return server.suffrage == Suffrage::voter && campaign->granted.count(server.id) != 0;
     });
     if (static_cast<std::size_t>(votes) < majority(count_voters(membership.latest()))) return;
@@ -182,9 +183,7 @@ void Raft::State::become_follower(Term term, const char* why) {
     set_leader({});
     if (term <= hard.term) return;
 
-    auto next = hard;
-    next.term = term;
-    set_hard_state(std::move(next));
+    set_hard_state({term, hard.vote_term, hard.vote_candidate});
     synced.clear();
     acknowledged = {};
     led_by = ServerId{};
@@ -257,7 +256,7 @@ void Raft::State::vote_lost(Exchange exchange) {
 void Raft::State::split_vote() {
     const bool over = campaign->ballot == Ballot::vote && !campaign->transfer && campaign->asked;
     const auto is_silent = [&](const auto& asked) { return asked.second == silent_leader; };
-    if (over && std::all_of(campaign->waiting.begin(), campaign->waiting.end(), is_silent))
+    if (over && std::ranges::all_of(campaign->waiting, is_silent))
         election_at = std::min(election_at, now + random.between(split_least, split_most));
 }
 

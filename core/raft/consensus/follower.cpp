@@ -11,10 +11,6 @@ namespace {
 constexpr std::size_t connections_remembered = 16;
 constexpr Duration starvation = std::chrono::seconds{2};
 
-bool changes_configuration(EntryType type) {
-    return type == EntryType::configuration || type == EntryType::add_peer || type == EntryType::remove_peer;
-}
-
 // A correct leader sends only well-formed requests. hashicorp/raft stores a gap; this node closes the
 // connection.
 bool well_formed(const AppendRequest& request) {
@@ -52,10 +48,7 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
         check_starvation();
         return reply(received, AppendReply{hard.term, last_before, true, false}, Needs::term);
     }
-    if (!well_formed(request)) {
-        out.close_connection.push_back(received.exchange);
-        return;
-    }
+    if (!well_formed(request)) return out.close_connection.push_back(received.exchange);
 
     // Without a predecessor the logs cannot be compared, so the entries must directly follow the committed
     // ones.
@@ -86,8 +79,7 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     heard_leader();
     release_hold_after(request);
 
-    if (received.connection != Connection{} &&
-        std::find(synced.begin(), synced.end(), received.connection) == synced.end()) {
+    if (received.connection != Connection{} && std::ranges::find(synced, received.connection) == synced.end()) {
         synced.push_back(received.connection);
         if (synced.size() > connections_remembered) synced.pop_front();
     }
@@ -104,7 +96,7 @@ void Raft::State::check_starvation() {
 // A rejection on a connection that has carried an accepted append of this term can stop a hashicorp/raft
 // leader's pipeline forever. Closing the connection makes it retry on a new one, where a rejection is harmless.
 void Raft::State::refuse_append(const Received& received, LogIndex hint, bool no_retry_backoff) {
-    if (std::find(synced.begin(), synced.end(), received.connection) != synced.end()) {
+    if (std::ranges::find(synced, received.connection) != synced.end()) {
         out.close_connection.push_back(received.exchange);
         return;
     }

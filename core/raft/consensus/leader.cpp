@@ -12,6 +12,24 @@ namespace {
 constexpr Duration stuck_grace = std::chrono::seconds{2};
 constexpr std::uint64_t slowest_bytes_per_second = 1'000'000;
 
+// The greatest value of `field` that a majority of the voters has reached. The leader counts with `own`. A
+// voter that has lost its log counts with `none`.
+template <class T>
+T reached_by_quorum(const Raft::State& state, T Progress::* field, T own, T none) {
+    const auto& peers = state.leader_state->peers;
+    std::vector<T> values;
+    values.reserve(peers.size() + 1);
+    for (const auto& server : state.membership.latest().servers) {
+        if (server.suffrage != Suffrage::voter) continue;
+        const auto peer = std::ranges::find(peers, server.id, &Progress::id);
+        if (server.id == state.settings.self.id)
+            values.push_back(own);
+        else
+            values.push_back(peer != peers.end() && !peer->lost_log ? (*peer).*field : none);
+    }
+    return values.empty() ? none : reached_by_majority(std::move(values));
+}
+
 }  // namespace
 
 void Raft::State::become_leader() {
@@ -49,28 +67,25 @@ void Raft::State::step_down(const char* why) {
     restart_timer();
 }
 
-// Lets other members win the next election. See docs/design/raft.md#hold-off-after-a-step-down.
-void Raft::State::hold_off() {
-    hold_off_until = now + 3 * settings.election_timeout;
-    hold_off_passed = false;
+// Ends leadership or candidacy after a fault of this node. A former leader lets other members win the next
+// election. See docs/design/raft.md#hold-off-after-a-step-down.
+void Raft::State::withdraw(const char* why) {
+    if (leader_state) {
+        step_down(why);
+        hold_off_until = now + 3 * settings.election_timeout;
+        hold_off_passed = false;
+    }
+    if (campaign) become_follower(hard.term, why);
 }
 
 // The send time of the newest request that a quorum has accepted; max() for a sole voter.
 Instant Raft::State::quorum_contact() const {
-    std::vector<Instant> contacts;
-    contacts.reserve(membership.latest().servers.size());  // called several times per step
-    for (const auto& server : membership.latest().servers) {
-        if (server.suffrage != Suffrage::voter) continue;
-        if (server.id == settings.self.id) {
-            contacts.push_back(Instant::max());
-            continue;
-        }
-        const auto known = std::find_if(leader_state->peers.begin(), leader_state->peers.end(),
-                                        [&](const Progress& peer) { return peer.id == server.id; });
-        const bool counts = known != leader_state->peers.end() && !known->lost_log;
-        contacts.push_back(counts ? known->contact : Instant::min());
-    }
-    return contacts.empty() ? Instant::min() : reached_by_majority(std::move(contacts));
+    return reached_by_quorum(*this, &Progress::contact, Instant::max(), Instant::min());
+}
+
+// The id of the newest request that a quorum has accepted.
+Exchange Raft::State::quorum_confirmed() const {
+    return reached_by_quorum(*this, &Progress::confirmed, next_exchange, Exchange{});
 }
 
 Instant Raft::State::lease_end() const {
@@ -102,17 +117,7 @@ void Raft::State::announce_if_leading() {
 
 // Only an entry of this term is committed by counting copies. The leader's copy counts once it is on disk.
 void Raft::State::advance_leader_commit() {
-    std::vector<LogIndex> matches;
-    for (const auto& server : membership.latest().servers) {
-        if (server.suffrage != Suffrage::voter) continue;
-        if (server.id == settings.self.id) {
-            matches.push_back(durable);
-        } else {
-            const auto* known = peer(server.id);
-            matches.push_back(known != nullptr && !known->lost_log ? known->match : LogIndex{});
-        }
-    }
-    const auto reached = reached_by_majority(std::move(matches));
+    const auto reached = reached_by_quorum(*this, &Progress::match, durable, LogIndex{});
     if (reached > commit && reached >= leader_state->noop) advance_commit(reached);
     leader_state->matched = reached;
 
@@ -151,9 +156,7 @@ void Raft::State::drop_removed_peers() {
         if (find_server(members, peer.id) != nullptr || peer.mode != Mode::stream) continue;
         if (peer.next <= log.last().index) send_append(peer);  // so that it learns of its removal
     }
-    peers.erase(std::remove_if(peers.begin(), peers.end(),
-                               [&](const Progress& peer) { return find_server(members, peer.id) == nullptr; }),
-                peers.end());
+    std::erase_if(peers, [&](const Progress& peer) { return find_server(members, peer.id) == nullptr; });
     leader_state->peers_config_index = membership.latest_index();
 }
 
@@ -193,14 +196,9 @@ void Raft::State::watch_progress() {
         return;
     }
     if (now < leader_state->stuck_until) return;
-    if (leader_state->reconnected) {
-        step_down("heartbeats arrive, but entries cannot be committed");
-        return hold_off();
-    }
-    for (auto& peer : leader_state->peers) {
-        if (peer.match >= oldest) continue;
-        reconnect(peer);
-    }
+    if (leader_state->reconnected) return withdraw("heartbeats arrive, but entries cannot be committed");
+    for (auto& peer : leader_state->peers)
+        if (peer.match < oldest) reconnect(peer);
     leader_state->reconnected = true;
     leader_state->stuck_until = now + stuck_grace;
 }

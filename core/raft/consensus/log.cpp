@@ -49,10 +49,8 @@ std::optional<Term> Log::term_at(LogIndex index) const noexcept {
 
 LogIndex Log::first_of_term_at(LogIndex index) const {
     const auto term = at(index).position.term;
-    const auto found =
-        std::lower_bound(entries_.begin(), entries_.end(), term,
-                         [](const EntryFacts& entry, Term t) { return entry.position.term < t; });
-    return found->position.index;
+    const auto older = [&](const EntryFacts& entry) { return entry.position.term < term; };
+    return std::ranges::partition_point(entries_, older)->position.index;
 }
 
 std::uint64_t Log::bytes(LogIndex first, LogIndex last) const {

@@ -8,8 +8,7 @@
 namespace conductor::consensus {
 
 const Server* find_server(const Configuration& configuration, const ServerId& id) {
-    const auto found = std::find_if(configuration.servers.begin(), configuration.servers.end(),
-                                    [&](const Server& server) { return server.id == id; });
+    const auto found = std::ranges::find(configuration.servers, id, &Server::id);
     return found == configuration.servers.end() ? nullptr : &*found;
 }
 
@@ -20,8 +19,11 @@ bool is_voter(const Configuration& configuration, const ServerId& id) {
 
 std::size_t count_voters(const Configuration& configuration) {
     return static_cast<std::size_t>(
-        std::count_if(configuration.servers.begin(), configuration.servers.end(),
-                      [](const Server& server) { return server.suffrage == Suffrage::voter; }));
+        std::ranges::count(configuration.servers, Suffrage::voter, &Server::suffrage));
+}
+
+bool is_only_voter(const Configuration& configuration, const ServerId& id) {
+    return count_voters(configuration) == 1 && is_voter(configuration, id);
 }
 
 bool fits_a_snapshot(const Configuration& configuration) {
@@ -50,32 +52,27 @@ std::optional<std::string> fault_of(const Configuration& configuration) {
 }
 
 Configuration changed(Configuration from, Change change, const ServerId& id, const std::string& address) {
-    const auto found = std::find_if(from.servers.begin(), from.servers.end(),
-                                    [&](const Server& server) { return server.id == id; });
-    const bool there = found != from.servers.end();
+    const auto found = std::ranges::find(from.servers, id, &Server::id);
+    if (found == from.servers.end()) {
+        if (change == Change::add_voter) from.servers.push_back({id, address, Suffrage::voter});
+        if (change == Change::add_nonvoter) from.servers.push_back({id, address, Suffrage::nonvoter});
+        return from;
+    }
     switch (change) {
         case Change::add_voter:
-            if (there) {
-                found->suffrage = Suffrage::voter;
-                found->address = address;
-            } else {
-                from.servers.push_back({id, address, Suffrage::voter});
-            }
+            found->suffrage = Suffrage::voter;
+            found->address = address;
             break;
         case Change::add_nonvoter:
-            if (there) {
-                found->address = address;
-                // Cancel the automatic promotion: its acknowledgements may be from the old address.
-                if (found->suffrage == Suffrage::staging) found->suffrage = Suffrage::nonvoter;
-            } else {
-                from.servers.push_back({id, address, Suffrage::nonvoter});
-            }
+            found->address = address;
+            // Cancel the automatic promotion: its acknowledgements may be from the old address.
+            if (found->suffrage == Suffrage::staging) found->suffrage = Suffrage::nonvoter;
             break;
         case Change::demote_voter:
-            if (there) found->suffrage = Suffrage::nonvoter;
+            found->suffrage = Suffrage::nonvoter;
             break;
         case Change::remove_server:
-            if (there) from.servers.erase(found);
+            from.servers.erase(found);
             break;
     }
     return from;

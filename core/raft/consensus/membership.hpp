@@ -14,6 +14,7 @@ namespace conductor::consensus {
 [[nodiscard]] const Server* find_server(const Configuration& configuration, const ServerId& id);
 [[nodiscard]] bool is_voter(const Configuration& configuration, const ServerId& id);
 [[nodiscard]] std::size_t count_voters(const Configuration& configuration);
+[[nodiscard]] bool is_only_voter(const Configuration& configuration, const ServerId& id);
 
 /// The error text of hashicorp/raft if the configuration is invalid.
 [[nodiscard]] std::optional<std::string> fault_of(const Configuration& configuration);

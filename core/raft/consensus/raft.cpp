@@ -161,8 +161,7 @@ Raft::State::State(Settings set, StoredState stored, Instant start)
 
     if (hard.term != Term{}) old_lease_until = now + settings.lease_timeout;
 
-    // A sole voter need not wait for another leader.
-    election_at = is_sole_voter() ? now : now + random_election_timeout();
+    start_timer();
 }
 
 void Raft::State::handle(const Input& input) {
@@ -397,12 +396,7 @@ void Raft::State::unreadable(LogIndex index) {
     }
     corrupt.insert(index);
     maybe_snapshot();
-    if (corrupt.empty() || settings.give_up_unreadable) return;
-    if (leader_state) {
-        step_down("an entry of the log cannot be read");
-        hold_off();
-    }
-    if (campaign) become_follower(hard.term, "an entry of the log cannot be read");
+    if (!corrupt.empty() && !settings.give_up_unreadable) withdraw("an entry of the log cannot be read");
 }
 
 void Raft::State::advance_commit(LogIndex to) {
@@ -449,7 +443,7 @@ void Raft::State::bootstrap(const Bootstrap& ask) {
     const auto position =
         append_own(EntryType::configuration, {}, std::make_shared<Configuration>(ask.configuration));
     out.accepted.push_back({ask.request_id, position});
-    election_at = is_sole_voter() ? now : now + random_election_timeout();
+    start_timer();
 }
 
 void Raft::State::propose(const Proposed& ask) {
@@ -465,15 +459,8 @@ void Raft::State::store_changed(StoreCondition condition) {
     const bool now_stalled = condition == StoreCondition::stalled;
     if (now_stalled == stalled) return;
     stalled = now_stalled;
-    if (!stalled) {
-        election_at = is_sole_voter() ? now : now + random_election_timeout();
-        return;
-    }
-    if (leader_state) {
-        step_down("the store has stalled");
-        hold_off();
-    }
-    if (campaign) become_follower(hard.term, "the store has stalled");
+    if (stalled) return withdraw("the store has stalled");
+    start_timer();
 }
 
 }  // namespace conductor::consensus

@@ -2,7 +2,6 @@
 // that were sent later. See docs/design/raft.md#reads-without-a-log-entry.
 #include <algorithm>
 
-#include "core/raft/consensus/quorum.hpp"
 #include "core/raft/consensus/state.hpp"
 
 namespace conductor::consensus {
@@ -23,17 +22,7 @@ void Raft::State::note_reads() {
 
 void Raft::State::serve_reads() {
     if (leader_state->reads.empty()) return;
-    std::vector<Exchange> confirmed;
-    for (const auto& server : membership.latest().servers) {
-        if (server.suffrage != Suffrage::voter) continue;
-        const auto* known = peer(server.id);
-        if (server.id == settings.self.id) {
-            confirmed.push_back(next_exchange);
-        } else {
-            confirmed.push_back(known != nullptr && !known->lost_log ? known->confirmed : Exchange{});
-        }
-    }
-    const auto proven = reached_by_majority(std::move(confirmed));
+    const auto proven = quorum_confirmed();
     auto& reads = leader_state->reads;
     const auto waiting = std::partition(reads.begin(), reads.end(), [&](const PendingRead& read) {
         return read.index && read.min_request <= proven;

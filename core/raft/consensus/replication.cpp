@@ -19,8 +19,7 @@ Duration back_off(unsigned failures, unsigned free, Duration most) {
 }
 
 std::optional<Flight> take(std::vector<Flight>& flights, Exchange exchange) {
-    const auto found = std::find_if(flights.begin(), flights.end(),
-                                    [&](const Flight& flight) { return flight.exchange == exchange; });
+    const auto found = std::ranges::find(flights, exchange, &Flight::exchange);
     if (found == flights.end()) return std::nullopt;
     const auto flight = *found;
     flights.erase(found);
@@ -31,8 +30,7 @@ std::optional<Flight> take(std::vector<Flight>& flights, Exchange exchange) {
 
 Progress* Raft::State::peer(const ServerId& id) {
     if (!leader_state) return nullptr;
-    const auto found = std::find_if(leader_state->peers.begin(), leader_state->peers.end(),
-                                    [&](const Progress& peer) { return peer.id == id; });
+    const auto found = std::ranges::find(leader_state->peers, id, &Progress::id);
     return found == leader_state->peers.end() ? nullptr : &*found;
 }
 
@@ -50,7 +48,7 @@ void Raft::State::heartbeat(Progress& peer) {
     const bool due = now >= peer.heartbeat_at;
     const bool reading =
         peer.voter && peer.heartbeat_failures == 0 &&
-        std::any_of(leader_state->reads.begin(), leader_state->reads.end(), [&](const PendingRead& read) {
+        std::ranges::any_of(leader_state->reads, [&](const PendingRead& read) {
             if (!read.index || peer.confirmed >= read.min_request) return false;
             return peer.heartbeats.empty() || peer.heartbeats.back().exchange < read.min_request;
         });
@@ -142,17 +140,19 @@ bool Raft::State::send_snapshot(Progress& peer) {
         peer.bulk_at = now + back_off(peer.failures, 1, settings.heartbeat_timeout / 2);
         return false;
     }
-    SnapshotRequest snapshot;
-    snapshot.term = hard.term;
-    snapshot.last = stored_snapshot->last;
-    snapshot.configuration = stored_snapshot->configuration;
-    snapshot.configuration_index = stored_snapshot->configuration_index;
-    const auto last = snapshot.last.index;
-    const auto exchange = request(peer.id, std::move(snapshot));
+    const auto& mark = *stored_snapshot;
+    const auto last = mark.last.index;
+    const auto exchange = request(
+        peer.id, SnapshotRequest{hard.term, mark.last, mark.configuration, mark.configuration_index, {}});
     peer.mode = Mode::snapshot;
     peer.wants_contact = false;
     peer.bulk.push_back({exchange, now, last, last, peer.match, false});
     return true;
+}
+
+void Raft::State::heartbeat_failed(Progress& peer) {
+    peer.heartbeat_failures += 1;
+    peer.heartbeat_at = now + back_off(peer.heartbeat_failures, 3, settings.heartbeat_timeout / 2);
 }
 
 void Raft::State::bulk_failed(Progress& peer) {
@@ -250,11 +250,7 @@ void Raft::State::leader_answered(const Received& reply) {
         if (const auto flight = take(peer.heartbeats, reply.exchange)) {
             peer.silent = false;
             const auto* answer = std::get_if<AppendReply>(&reply.message);
-            if (answer == nullptr) {
-                peer.heartbeat_failures += 1;
-                peer.heartbeat_at = now + back_off(peer.heartbeat_failures, 3, settings.heartbeat_timeout / 2);
-                return;
-            }
+            if (answer == nullptr) return heartbeat_failed(peer);
             peer.heartbeat_failures = 0;
             peer.slow_heartbeats = now - flight->sent_at > settings.heartbeat_timeout / 10;
             return append_answered(peer, *flight, *answer, false);
@@ -277,9 +273,7 @@ void Raft::State::leader_unanswered(const Unanswered& lost) {
     for (auto& peer : leader_state->peers) {
         if (take(peer.heartbeats, lost.exchange)) {
             peer.silent = true;
-            peer.heartbeat_failures += 1;
-            peer.heartbeat_at = now + back_off(peer.heartbeat_failures, 3, settings.heartbeat_timeout / 2);
-            return;
+            return heartbeat_failed(peer);
         }
         if (take(peer.bulk, lost.exchange)) {
             peer.silent = true;

@@ -29,8 +29,7 @@ void Raft::State::maybe_snapshot(LogIndex compact_below) {
     if (!has_head && !settings.empty_snapshots) return;  // older op-conductors cannot restore it
     if (membership.committed_index() > applied) return;  // the membership at `applied` is not known
     if (leader_state && leader_state->transfer) return;
-    if (leader_state && std::any_of(leader_state->peers.begin(), leader_state->peers.end(),
-                                    [](const Progress& peer) { return peer.mode == Mode::snapshot; }))
+    if (leader_state && std::ranges::count(leader_state->peers, Mode::snapshot, &Progress::mode) > 0)
         return;  // a snapshot in flight must stay the newest one
 
     const bool latest = membership.latest_index() <= applied;

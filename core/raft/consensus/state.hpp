@@ -215,6 +215,7 @@ struct Raft::State {
     [[nodiscard]] Duration random_election_timeout();
     [[nodiscard]] Voter voter() const;
     void restart_timer();
+    void start_timer();
     void heard_leader();
     void election_timeout();
     void start_campaign(Ballot ballot, bool transfer);
@@ -240,10 +241,11 @@ struct Raft::State {
     // ---- leader.cpp ----
     void become_leader();
     void step_down(const char* why);
-    void hold_off();
+    void withdraw(const char* why);
     [[nodiscard]] Instant lease_end() const;
     [[nodiscard]] Instant leader_deadline() const;
     [[nodiscard]] Instant quorum_contact() const;
+    [[nodiscard]] Exchange quorum_confirmed() const;
     [[nodiscard]] Instant leading_until() const;
     [[nodiscard]] bool holds_lease(Instant at) const;
     void announce_if_leading();
@@ -263,6 +265,7 @@ struct Raft::State {
     [[nodiscard]] LogIndex sendable(const Progress& peer) const;
     bool send_append(Progress& peer);
     bool send_snapshot(Progress& peer);
+    void heartbeat_failed(Progress& peer);
     void bulk_failed(Progress& peer);
     void reconnect(Progress& peer);
     void append_answered(Progress& peer, const Flight& flight, const AppendReply& reply, bool bulk);

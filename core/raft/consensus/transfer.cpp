@@ -43,8 +43,7 @@ void Raft::State::transfer_asked(const TransferLeadershipRequest& ask) {
 ServerId Raft::State::transfer_target(const std::set<ServerId>& declined) const {
     const Progress* best = nullptr;
     for (const auto& server : membership.latest().servers) {
-        const auto found = std::find_if(leader_state->peers.begin(), leader_state->peers.end(),
-                                        [&](const Progress& peer) { return peer.id == server.id; });
+        const auto found = std::ranges::find(leader_state->peers, server.id, &Progress::id);
         if (found == leader_state->peers.end() || !found->voter || found->lost_log) continue;
         if (declined.count(found->id) != 0) continue;
         const bool better = best == nullptr || std::pair{is_reachable(*found), found->match} >
@@ -109,7 +108,7 @@ bool Raft::State::transfer_answered(const Received& reply) {
     const auto* error = std::get_if<ErrorReply>(&reply.message);
     if (error == nullptr) return true;  // it will campaign; we wait for its term
 
-    const bool declined = error->text.rfind(not_eligible, 0) == 0;
+    const bool declined = error->text.starts_with(not_eligible);
     if (transfer.chosen_by_us || !declined || transfer.repeated) {
         next_target(error->text);
     } else {

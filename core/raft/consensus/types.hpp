@@ -47,6 +47,9 @@ enum class EntryType : std::uint8_t {
     barrier = 4,
     configuration = 5,
 };
+[[nodiscard]] constexpr bool changes_configuration(EntryType type) noexcept {
+    return type == EntryType::configuration || type == EntryType::add_peer || type == EntryType::remove_peer;
+}
 
 /// When a leader appended an entry, as the bytes of its msgpack object: received stamps are
 /// kept as they came, and nothing in the protocol reads them. Default: Go's zero time.

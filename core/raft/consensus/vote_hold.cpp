@@ -20,7 +20,7 @@ void Raft::State::vote_hold_changed(VoteHoldChanged change) {
     if (next == VoteHold::asking) set_hard_state({hard.term, HardState::asking, {}});
     if (next == VoteHold::none && marked) set_hard_state({hard.term, Term{}, {}});
     if (next != VoteHold::held) hold_release.reset();
-    if (next == VoteHold::none) election_at = is_sole_voter() ? now : now + random_election_timeout();
+    if (next == VoteHold::none) start_timer();
     if (next != VoteHold::none && (campaign || leader_state)) become_follower(hard.term, "the vote is held");
     for (const auto& one : std::exchange(votes_waiting, {}))
         vote_requested(one, std::get<VoteRequest>(one.message));

@@ -24,10 +24,6 @@ constexpr std::array<std::string_view, 6> entry_fields{"Index", "Term",       "T
 constexpr std::array<std::string_view, 3> server_fields{"Suffrage", "ID", "Address"};
 constexpr std::array<std::string_view, 1> configuration_fields{"Servers"};
 
-bool changes_configuration(EntryType type) {
-    return type == EntryType::configuration || type == EntryType::add_peer || type == EntryType::remove_peer;
-}
-
 // Whether Go can decode the object as a time. It reads the legacy form only from a fixstr, and the standard
 // timestamp from any string or from extension −1. The value is never used.
 bool is_time(const msgpack::Head& head, ByteSpan object) {

@@ -78,25 +78,18 @@ plant(forgets_what_it_owes_at_start raft/consensus/raft.cpp
 plant(commits_an_old_term raft/consensus/leader.cpp
   [[reached > commit && reached >= leader_state->noop)]] [[reached > commit && (PLANTED || reached >= leader_state->noop))]])
 plant(counts_itself_before_its_disk raft/consensus/leader.cpp
-  [[matches.push_back(durable);]] [[matches.push_back(PLANTED ? log.last().index : durable);]])
+  [[&Progress::match, durable,]] [[&Progress::match, PLANTED ? log.last().index : durable,]])
 plant(counts_nonvoters raft/consensus/leader.cpp
-  [[    std::vector<LogIndex> matches;
-    for (const auto& server : membership.latest().servers) {
-        if (server.suffrage != Suffrage::voter) continue;]]
-  [[    std::vector<LogIndex> matches;
-    for (const auto& server : membership.latest().servers) {
-        if (server.suffrage != Suffrage::voter && !PLANTED) continue;]])
+  [[if (server.suffrage != Suffrage::voter) continue;]]
+  [[if (server.suffrage != Suffrage::voter && !(PLANTED && std::is_same_v<T, LogIndex>)) continue;]])
 plant(commits_with_one_copy_less raft/consensus/leader.cpp
-  [[    const auto reached = reached_by_majority(std::move(matches));
-    if (reached > commit]]
-  [[    const auto most = matches.empty() ? LogIndex{} : *std::max_element(matches.begin(), matches.end());
-    const auto reached = PLANTED ? most : reached_by_majority(std::move(matches));
-    if (reached > commit]])
-plant(waits_for_every_copy raft/consensus/leader.cpp  # the line that the fault above has changed
-  [[    const auto most = matches.empty()]]
-  [[    if (PLANTED && !matches.empty())
-        matches.assign(matches.size(), LogIndex{*std::min_element(matches.begin(), matches.end())});
-    const auto most = matches.empty()]])
+  [[    return values.empty() ?]]
+  [[    if (PLANTED && std::is_same_v<T, LogIndex> && !values.empty()) return std::ranges::max(values);
+    return values.empty() ?]])
+plant(waits_for_every_copy raft/consensus/leader.cpp
+  [[    return values.empty() ?]]
+  [[    if (PLANTED && std::is_same_v<T, LogIndex> && !values.empty()) return std::ranges::min(values);
+    return values.empty() ?]])
 plant(matches_more_than_was_sent raft/consensus/replication.cpp
   [[        peer.match = std::max(peer.match, flight.last);
         if (peer.mode]]
