@@ -1,7 +1,6 @@
 // Encodes the messages of message.hpp. Tests compare the bytes with recordings of hashicorp/raft.
 #include <utility>
 
-#include "core/base/check.hpp"
 #include "core/raft/wire/fields.hpp"
 #include "core/raft/wire/message.hpp"
 

@@ -70,13 +70,10 @@ Server read_server(msgpack::Reader& reader) {
     return server;
 }
 
-std::vector<Server> read_servers(msgpack::Reader& reader) {
-    std::vector<Server> servers;
-    const auto count = reader.array();
-    reader.charge(count * sizeof(Server));
-    if (reader.ok()) servers.reserve(count);
-    for (std::size_t i = 0; i < count && reader.ok(); ++i) servers.push_back(read_server(reader));
-    return servers;
+// The legacy format lists only the addresses of the voters, which also serve as ids.
+Server read_legacy_server(msgpack::Reader& reader) {
+    const auto address = reader.text();
+    return {ServerId{address}, address, Suffrage::voter};
 }
 
 Result<Configuration, ErrorText> configuration_in(const Entry& entry) {
@@ -86,17 +83,9 @@ Result<Configuration, ErrorText> configuration_in(const Entry& entry) {
 
 }  // namespace
 
-// The legacy format lists only the addresses of the voters, which also serve as ids.
 Result<Configuration, ErrorText> decode_peers(const Bytes& encoded) {
     msgpack::Reader reader{encoded};
-    Configuration configuration;
-    const auto count = reader.array();
-    reader.charge(count * sizeof(Server));
-    if (reader.ok()) configuration.servers.reserve(count);
-    for (std::size_t i = 0; i < count && reader.ok(); ++i) {
-        auto address = reader.text();
-        configuration.servers.push_back(Server{ServerId{address}, address, Suffrage::voter});
-    }
+    Configuration configuration{reader.list(read_legacy_server)};
     if (!reader.ok()) return ErrorText{"peers: " + reader.failure().text};
     return configuration;
 }
@@ -211,7 +200,7 @@ Result<Configuration, ErrorText> decode_configuration(ByteSpan encoded) {
     Configuration configuration;
     reader.fields(configuration_fields, [&](std::string_view key) {
         if (key != "Servers") return false;
-        configuration.servers = read_servers(reader);
+        configuration.servers = reader.list(read_server);
         return true;
     });
     if (!reader.ok()) return ErrorText{"configuration: " + reader.failure().text};

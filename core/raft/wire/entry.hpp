@@ -3,10 +3,8 @@
 // Pure.
 #pragma once
 
-#include <array>
 #include <chrono>
 #include <cstdint>
-#include <string>
 
 #include "core/base/bytes.hpp"
 #include "core/base/result.hpp"

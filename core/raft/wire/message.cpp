@@ -25,11 +25,7 @@ struct ValueReader {
     void operator()(Term& value) const { value = Term{reader.unsigned_number()}; }
     void operator()(LogIndex& value) const { value = LogIndex{reader.unsigned_number()}; }
     void operator()(std::vector<Entry>& entries) const {
-        entries.clear();
-        const auto count = reader.array(&message.entries_are_nil);
-        reader.charge(count * sizeof(Entry));
-        if (reader.ok()) entries.reserve(count);
-        for (std::size_t i = 0; i < count && reader.ok(); ++i) entries.push_back(read_entry(reader));
+        entries = reader.list(read_entry, &message.entries_are_nil);
     }
 };
 

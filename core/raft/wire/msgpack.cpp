@@ -41,11 +41,7 @@ Shape shape_of(std::uint8_t marker) {
 }
 
 Head small(Kind kind, std::uint64_t value) {
-    Head head;
-    head.kind = kind;
-    head.value = value;
-    head.size = 1;
-    return head;
+    return {.kind = kind, .value = value, .size = 1};
 }
 
 std::optional<Head> small_head(std::uint8_t marker) {
@@ -53,27 +49,13 @@ std::optional<Head> small_head(std::uint8_t marker) {
     if (marker <= 0x8f) return small(Kind::map, marker & 0x0fU);
     if (marker <= 0x9f) return small(Kind::array, marker & 0x0fU);
     if (marker <= 0xbf) return small(Kind::raw, marker & 0x1fU);
-    if (marker >= 0xe0) {
-        auto head = small(Kind::number, sign_extend(marker, 1));
-        head.negative = true;
-        return head;
-    }
-    switch (marker) {
-        case 0xc0:
-            return small(Kind::nil, 0);
-        case 0xc1:
-            return small(Kind::invalid, 0);
-        case 0xc2:
-            return small(Kind::boolean, 0);
-        case 0xc3:
-            return small(Kind::boolean, 1);
-        case 0xca:
-            return small(Kind::real, 4);
-        case 0xcb:
-            return small(Kind::real, 8);
-        default:
-            return std::nullopt;
-    }
+    if (marker == 0xc0) return small(Kind::nil, 0);
+    if (marker == 0xc1) return small(Kind::invalid, 0);
+    if (marker == 0xc2 || marker == 0xc3) return small(Kind::boolean, marker & 1U);
+    if (marker == 0xca) return small(Kind::real, 4);
+    if (marker == 0xcb) return small(Kind::real, 8);
+    if (marker < 0xe0) return std::nullopt;
+    return Head{.kind = Kind::number, .negative = true, .value = sign_extend(marker, 1), .size = 1};
 }
 
 // The raw bytes after an object's head, not counting nested objects.
@@ -87,28 +69,10 @@ std::uint64_t children_of(const Head& head) {
     return head.kind == Kind::map ? 2 * head.value : 0;
 }
 
-std::string_view name_of(Kind kind) {
-    switch (kind) {
-        case Kind::nil:
-            return "nil";
-        case Kind::boolean:
-            return "a boolean";
-        case Kind::number:
-            return "a number";
-        case Kind::real:
-            return "a float";
-        case Kind::raw:
-            return "a string";
-        case Kind::ext:
-            return "an extension";
-        case Kind::array:
-            return "an array";
-        case Kind::map:
-            return "a map";
-        case Kind::invalid:
-            break;
-    }
-    return "no msgpack";
+std::string wrong_kind(std::string_view expected, Kind found) {
+    constexpr const char* names[] = {"nil",          "a boolean", "a number", "a float",   "a string",
+                                     "an extension", "an array",  "a map",    "no msgpack"};
+    return "expected " + std::string{expected} + ", found " + names[static_cast<std::size_t>(found)];
 }
 
 }  // namespace
@@ -245,6 +209,19 @@ Head Reader::head(std::string_view expected) {
     return *found;
 }
 
+Head Reader::head(Kind kind, std::string_view expected) {
+    const auto found = head(expected);
+    if (found.kind == kind || found.kind == Kind::nil) return found;
+    fail(wrong_kind(expected, found.kind));
+    return small(Kind::nil, 0);
+}
+
+Bytes Reader::take(std::uint64_t count) {
+    if (!ok() || !wants_bytes(count)) return {};
+    const auto size = static_cast<std::size_t>(count);
+    return source_.slice(std::exchange(at_, at_ + size), size);
+}
+
 bool Reader::wants_bytes(std::uint64_t count) {
     if (count <= source_.size() - at_) return true;
     fail("length reaches beyond the message");
@@ -252,24 +229,14 @@ bool Reader::wants_bytes(std::uint64_t count) {
 }
 
 std::uint64_t Reader::unsigned_number() {
-    const auto found = head("an unsigned number");
-    if (found.kind == Kind::nil) return 0;
-    if (found.kind != Kind::number) {
-        fail("expected an unsigned number, found " + std::string{name_of(found.kind)});
-        return 0;
-    }
+    const auto found = head(Kind::number, "an unsigned number");
     if (!found.negative) return found.value;
     fail("negative number where an unsigned one is expected");
     return 0;
 }
 
 std::int64_t Reader::signed_number() {
-    const auto found = head("a number");
-    if (found.kind == Kind::nil) return 0;
-    if (found.kind != Kind::number) {
-        fail("expected a number, found " + std::string{name_of(found.kind)});
-        return 0;
-    }
+    const auto found = head(Kind::number, "a number");
     const auto value = static_cast<std::int64_t>(found.value);
     if (found.negative == (value < 0)) return value;
     fail("number too large for a signed one");
@@ -289,16 +256,9 @@ bool Reader::boolean() {
 Bytes Reader::bytes() {
     const auto found = head("a string");
     if (found.kind == Kind::nil || !ok()) return {};
-    if (found.kind == Kind::raw) {
-        if (!wants_bytes(found.value)) return {};
-        const auto begin = std::exchange(at_, at_ + static_cast<std::size_t>(found.value));
-        return source_.slice(begin, static_cast<std::size_t>(found.value));
-    }
-    if (found.kind != Kind::array) {
-        fail("expected a string, found " + std::string{name_of(found.kind)});
-        return {};
-    }
-    if (!wants_bytes(found.value)) return {};
+    if (found.kind == Kind::raw) return take(found.value);
+    if (found.kind != Kind::array) fail(wrong_kind("a string", found.kind));
+    if (!ok() || !wants_bytes(found.value)) return {};
     if (found.value == 0) return source_.slice(at_, 0);  // empty, and not nil
     std::vector<std::uint8_t> collected;
     collected.reserve(static_cast<std::size_t>(found.value));
@@ -311,54 +271,27 @@ Bytes Reader::bytes() {
 }
 
 std::size_t Reader::array(bool* nil) {
-    const auto found = head("an array");
+    const auto found = head(Kind::array, "an array");
     if (nil != nullptr) *nil = found.kind == Kind::nil;
-    if (found.kind == Kind::nil) return 0;
-    if (found.kind != Kind::array) {
-        fail("expected an array, found " + std::string{name_of(found.kind)});
-        return 0;
-    }
     // Every element takes a byte at least, so a declared length beyond that cannot be true.
     if (!wants_bytes(found.value)) return 0;
     return static_cast<std::size_t>(found.value);
 }
 
-std::uint64_t Reader::map() {
-    const auto found = head("a map");
-    if (found.kind == Kind::map) return found.value;
-    if (found.kind != Kind::nil) fail("expected a map, found " + std::string{name_of(found.kind)});
-    return 0;
-}
-
 std::string_view Reader::key() {
     const auto found = head("a key");
-    if (found.kind != Kind::raw) {
-        fail("expected a key, found " + std::string{name_of(found.kind)});
-        return {};
-    }
-    if (found.value == 0) {
-        fail("empty key");
-        return {};
-    }
-    if (!wants_bytes(found.value)) return {};
-    const auto begin = std::exchange(at_, at_ + static_cast<std::size_t>(found.value));
-    return as_text(source_.span().subspan(begin, static_cast<std::size_t>(found.value)));
+    if (found.kind != Kind::raw) fail(wrong_kind("a key", found.kind));
+    if (found.value == 0) fail("empty key");
+    return as_text(take(found.value).span());  // a view into source_
 }
 
 Bytes Reader::object() {
     if (!ok()) return {};
     Extent extent;
     const auto end = extent.find(source_.span().subspan(at_));
-    if (!end) {
-        fail(end.error().text);
-        return {};
-    }
-    if (!*end) {
-        fail("message ends inside an object");
-        return {};
-    }
-    const auto begin = std::exchange(at_, at_ + **end);
-    return source_.slice(begin, **end);
+    if (end && *end) return take(**end);
+    fail(end ? "message ends inside an object" : end.error().text);
+    return {};
 }
 
 }  // namespace conductor::wire::msgpack

@@ -97,13 +97,24 @@ public:
     void skip() { static_cast<void>(object()); }
     [[nodiscard]] std::optional<Head> peek() const;
 
+    /// Reads an array with `read_element(*this)`, within the memory budget.
+    template <class T>
+    [[nodiscard]] std::vector<T> list(T (*read_element)(Reader&), bool* nil = nullptr) {
+        std::vector<T> elements;
+        const auto count = array(nil);
+        charge(count * sizeof(T));
+        if (ok()) elements.reserve(count);
+        for (std::size_t i = 0; i < count && ok(); ++i) elements.push_back(read_element(*this));
+        return elements;
+    }
+
     /// Reads a struct: a map, or an array of values in the order of `declared` if that is not empty.
     /// `on_field(key)` reads the value and returns true, or returns false to skip it.
     template <class OnField>
     void fields(std::span<const std::string_view> declared, OnField on_field) {
         const auto found = peek();
         const auto bare = !declared.empty() && found && found->kind == Kind::array;
-        const auto count = bare ? array() : map();
+        const auto count = bare ? array() : head(Kind::map, "a map").value;
         for (std::uint64_t i = 0; i < count && ok(); ++i) {
             const auto name = bare ? (i < declared.size() ? declared[i] : "") : key();
             if (ok() && !on_field(name)) skip();
@@ -113,9 +124,11 @@ public:
 private:
     static constexpr std::size_t spare = 64 << 10;
 
-    [[nodiscard]] std::uint64_t map();
     [[nodiscard]] std::string_view key();
     [[nodiscard]] Head head(std::string_view expected);
+    /// Fails unless the next object has this kind or is nil. Returns nil after a failure.
+    [[nodiscard]] Head head(Kind kind, std::string_view expected);
+    [[nodiscard]] Bytes take(std::uint64_t count);
     [[nodiscard]] bool wants_bytes(std::uint64_t count);
 
     Bytes source_;

@@ -27,16 +27,12 @@ Sender sender_of(const Kind& message) {
     return {ServerId{std::string{as_text(message.header.id.span())}}, std::string{as_text(address.span())}};
 }
 
-Reply refuse(std::string error, ReplyBody body) {
-    return {std::move(error), std::move(body)};
-}
-
 std::optional<Reply> header_check(const Request& request) {
     if (const auto* append = std::get_if<AppendEntries>(&request); append != nullptr && is_heartbeat(*append))
         return std::nullopt;
     const auto version = std::visit([](const auto& message) { return message.header.version; }, request);
     if (version == 2 || version == 3) return std::nullopt;
-    return refuse(wrong_protocol, {});
+    return Reply{wrong_protocol, {}};
 }
 
 // Rejects gaps, which hashicorp/raft would store. A predecessor of 0 means "no check": a leader that repairs a
@@ -115,7 +111,7 @@ Message meaning_of(const TimeoutNowReply&) {
     return consensus::TimeoutNowReply{};
 }
 
-Request request_for(const Header& header, const consensus::AppendRequest& ask) {
+Request append_for(const Header& header, const consensus::AppendRequest& ask) {
     AppendEntries message;
     message.header = header;
     message.term = ask.term;
@@ -129,12 +125,12 @@ Request request_for(const Header& header, const consensus::AppendRequest& ask) {
     return message;
 }
 
-Request request_for(const Header& header, const consensus::VoteRequest& ask) {
+Request vote_for(const Header& header, const consensus::VoteRequest& ask) {
     if (ask.ballot == Ballot::pre_vote) return RequestPreVote{header, ask.term, ask.last.index, ask.last.term};
     return RequestVote{header, ask.term, header.address, ask.last.index, ask.last.term, ask.transfer};
 }
 
-Request request_for(const Header& header, const consensus::SnapshotRequest& ask) {
+Request snapshot_for(const Header& header, const consensus::SnapshotRequest& ask, std::uint64_t bytes) {
     InstallSnapshot message;
     message.header = header;
     message.snapshot_version = 1;
@@ -144,20 +140,21 @@ Request request_for(const Header& header, const consensus::SnapshotRequest& ask)
     message.last_term = ask.last.term;
     message.configuration = encode_configuration(ask.configuration);
     message.configuration_index = ask.configuration_index;
+    message.size = static_cast<std::int64_t>(bytes);
     return message;
 }
 
-ReplyBody body_for(const Header& header, const consensus::AppendReply& reply) {
-    return AppendEntriesReply{header, reply.term, reply.last_log, reply.success, reply.no_retry_backoff};
-}
-ReplyBody body_for(const Header& header, const consensus::VoteReply& reply) {
-    if (reply.ballot == Ballot::pre_vote) return RequestPreVoteReply{header, reply.term, reply.granted};
-    return RequestVoteReply{header, reply.term, {}, reply.granted};
-}
-ReplyBody body_for(const Header& header, const consensus::SnapshotReply& reply) {
-    return InstallSnapshotReply{header, reply.term, reply.success};
-}
-ReplyBody body_for(const Header& header, const consensus::TimeoutNowReply&) {
+ReplyBody body_for(const Header& header, const Message& message) {
+    if (const auto* reply = std::get_if<consensus::AppendReply>(&message))
+        return AppendEntriesReply{header, reply->term, reply->last_log, reply->success,
+                                  reply->no_retry_backoff};
+    if (const auto* reply = std::get_if<consensus::VoteReply>(&message)) {
+        if (reply->ballot == Ballot::pre_vote) return RequestPreVoteReply{header, reply->term, reply->granted};
+        return RequestVoteReply{header, reply->term, {}, reply->granted};
+    }
+    if (const auto* reply = std::get_if<consensus::SnapshotReply>(&message))
+        return InstallSnapshotReply{header, reply->term, reply->success};
+    CONDUCTOR_CHECK(std::holds_alternative<consensus::TimeoutNowReply>(message));
     return TimeoutNowReply{header};
 }
 
@@ -176,16 +173,6 @@ ReplyBody blank_body(const Header& header, Rpc asked) {
     }
     check_failed("rpc is one of five", __FILE__, __LINE__);
 }
-
-// The consensus messages that body_for() and request_for() accept.
-template <class Kind>
-constexpr bool is_reply =
-    std::is_same_v<Kind, consensus::AppendReply> || std::is_same_v<Kind, consensus::VoteReply> ||
-    std::is_same_v<Kind, consensus::SnapshotReply> || std::is_same_v<Kind, consensus::TimeoutNowReply>;
-template <class Kind>
-constexpr bool is_request =
-    std::is_same_v<Kind, consensus::AppendRequest> || std::is_same_v<Kind, consensus::VoteRequest> ||
-    std::is_same_v<Kind, consensus::SnapshotRequest>;
 
 }  // namespace
 
@@ -209,7 +196,7 @@ Result<DecodedRequest, ErrorText> understand(Request request) {
         const auto known = snapshot->snapshot_version == 0 || snapshot->snapshot_version == 1;
         if (!asked.refusal && !known) {
             auto why = "unsupported snapshot version " + std::to_string(snapshot->snapshot_version);
-            asked.refusal = refuse(std::move(why), InstallSnapshotReply{});
+            asked.refusal = Reply{std::move(why), InstallSnapshotReply{}};
         }
     }
     if (asked.refusal) return asked;
@@ -241,32 +228,20 @@ std::string_view answerer(const Reply& reply) {
 
 Request request_of(const Sender& self, const Message& message, std::uint64_t snapshot_bytes) {
     const auto header = header_of(self);
-    return std::visit(
-        [&](const auto& ask) -> Request {
-            using Kind = std::decay_t<decltype(ask)>;
-            if constexpr (std::is_same_v<Kind, consensus::TimeoutNowRequest>) return TimeoutNow{header};
-            if constexpr (is_request<Kind>) {
-                auto request = request_for(header, ask);
-                if (auto* snapshot = std::get_if<InstallSnapshot>(&request))
-                    snapshot->size = static_cast<std::int64_t>(snapshot_bytes);
-                return request;
-            }
-            check_failed("message is a request", __FILE__, __LINE__);
-        },
-        message);
+    if (const auto* append = std::get_if<consensus::AppendRequest>(&message))
+        return append_for(header, *append);
+    if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) return vote_for(header, *vote);
+    if (const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&message))
+        return snapshot_for(header, *snapshot, snapshot_bytes);
+    CONDUCTOR_CHECK(std::holds_alternative<consensus::TimeoutNowRequest>(message));
+    return TimeoutNow{header};
 }
 
 Reply reply_of(const Sender& self, Rpc asked, const Message& message) {
     const auto header = header_of(self);
-    auto reply = std::visit(
-        [&](const auto& answer) -> Reply {
-            using Kind = std::decay_t<decltype(answer)>;
-            if constexpr (std::is_same_v<Kind, consensus::ErrorReply>)
-                return {answer.text, blank_body(header, asked)};
-            if constexpr (is_reply<Kind>) return {"", body_for(header, answer)};
-            check_failed("message is a reply", __FILE__, __LINE__);
-        },
-        message);
+    if (const auto* error = std::get_if<consensus::ErrorReply>(&message))
+        return {error->text, blank_body(header, asked)};
+    Reply reply{"", body_for(header, message)};
     CONDUCTOR_CHECK(reply.body.index() == static_cast<std::size_t>(asked) + 1);
     return reply;
 }

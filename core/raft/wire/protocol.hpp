@@ -3,7 +3,6 @@
 #pragma once
 
 #include <optional>
-#include <span>
 
 #include "core/base/result.hpp"
 #include "core/raft/consensus/message.hpp"
