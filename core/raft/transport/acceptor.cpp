@@ -3,12 +3,11 @@
 #include <algorithm>
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
-#include "core/raft/transport/dial.hpp"
 #include "core/runtime/clock.hpp"
+#include "core/runtime/connect.hpp"
 #include "core/runtime/listener.hpp"
 #include "core/runtime/log_rate_limiter.hpp"
 #include "core/runtime/logging.hpp"
@@ -76,7 +75,7 @@ asio::awaitable<void> Acceptor::stop() {
     listener_.close(ignored);
     // Copied, because closed connections are removed from the map.
     const auto all = inbound_;
-    for (const auto& [id, peer] : all) peer->close("this node stops");
+    for (const auto& [id, peer] : all) peer->close();
     co_await tasks_.stop();
     inbound_.clear();
     asked_.clear();
@@ -153,7 +152,7 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
         peer->expect_bytes_within(half_close_limit);
         static_cast<void>(co_await peer->wait_until_below(1, 1));
     }
-    peer->close("closed by the peer");
+    peer->close();
     forget(peer);
 }
 
@@ -245,7 +244,7 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest ask
 
     // A process that was frozen can find an old TimeoutNow in its socket. Obeying it would depose the leader.
     if (rpc == wire::Rpc::timeout_now) {
-        if (peer->left()) return peer->close("the sender of TimeoutNow has disconnected");
+        if (peer->left()) return peer->close();
         const consensus::ErrorReply expired{std::string{consensus::not_eligible} + "the request has expired"};
         if (transfer_has_expired(*peer, options_.timeout_now_max_age))
             return peer->answer(exchange, wire::encode(wire::reply_of(self_, rpc, expired)));
@@ -263,7 +262,7 @@ void Acceptor::reply(Exchange exchange, const Message& message) {
 }
 
 void Acceptor::close_connection(Exchange exchange) {
-    if (const auto peer = owner_of(exchange)) peer->close("the protocol hung up");
+    if (const auto peer = owner_of(exchange)) peer->close();
 }
 
 Acceptor::Peer Acceptor::owner_of(Exchange exchange) const {
@@ -289,8 +288,7 @@ void Acceptor::undecodable(const Peer& peer, const std::string& why) {
 void Acceptor::evict(Connection id) {
     ++stats_.unidentified_closed;
     unidentified_.leave(id);
-    if (const auto place = inbound_.find(id); place != inbound_.end())
-        place->second->close("too many unidentified connections");
+    if (const auto place = inbound_.find(id); place != inbound_.end()) place->second->close();
 }
 
 void Acceptor::left(const Peer& peer) {

@@ -45,11 +45,7 @@ asio::awaitable<Result<tcp::socket>> dial(std::string address, Duration limit) {
     const auto in_time = co_await within(limit, look_up(std::move(*place), found));
     if (!in_time) co_return in_time.error();
     if (!found) co_return found.error();
-    co_return co_await dial(*found, until - now());
-}
-
-asio::awaitable<Result<tcp::socket>> dial(Endpoints endpoints, Duration limit) {
-    auto socket = co_await connect_any(std::move(endpoints), limit);
+    auto socket = co_await connect_any(std::move(*found), until - now());
     if (!socket) co_return socket.error().code;
     co_return std::move(*socket);
 }

@@ -25,8 +25,5 @@ struct HostPort {
 /// the resolver's error, with `timed_out`, or with the code of a ConnectError.
 [[nodiscard]] boost::asio::awaitable<Result<boost::asio::ip::tcp::socket>> dial(std::string address,
                                                                                 Duration limit);
-/// As connect_any(), with only the error code.
-[[nodiscard]] boost::asio::awaitable<Result<boost::asio::ip::tcp::socket>> dial(Endpoints endpoints,
-                                                                                Duration limit);
 
 }  // namespace conductor::transport

@@ -25,10 +25,9 @@ Inbound::Inbound(consensus::Connection id, tcp::socket socket)
       answers_{socket_.get_executor()},
       room_{socket_.get_executor()} {}
 
-void Inbound::close(std::string why) {
+void Inbound::close() {
     if (closed_) return;
     closed_ = true;
-    why_ = std::move(why);
     error_code ignored;
     time_limit_.cancel();
     answers_.cancel();
@@ -40,7 +39,7 @@ void Inbound::expect_bytes_within(std::chrono::milliseconds limit) {
     time_limit_.expires_after(limit);
     time_limit_.async_wait([weak = weak_from_this()](const error_code& error) {
         if (error) return;
-        if (const auto self = weak.lock()) self->close("silent inside a message");
+        if (const auto self = weak.lock()) self->close();
     });
 }
 
@@ -55,7 +54,7 @@ asio::awaitable<bool> Inbound::read_more() {
         co_return true;
     }
     ended = error == asio::error::eof;
-    if (!ended) close(error.message());
+    if (!ended) close();
     co_return false;
 }
 
@@ -99,8 +98,7 @@ asio::awaitable<void> Inbound::send_answers() {
         }
         const auto [error, written] =
             co_await asio::async_write(socket_, buffers, asio::as_tuple(asio::use_awaitable));
-        static_cast<void>(written);
-        if (error) close(error.message());
+        if (error) close();
         room_.cancel();
     }
 }

@@ -9,7 +9,6 @@
 #include <deque>
 #include <memory>
 #include <optional>
-#include <string>
 
 #include "core/raft/consensus/raft.hpp"
 #include "core/raft/transport/receive_buffer.hpp"
@@ -31,8 +30,7 @@ public:
 
     [[nodiscard]] consensus::Connection id() const noexcept { return id_; }
     [[nodiscard]] bool closed() const noexcept { return closed_; }
-    [[nodiscard]] const std::string& why() const noexcept { return why_; }
-    void close(std::string why);
+    void close();
     /// Closes the connection after `limit`, unless this function or clear_time_limit() is called before.
     void expect_bytes_within(std::chrono::milliseconds limit);
     void clear_time_limit() { time_limit_.cancel(); }
@@ -70,7 +68,6 @@ private:
     std::deque<PendingResponse> pending_;
     std::size_t pending_bytes_{0};
     bool closed_{false};
-    std::string why_;
 };
 
 }  // namespace conductor::transport

@@ -7,7 +7,6 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <boost/asio/write.hpp>
-#include <optional>
 #include <utility>
 #include <variant>
 
@@ -30,7 +29,6 @@ namespace {
 // One in flight, and one more if the leader was re-elected meanwhile.
 constexpr std::size_t max_snapshots = 2;
 constexpr std::size_t snapshot_time_scale = 262144;  // hashicorp/raft allows one timeout per 256 KiB
-constexpr std::size_t max_answer_bytes = 1 << 20;
 
 // The lease depends on heartbeats, so a late response must not delay the next one. A hashicorp/raft peer reads
 // ahead and responds in order.
@@ -49,21 +47,14 @@ RpcConnectionOptions for_elections(RpcConnectionOptions options) {
     return options;
 }
 
-struct Outcome {
-    Outcome() = default;  // no aggregate: GCC 12 destroys those twice in coroutines
-    std::optional<Message> reply;
-    std::string why;
-};
+using Outcome = Result<Message, std::string>;  // the response, or the reason why there is none
 
 asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingRequest& outgoing,
                                        const ServerId& peer, const LinkEvents& events) {
-    Outcome outcome;
     std::vector<asio::const_buffer> buffers;
     for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
     const auto [error, written] =
         co_await asio::async_write(socket, buffers, asio::as_tuple(asio::use_awaitable));
-    static_cast<void>(written);
-    if (error) outcome.why = error.message();
 
     ReceiveBuffer received;
     wire::ReplyDecoder decoder;
@@ -72,22 +63,13 @@ asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingReques
         const auto room = received.room();
         const auto [failure, bytes] = co_await socket.async_read_some(asio::buffer(room.data(), room.size()),
                                                                       asio::as_tuple(asio::use_awaitable));
-        if (failure) {
-            if (outcome.why.empty()) outcome.why = failure.message();
-            co_return outcome;
-        }
+        if (failure) co_return (error ? error : failure).message();
         received.grew(bytes);
         const auto framed = decoder.advance(outgoing.rpc, Bytes{nullptr, received.span()});
-        if (!framed) {
-            outcome.why = "answer: " + framed.error().text;
-            co_return outcome;
-        }
-        if (!*framed) continue;
-        outcome.reply = decode_reply(peer, outgoing.rpc, (*framed)->message, events).message;
-        co_return outcome;
+        if (!framed) co_return "answer: " + framed.error().text;
+        if (*framed) co_return decode_reply(peer, outgoing.rpc, (*framed)->message, events).message;
     }
-    outcome.why = "answer: longer than a mebibyte";
-    co_return outcome;
+    co_return std::string{"answer: longer than a mebibyte"};
 }
 
 }  // namespace
@@ -159,23 +141,22 @@ void PeerLink::give_up_soon(Exchange exchange, std::string why) {
 }
 
 asio::awaitable<void> PeerLink::send_snapshot(OutgoingRequest outgoing) {
-    Outcome outcome;
+    Outcome outcome = std::string{"no answer in time"};
     auto socket = co_await dial(peer_.address, options_.dial_limit);
     if (!socket) {
-        outcome.why = failed_dial(peer_.address, socket.error());
+        outcome = failed_dial(peer_.address, socket.error());
     } else {
         outgoing.sent = Sent::perhaps;
         const auto scale = static_cast<int>(std::max<std::size_t>(1, outgoing.size / snapshot_time_scale));
         auto finished =
             co_await within(options_.answer_limit * scale, exchange_once(*socket, outgoing, peer_.id, events_));
         if (finished) outcome = std::move(*finished);
-        if (!finished) outcome.why = "no answer in time";
     }
     --snapshots_under_way_;
-    if (outcome.reply) {
-        events_.on_reply(outgoing.exchange, *outcome.reply);
+    if (outcome) {
+        events_.on_reply(outgoing.exchange, *outcome);
     } else {
-        events_.on_unanswered(outgoing.exchange, outcome.why, outgoing.sent);
+        events_.on_unanswered(outgoing.exchange, outcome.error(), outgoing.sent);
     }
 }
 

@@ -19,8 +19,6 @@ using boost::system::error_code;
 
 namespace {
 
-// Far above any real response. A peer that sends more speaks another protocol.
-constexpr std::size_t max_pipelined_answer_bytes = 1 << 20;
 // The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
 // forever.
 constexpr std::size_t bytes_per_ms = 1000;
@@ -54,17 +52,19 @@ struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
         socket.close(ignored);
     }
 
+    // Closes the connection. Its requests in flight are not retried.
+    void fail(const std::string& reason) {
+        close(reason);
+        has_responded = false;
+    }
+
     // Closes the connection if no response arrives within `limit` plus the transfer time of the oldest request.
     void expect_answer_within(std::chrono::milliseconds limit) {
         deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms});
         deadline.async_wait([weak = weak_from_this()](const error_code& error) {
             if (error) return;
-            if (const auto self = weak.lock()) self->time_out();
+            if (const auto self = weak.lock()) self->fail("no answer in time");
         });
-    }
-    void time_out() {
-        close("no answer in time");
-        has_responded = false;
     }
 
     const std::string address;
@@ -101,8 +101,7 @@ bool RpcConnection::ask(OutgoingRequest outgoing) {
 
 void RpcConnection::reopen() {
     if (!connection_) return;
-    connection_->close("closed to be opened again");
-    connection_->has_responded = false;
+    connection_->fail("closed to be opened again");
     wake_.cancel();
 }
 
@@ -126,7 +125,8 @@ asio::awaitable<void> RpcConnection::work() {
         if (!socket) {
             const auto why = failed_dial(address, socket.error());
             queued_bytes_ = 0;
-            for (const auto& outgoing : std::exchange(queue_, {})) give_up(outgoing, why);
+            for (const auto& outgoing : std::exchange(queue_, {}))
+                events_.on_unanswered(outgoing.exchange, why, outgoing.sent);
             continue;
         }
         if (address != peer_.address) continue;  // changed during the dial
@@ -160,7 +160,6 @@ asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connectio
         const auto kept = outgoing.bytes;
         const auto [error, written] = co_await asio::async_write(connection->socket, buffers, &next_write_size,
                                                                  asio::as_tuple(asio::use_awaitable));
-        static_cast<void>(written);
         if (error) connection->close(error.message());
     }
 }
@@ -179,28 +178,22 @@ asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection
             break;
         }
         connection->received.grew(bytes);
-        if (!take_answers(*connection)) connection->has_responded = false;
+        take_answers(*connection);
     }
     wake_.cancel();
 }
 
-// Returns false, after closing the connection, if the bytes are not a valid response.
-bool RpcConnection::take_answers(Connection& connection) {
-    while (connection.received.size() != 0) {
-        if (connection.in_flight.empty()) {
-            connection.close("response without a request");
-            return false;
-        }
+// Reports all complete responses. Closes the connection if the bytes are not a valid response.
+void RpcConnection::take_answers(Connection& connection) {
+    while (!connection.closed && connection.received.size() != 0) {
+        if (connection.in_flight.empty()) return connection.fail("response without a request");
         const auto rpc = connection.in_flight.front().rpc;
         const auto framed = connection.decoder.advance(rpc, Bytes{nullptr, connection.received.span()});
-        if (!framed) {
-            connection.close("answer: " + framed.error().text);
-            return false;
-        }
+        if (!framed) return connection.fail("answer: " + framed.error().text);
         if (!*framed) {
-            if (connection.received.size() <= max_pipelined_answer_bytes) return true;
-            connection.close("answer: longer than a mebibyte");
-            return false;
+            if (connection.received.size() > max_answer_bytes)
+                connection.fail("answer: longer than a mebibyte");
+            return;
         }
         const auto [message, unidentified] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
         connection.wrong_peer = unidentified || std::holds_alternative<consensus::ErrorReply>(message);
@@ -215,9 +208,7 @@ bool RpcConnection::take_answers(Connection& connection) {
         }
         wake_.cancel();
         events_.on_reply(exchange, message);
-        if (connection.closed) return true;
     }
-    return true;
 }
 
 // Retries the unanswered requests of a closed connection once, or fails them.
@@ -234,14 +225,9 @@ void RpcConnection::settle(Connection& connection) {
         queued_bytes_ += outgoing->size;
         queue_.push_front(std::move(*outgoing));
     }
-    for (auto& outgoing : lost) {
-        if (connection.hung_up) outgoing.sent = Sent::hung_up;
-        give_up(outgoing, connection.why);
-    }
-}
-
-void RpcConnection::give_up(const OutgoingRequest& outgoing, const std::string& why) {
-    events_.on_unanswered(outgoing.exchange, why, outgoing.sent);
+    for (const auto& outgoing : lost)
+        events_.on_unanswered(outgoing.exchange, connection.why,
+                              connection.hung_up ? Sent::hung_up : outgoing.sent);
 }
 
 }  // namespace conductor::transport

@@ -37,6 +37,9 @@ struct LinkEvents {
     std::function<bool(std::string_view id)> is_another;
 };
 
+/// Far above any real response. A peer that sends more speaks another protocol.
+inline constexpr std::size_t max_answer_bytes = 1 << 20;
+
 struct DecodedReply {
     consensus::Message message;
     bool unidentified{false};  ///< the response carries another id than the peer's
@@ -87,9 +90,8 @@ private:
     boost::asio::awaitable<void> write(std::shared_ptr<Connection> connection);
     boost::asio::awaitable<void> read(std::shared_ptr<Connection> connection);
     boost::asio::awaitable<void> sleep();
-    [[nodiscard]] bool take_answers(Connection& connection);
+    void take_answers(Connection& connection);
     void settle(Connection& connection);
-    void give_up(const OutgoingRequest& outgoing, const std::string& why);
 
     boost::asio::any_io_executor executor_;
     TaskGroup& tasks_;

@@ -15,8 +15,8 @@ namespace {
 using boost::system::error_code;
 
 boost::asio::awaitable<error_code> dialled(Endpoints endpoints, Duration limit) {
-    const auto socket = co_await transport::dial(std::move(endpoints), limit);
-    co_return socket ? error_code{} : socket.error();
+    const auto socket = co_await connect_any(std::move(endpoints), limit);
+    co_return socket ? error_code{} : socket.error().code;
 }
 
 error_code outcome_of(std::initializer_list<std::uint16_t> ports, Duration limit) {
