@@ -6,6 +6,7 @@
 #include <cstdint>
 
 #include "core/base/clock.hpp"
+#include "core/raft/consensus/random.hpp"
 
 namespace conductor::control {
 
@@ -32,7 +33,7 @@ public:
 
 private:
     BackoffSettings settings_;
-    std::uint64_t random_;
+    consensus::Random random_;
     std::uint32_t tries_{0};
 };
 

@@ -8,17 +8,20 @@
 
 namespace conductor::control {
 
-struct ControlLoop::Posted {
-    ControlLoop* conductor;
-};
+// Wraps a callback, so that it does nothing once this object is destroyed.
+template <class Callback>
+auto ControlLoop::while_alive(Callback callback) const {
+    return [alive = std::weak_ptr{alive_}, inner = std::move(callback)](auto... arguments) {
+        if (!alive.expired()) inner(std::move(arguments)...);
+    };
+}
 
 ControlLoop::ControlLoop(PolicySettings policy, const HealthSchedulerSettings& health, Dependencies deps)
     : deps_{std::move(deps)},
       always_eligible_{!policy.yield_when_idle},
       policy_{std::move(policy), deps_.core.now()},
       scheduler_{health, deps_.core.now()},
-      paused_{policy_.situation().paused},
-      posted_{std::make_shared<Posted>(Posted{this})} {
+      paused_{policy_.situation().paused} {
     CONDUCTOR_CHECK(deps_.eligibility != nullptr);
     CONDUCTOR_CHECK(deps_.leave != nullptr);
     enqueue(Tick{});
@@ -31,43 +34,25 @@ ControlLoop::~ControlLoop() {
 // ---- events -------------------------------------------------------------------------------------------------
 
 void ControlLoop::elected(Term term) {
-    leads_ = leader_known_ = true;
-    term_ = term;
-    enqueue_role();
+    role_ = {.leads = true, .term = term, .leader_known = true};
+    enqueue(role_);
 }
 
 void ControlLoop::stepped_down(Term term) {
-    leads_ = leader_known_ = false;
-    term_ = term;
-    enqueue_role();
+    role_ = {.leads = false, .term = term, .leader_known = false};
+    enqueue(role_);
 }
 
 void ControlLoop::leader_changed(bool known) {
     // This member may act as leader only after elected().
-    leader_known_ = known;
-    enqueue_role();
-}
-
-void ControlLoop::enqueue_role() {
-    enqueue(RoleChanged{leads_, term_, leader_known_});
+    role_.leader_known = known;
+    enqueue(role_);
 }
 
 void ControlLoop::head_moved(Head head) {
     // Only the newest head matters, and the replay at startup reports many.
     if (!inbox_.empty() && std::holds_alternative<HeadMoved>(inbox_.back())) inbox_.pop_back();
     enqueue(HeadMoved{head});
-}
-
-void ControlLoop::sibling_refused() {
-    enqueue(SiblingRefused{});
-}
-
-void ControlLoop::peers_seen(peer_status::View view) {
-    enqueue(PeersSeen{std::move(view)});
-}
-
-void ControlLoop::node_ready() {
-    enqueue(NodeReady{});
 }
 
 void ControlLoop::shut_down(std::function<void()> finished) {
@@ -133,9 +118,7 @@ void ControlLoop::enqueue(Event event) {
 }
 
 void ControlLoop::later(std::function<void()> work) {
-    deps_.core.post([posted = std::weak_ptr{posted_}, work = std::move(work)] {
-        if (posted.lock()) work();
-    });
+    deps_.core.post(while_alive(std::move(work)));
 }
 
 void ControlLoop::request_turn() {
@@ -170,15 +153,14 @@ void ControlLoop::set_alarm() {
     if (finished_) return deps_.core.cancel_alarm();
     auto next = scheduler_.next_deadline(deps_.core.now());
     if (const auto due = policy_.next_deadline()) next = std::min(next, *due);
-    deps_.core.wake_at(next, [posted = std::weak_ptr{posted_}] {
-        if (const auto alive = posted.lock()) alive->conductor->request_turn();
-    });
+    deps_.core.wake_at(next, while_alive([this] { request_turn(); }));
 }
 
 // Carries out the decision in the order of its members. The state is published first, so that a caller never
 // sees the old state after its response.
 void ControlLoop::carry_out(const Decision& decision) {
-    publish();
+    paused_.store(policy_.situation().paused);
+    healthy_.store(policy_.situation().verdict.healthy);
     for (const auto call : decision.abandon)
         if (const auto flight = in_flight_.extract(call)) port(flight.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {
@@ -196,12 +178,10 @@ void ControlLoop::carry_out(const Decision& decision) {
 void ControlLoop::perform(const Action& action) {
     const auto where = target_of(action.task);
     in_flight_.emplace(action.call, where);
-    auto answered = [posted = std::weak_ptr{posted_}, call = action.call](Answer answer) {
-        const auto alive = posted.lock();
-        if (!alive || !alive->conductor->in_flight_.contains(call)) return;  // abandoned
-        alive->conductor->enqueue(Answered{call, std::move(answer)});
+    const auto answered = [this, call = action.call](Answer answer) {
+        if (in_flight_.contains(call)) enqueue(Answered{call, std::move(answer)});  // unless abandoned
     };
-    port(where).make(action, std::move(answered));
+    port(where).make(action, while_alive(answered));
 }
 
 void ControlLoop::follow(const SchedulerOutput& step) {
@@ -215,16 +195,12 @@ void ControlLoop::follow(const SchedulerOutput& step) {
     }
     for (const auto& begin : step.begin) {
         CONDUCTOR_CHECK(begin.check < deps_.checks.size());
-        auto found = [posted = std::weak_ptr{posted_}, begin,
-                      begun = deps_.core.now()](const std::optional<Finding>& finding) {
-            const auto alive = posted.lock();
-            if (!alive) return;
-            auto& self = *alive->conductor;
-            if (finding) self.deps_.observer.check_ended(begin.check, self.deps_.core.now() - begun, *finding);
-            self.follow(self.scheduler_.found(self.deps_.core.now(), begin.run_id, finding));
-            self.request_turn();  // the next deadline may have moved
+        const auto found = [this, begin, begun = deps_.core.now()](const std::optional<Finding>& finding) {
+            if (finding) deps_.observer.check_ended(begin.check, deps_.core.now() - begun, *finding);
+            follow(scheduler_.found(deps_.core.now(), begin.run_id, finding));
+            request_turn();  // the next deadline may have moved
         };
-        deps_.checks[begin.check]->judge(begin.limit, std::move(found));
+        deps_.checks[begin.check]->judge(begin.limit, while_alive(found));
     }
 }
 
@@ -243,16 +219,9 @@ Eligibility ControlLoop::eligibility() const {
     const auto& situation = policy_.situation();
     Eligibility now;
     now.eligible = always_eligible_ || (!situation.paused && situation.ready);
-    const auto& rows = situation.peers.rows;
-    now.other_eligible = std::any_of(rows.begin(), rows.end(), peer_status::eligible);
+    now.other_eligible = std::ranges::any_of(situation.peers.rows, peer_status::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
     return now;
-}
-
-void ControlLoop::publish() {
-    const auto& situation = policy_.situation();
-    paused_.store(situation.paused);
-    healthy_.store(situation.verdict.healthy);
 }
 
 }  // namespace conductor::control

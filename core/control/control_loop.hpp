@@ -47,14 +47,14 @@ public:
     void leader_changed(bool known);
     void head_moved(Head head);
     /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
-    void sibling_refused();
+    void sibling_refused() { enqueue(SiblingRefused{}); }
 
     // Other events.
-    void peers_seen(peer_status::View view);
+    void peers_seen(peer_status::View view) { enqueue(PeersSeen{std::move(view)}); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void started_by_hand() { enqueue(StartedByHand{}); }
     /// op-node has confirmed that it uses a conductor, and the store is open.
-    void node_ready();
+    void node_ready() { enqueue(NodeReady{}); }
     /// Stops the sequencer and transfers leadership if needed (docs/design/control-loop.md#shutdown).
     /// `finished` is called within `shutdown_limit`.
     void shut_down(std::function<void()> finished);
@@ -77,11 +77,11 @@ public:
     [[nodiscard]] std::optional<Instant> verdict_since() const noexcept { return verdict_since_; }
 
 private:
-    struct Posted;  ///< tells callbacks whether this object still exists
+    template <class Callback>
+    [[nodiscard]] auto while_alive(Callback callback) const;
     template <class OperatorRequest>
     void ask(OperatorDone done);
     void enqueue(Event event);
-    void enqueue_role();
     void later(std::function<void()> work);
     void request_turn();
     void turn();
@@ -91,7 +91,6 @@ private:
     void note_health(const HealthStatus& verdict);
     [[nodiscard]] CallPort& port(CallTarget which);
     void set_alarm();
-    void publish();
     [[nodiscard]] Eligibility eligibility() const;
 
     Dependencies deps_;
@@ -107,10 +106,7 @@ private:
     std::optional<Instant> turn_ended_;  ///< end of the previous turn
     bool finished_{false};
 
-    // The role as Raft reported it last.
-    bool leads_{false};
-    bool leader_known_{false};
-    Term term_;
+    RoleChanged role_;  ///< as Raft reported it last
 
     std::uint64_t last_ask_{0};
     std::map<OperatorRequestId, OperatorDone> asks_;
@@ -123,7 +119,7 @@ private:
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};
 
-    std::shared_ptr<Posted> posted_;  // last member: destroyed first, which disables all callbacks
+    std::shared_ptr<void> alive_{std::make_shared<bool>()};  // last member, so callbacks are disabled first
 };
 
 }  // namespace conductor::control

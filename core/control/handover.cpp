@@ -58,6 +58,10 @@ void HandOverRun::try_next(HandOverStep& step) {
         step.group = TransferLead{order_.targets[at_]};
         return;
     }
+    const auto* all_failed =
+        round_robin_ ? "round-robin transfer failed for all voters, falling back to default leader transfer"
+                     : "all strategy targets failed, falling back to default leader transfer";
+    if (!order_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
     fallback_ = true;
     step.group = TransferLead{};
 }
@@ -123,20 +127,8 @@ HandOverStep HandOverRun::group_answered(const Answer& answer) {
     transfer_error_ = failed->text;
     if (!fallback_) {
         target_failed(step, failed->text);
-        if (at_ < order_.targets.size()) {
-            try_next(step);
-            return step;
-        }
         // If a rule of the policy named the targets, Raft's own choice is not tried: it would ignore that rule.
-        const bool by_strategy = order_.cause != Cause::policy;
-        if (by_strategy) {
-            step.lines.push_back(
-                {Level::warn,
-                 round_robin_
-                     ? "round-robin transfer failed for all voters, falling back to default leader transfer"
-                     : "all strategy targets failed, falling back to default leader transfer",
-                 "",
-                 {}});
+        if (at_ < order_.targets.size() || order_.cause != Cause::policy) {
             try_next(step);
             return step;
         }

@@ -46,11 +46,7 @@ peer_status::Health own_health(const HealthStatus& verdict, const std::optional<
 }
 
 HealthAggregator::HealthAggregator(std::vector<CheckSettings> checks) {
-    for (auto& settings : checks) {
-        Check check;
-        check.settings = std::move(settings);
-        checks_.push_back(std::move(check));
-    }
+    for (auto& settings : checks) checks_.emplace_back().settings = std::move(settings);
 }
 
 HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Finding& finding) {
@@ -154,7 +150,7 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
     std::vector<CheckReport> reports;
     for (const auto& check : checks_) {
         const auto stands = state_of(now, check);
-        CheckReport report;
+        auto& report = reports.emplace_back();
         report.instance = check.settings.instance;
         report.role = check.settings.role;
         report.status = stands.status;
@@ -165,7 +161,6 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
             report.detail = stands.finding->detail;
             report.since_unix = stands.finding->since_unix;
         }
-        reports.push_back(std::move(report));
     }
     return reports;
 }
@@ -173,9 +168,7 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
 bool WallWatch::jumped(Instant now, std::chrono::nanoseconds wall_since_epoch) {
     const auto offset = wall_since_epoch - now.time_since_epoch();
     const auto before = std::exchange(offset_, offset);
-    if (!before) return false;
-    const auto moved = offset > *before ? offset - *before : *before - offset;
-    return moved > tolerance_;
+    return before && std::chrono::abs(offset - *before) > tolerance_;
 }
 
 }  // namespace conductor::control

@@ -88,10 +88,8 @@ void Policy::lost_lead() {
     if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
     run_->lost_lead();
     abandon(group_);
-    if (run_->ended() || s_.stopping) {
-        if (run_->ended()) conclude_hand_over();
-        return;
-    }
+    if (run_->ended()) return conclude_hand_over();
+    if (s_.stopping) return;
     row_succeeded();
     run_.reset();
     plan_ = Plan::stop;

@@ -1,5 +1,4 @@
 // The policy issues and abandons calls, schedules retries, and logs the result of an action.
-#include <algorithm>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -37,20 +36,14 @@ Duration Policy::limit_of(const Task& task) const {
 void Policy::abandon(std::optional<PendingCall>& flight) {
     if (!flight) return;
     // A call from the current step has not been made yet, so it is simply removed.
-    const auto unsent = std::find_if(out_.actions.begin(), out_.actions.end(),
-                                     [&](const Action& action) { return action.call == flight->call; });
-    if (unsent != out_.actions.end())
-        out_.actions.erase(unsent);
-    else
-        out_.abandon.push_back(flight->call);
+    const auto is_this_call = [&](const Action& action) { return action.call == flight->call; };
+    if (std::erase_if(out_.actions, is_this_call) == 0) out_.abandon.push_back(flight->call);
     flight.reset();
 }
 
 void Policy::abort_plan() {
-    const auto in_flight = [&](const std::optional<PendingCall>& flight, auto kind) {
-        return flight && std::holds_alternative<decltype(kind)>(flight->task);
-    };
-    if (in_flight(node_, StartSequencer{}) || in_flight(node_, StopSequencer{})) {
+    if (node_ && (std::holds_alternative<StartSequencer>(node_->task) ||
+                  std::holds_alternative<StopSequencer>(node_->task))) {
         s_.active = Active::unknown;
         refresh_due_ = true;
         log(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",

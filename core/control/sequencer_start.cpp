@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <functional>
+#include <utility>
 
 #include "core/base/check.hpp"
 
@@ -13,6 +14,13 @@ constexpr const char* mismatch = "unsafe head mismatch";
 
 const Failed* failure_in(const Answer& answer) {
     return std::get_if<Failed>(&answer);
+}
+
+// The result of a successful call. Its type follows from the call (action.hpp).
+template <class T>
+const T& result_in(const Answer& answer) {
+    CONDUCTOR_CHECK(std::holds_alternative<T>(answer));
+    return std::get<T>(answer);
 }
 
 // True if the node responded with an error, so it has certainly not started.
@@ -42,37 +50,32 @@ StartStep SequencerStart::begin(const StartInputs& inputs) {
 }
 
 StartStep SequencerStart::answered(Instant now, const Answer& answer, const StartInputs& inputs) {
-    StartStep step;
+    auto action = next_step(now, answer, inputs);
+    return {std::move(action), std::exchange(lines_, {})};
+}
+
+StartAction SequencerStart::next_step(Instant now, const Answer& answer, const StartInputs& inputs) {
     switch (phase_) {
         case Phase::confirming:
-            step.action = confirmed(answer, inputs);
-            break;
+            return confirmed(answer, inputs);
         case Phase::reading_head:
-            step.action = head_read(now, answer, inputs, step.lines);
-            break;
+            return head_read(now, answer, inputs);
         case Phase::reading_block:
-            step.action = block_read(answer, inputs, step.lines);
-            break;
+            return block_read(answer, inputs);
         case Phase::posting:
-            step.action = posted(now, answer, inputs, step.lines);
-            break;
+            return posted(now, answer, inputs);
         case Phase::inserting:
-            step.action = inserted(now, answer, inputs);
-            break;
+            return inserted(now, answer, inputs);
         case Phase::fetching:
-            step.action = fetched(answer);
-            break;
+            return fetched(answer);
         case Phase::committing:
-            step.action = committed(answer);
-            break;
+            return committed(answer);
         case Phase::starting:
-            step.action = started(answer);
-            break;
+            return started(answer);
         case Phase::idle:
-            CONDUCTOR_CHECK(phase_ != Phase::idle);
             break;
     }
-    return step;
+    check_failed("a call is in flight", __FILE__, __LINE__);
 }
 
 StartStep SequencerStart::waited() const {
@@ -99,38 +102,34 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
     if (const auto* failed = failure_in(answer))
         return refuse(
             {.why = StartRefusal::unconfirmed, .text = prefix + "failed to apply barrier: " + failed->text});
-    const auto* confirmed = std::get_if<Confirmed>(&answer);
-    CONDUCTOR_CHECK(confirmed != nullptr);
-    if (confirmed->term != inputs.term)
+    const auto& confirmed = result_in<Confirmed>(answer);
+    if (confirmed.term != inputs.term)
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
-    replicated_ = confirmed->head;
-    ring_from_ = confirmed->ring_from;
+    replicated_ = confirmed.head;
+    ring_from_ = confirmed.ring_from;
     if (!replicated_ && !settings_.empty_rule)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
 }
 
-StartAction SequencerStart::head_read(Instant now, const Answer& answer, const StartInputs& inputs,
-                                      Lines& lines) {
+StartAction SequencerStart::head_read(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer))
         return refuse({.why = StartRefusal::head_unreadable,
                        .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
-    const auto* head = std::get_if<HeadIs>(&answer);
-    CONDUCTOR_CHECK(head != nullptr);
-    node_ = head->head;
-    if (settings_.peers_withhold) warn_unknown(inputs, lines);
-    return replicated_ ? compare(now, inputs, lines) : from_empty(now, inputs);
+    node_ = result_in<HeadIs>(answer).head;
+    if (settings_.peers_withhold) warn_unknown(inputs);
+    return replicated_ ? compare(now, inputs) : from_empty(now, inputs);
 }
 
-StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Lines& lines) {
+StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
     const auto& head = *replicated_;
-    lines.push_back({Level::debug,
-                     "comparing unsafe head",
-                     "",
-                     {{"consensus", head.number.value()}, {"node", node_.number.value()}}});
+    lines_.push_back({Level::debug,
+                      "comparing unsafe head",
+                      "",
+                      {{"consensus", head.number.value()}, {"node", node_.number.value()}}});
     if (head.hash == node_.hash) behind_since_.reset();
 
     // A voter can be above the replicated head only after an override, and those blocks must not be lost
@@ -150,13 +149,13 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs, Line
     }
 
     if (head.hash == node_.hash) return start(inputs, head);
-    lines.push_back({Level::warn,
-                     "latest unsafe block in consensus is not the same as the one in op-node",
-                     "head_mismatch",
-                     {{"consensus_hash", to_hex(head.hash)},
-                      {"consensus_num", head.number.value()},
-                      {"node_hash", to_hex(node_.hash)},
-                      {"node_num", node_.number.value()}}});
+    lines_.push_back({Level::warn,
+                      "latest unsafe block in consensus is not the same as the one in op-node",
+                      "head_mismatch",
+                      {{"consensus_hash", to_hex(head.hash)},
+                       {"consensus_num", head.number.value()},
+                       {"node_hash", to_hex(node_.hash)},
+                       {"node_num", node_.number.value()}}});
     if (node_.number < head.number) return repair_gap(now, inputs);
     if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
     if (node_.number == head.number) return on_fork();
@@ -251,12 +250,12 @@ StartAction SequencerStart::post_next(BlockNumber number) {
     return Task{PostPayload{number}};
 }
 
-StartAction SequencerStart::posted(Instant now, const Answer& answer, const StartInputs& inputs, Lines& lines) {
+StartAction SequencerStart::posted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
-        lines.push_back({Level::error,
-                         "failed to post unsafe head payload envelope to op-node",
-                         "post_failed",
-                         {{"err", failed->text}}});
+        lines_.push_back({Level::error,
+                          "failed to post unsafe head payload envelope to op-node",
+                          "post_failed",
+                          {{"err", failed->text}}});
         if (failed->kind != FailureKind::refused)
             return refuse({.why = StartRefusal::post_failed, .text = failed->text});
         if (failed->text.find("bad block hash") != std::string::npos)
@@ -285,23 +284,21 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
 
 // The node is above the replicated head. Its newest block may be committed if the replicated head is an
 // ancestor of it.
-StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs, Lines& lines) {
+StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
         if (failed->kind == FailureKind::not_found) return on_fork();
         return refuse({.why = StartRefusal::head_unreadable,
                        .text = "failed to get block of the replicated head from EL: " + failed->text});
     }
-    const auto* block = std::get_if<HeadIs>(&answer);
-    CONDUCTOR_CHECK(block != nullptr);
-    if (block->head.hash != replicated_->hash) {
+    if (result_in<HeadIs>(answer).head.hash != replicated_->hash) {
         if (!every_voter_has_node_head(inputs)) return on_fork();
-        lines.push_back({Level::warn,
-                         "no voter's node has the replicated head, continuing on the head that all have",
-                         "head_superseded",
-                         {{"consensus_hash", to_hex(replicated_->hash)},
-                          {"consensus_num", replicated_->number.value()},
-                          {"node_hash", to_hex(node_.hash)},
-                          {"node_num", node_.number.value()}}});
+        lines_.push_back({Level::warn,
+                          "no voter's node has the replicated head, continuing on the head that all have",
+                          "head_superseded",
+                          {{"consensus_hash", to_hex(replicated_->hash)},
+                           {"consensus_num", replicated_->number.value()},
+                           {"node_hash", to_hex(node_.hash)},
+                           {"node_num", node_.number.value()}}});
     }
     phase_ = Phase::fetching;
     return Task{FetchPayload{node_}};
@@ -353,9 +350,7 @@ StartAction SequencerStart::started(const Answer& answer) {
                        .text = "failed to start sequencer: " + failed->text,
                        .alarm = failed->kind == FailureKind::bad_config,
                        .outcome_unknown = !certain(failed->kind)});
-    const auto* done = std::get_if<Done>(&answer);
-    CONDUCTOR_CHECK(done != nullptr);
-    const Started started{done->already, replicated_ ? replicated_->hash : node_.hash};
+    const Started started{result_in<Done>(answer).already, replicated_ ? replicated_->hash : node_.hash};
     reset();
     return started;
 }
@@ -380,17 +375,17 @@ std::optional<StartFailure> SequencerStart::withheld(const StartInputs& inputs) 
     return refusal;
 }
 
-void SequencerStart::warn_unknown(const StartInputs& inputs, Lines& lines) {
+void SequencerStart::warn_unknown(const StartInputs& inputs) {
     std::string names;
     for (const auto& row : inputs.peers.rows)
         if (row.status.overridden == peer_status::Tristate::unknown)
             names += (names.empty() ? "" : ",") + row.member.id.text();
     if (names.empty() || warned_unknown_) return;
     warned_unknown_ = true;
-    lines.push_back({Level::warn,
-                     "override state of some conductors is unknown, starting anyway",
-                     "peers_unknown",
-                     {{"unknown", names}}});
+    lines_.push_back({Level::warn,
+                      "override state of some conductors is unknown, starting anyway",
+                      "peers_unknown",
+                      {{"unknown", names}}});
 }
 
 std::optional<StartAction> SequencerStart::to_level_voter(Instant now, const StartInputs& inputs,

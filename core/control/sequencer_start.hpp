@@ -114,19 +114,17 @@ private:
         committing,
         starting
     };
-    using Lines = std::vector<Line>;
 
+    [[nodiscard]] StartAction next_step(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction confirm();
     [[nodiscard]] StartAction confirmed(const Answer& answer, const StartInputs& inputs);
-    [[nodiscard]] StartAction head_read(Instant now, const Answer& answer, const StartInputs& inputs,
-                                        Lines& lines);
-    [[nodiscard]] StartAction compare(Instant now, const StartInputs& inputs, Lines& lines);
+    [[nodiscard]] StartAction head_read(Instant now, const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction compare(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
-    [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs, Lines& lines);
+    [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] bool every_voter_has_node_head(const StartInputs& inputs) const;
-    [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs,
-                                     Lines& lines);
+    [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction inserted(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction fetched(const Answer& answer);
     [[nodiscard]] StartAction committed(const Answer& answer);
@@ -144,9 +142,10 @@ private:
         Instant now, const std::vector<const peer_status::PeerEntry*>& voters, const StartFailure& because);
     [[nodiscard]] bool tried(Instant now, const ServerId& id) const;
     [[nodiscard]] StartAction refuse(StartFailure refusal);
-    void warn_unknown(const StartInputs& inputs, Lines& lines);
+    void warn_unknown(const StartInputs& inputs);
 
     StartSettings settings_;
+    std::vector<Line> lines_;  ///< log lines of the current step
     Phase phase_{Phase::idle};
     std::optional<Head> replicated_;  ///< as confirmed in this attempt
     std::optional<BlockNumber> ring_from_;

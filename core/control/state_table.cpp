@@ -71,9 +71,7 @@ Choice unhealthy_and_stopped(Instant now, const Situation& s, const LoopRules& r
     if (s.verdict.only_stale && rules.start_after_failed_transfer && s.transfer_failed)
         return {LoopAction::start_stalled};
     if (s.fell_idle && lacks_builder_alone(s, rules))
-        return {.action = LoopAction::start_stalled,
-
-                .as_before = true};
+        return {.action = LoopAction::start_stalled, .as_before = true};
     if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
     if (s.stays_until) return {LoopAction::hold_lead, s.stays_until};
     return {LoopAction::transfer};
@@ -96,14 +94,6 @@ Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& ru
 }
 
 }  // namespace
-
-const char* name_of(LoopAction action) noexcept {
-    constexpr const char* names[] = {"follow",        "follow_sick",   "ask_active", "grace",
-                                     "leave_running", "stop",          "sequence",   "stop_sibling",
-                                     "start",         "start_stalled", "transfer",   "wait",
-                                     "hold_partial",  "hold_fault",    "hold_lead",  "hand_over"};
-    return names[static_cast<std::size_t>(action)];
-}
 
 Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (!s.leads) return as_follower(now, s, rules);

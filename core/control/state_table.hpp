@@ -96,7 +96,6 @@ enum class LoopAction : std::uint8_t {
     hold_lead,      ///< T-F-?: the rate limit on transfers applies
     hand_over,      ///< T-F-T otherwise: stop and transfer
 };
-[[nodiscard]] const char* name_of(LoopAction action) noexcept;
 
 struct Choice {
     LoopAction action{};

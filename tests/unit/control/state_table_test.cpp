@@ -222,8 +222,3 @@ TEST_CASE("a choice that depends on time has a deadline", "[control][row]") {
         at_time = *choice.recheck_at;
     }
 }
-
-TEST_CASE("every row has a name", "[control][row]") {
-    CHECK(std::string{name_of(LoopAction::follow)} == "follow");
-    CHECK(std::string{name_of(LoopAction::hand_over)} == "hand_over");
-}
