@@ -17,6 +17,16 @@ std::string host_of(const std::string& address) {
 
 }  // namespace
 
+http::RpcCall Contact::query(std::string method, Duration limit, std::size_t answer_limit) const {
+    http::RpcCall call{url, std::move(method)};
+    call.limit = limit;
+    call.answer_limit = answer_limit;
+    call.repeat = http::Repeat::once;
+    call.trust = trust;
+    if (!token.empty()) call.fields.emplace_back("Authorization", "Bearer " + token);
+    return call;
+}
+
 std::vector<Contact> AddressBook::contacts(const std::vector<consensus::Server>& servers) const {
     const auto own = std::ranges::find(servers, self_, &consensus::Server::id);
     const auto own_host = own == servers.end() ? std::string{} : host_of(own->address);
@@ -45,13 +55,8 @@ Contact AddressBook::contact(const consensus::Server& server, const std::string&
     Contact out;
     out.member = {server.id, server.suffrage == consensus::Suffrage::voter, Reach::none};
     const auto named = std::ranges::find(listed_, server.id, &Listed::id);
-    if (named != listed_.end()) {
-        out.member.reach = Reach::configured;
-        out.url = named->url;
-        out.token = named->token;
-        out.trust = named->trust;
-        return out;
-    }
+    if (named != listed_.end())
+        return {{server.id, out.member.voter, Reach::configured}, named->url, named->token, named->trust};
     const auto host = host_of(server.address);
     if (rpc_port_ == 0 || host.empty() || host == own_host) return out;
     // The URL parser decides whether the host is valid.

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/http/jsonrpc_client.hpp"
 #include "core/http/tls_session.hpp"
 #include "core/http/url.hpp"
 #include "core/peer_status/table.hpp"
@@ -29,6 +30,9 @@ struct Contact {
     http::Url url;  ///< unused if `member.reach` is none
     std::string token;
     std::shared_ptr<const TlsTrust> trust{};
+
+    /// A call without parameters to this member. It may be repeated, so `method` must only read.
+    [[nodiscard]] http::RpcCall query(std::string method, Duration limit, std::size_t answer_limit) const;
 };
 
 class AddressBook {

@@ -53,13 +53,8 @@ std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> hear
     return heard;
 }
 
-asio::awaitable<void> MembershipQuery::ask_one(Contact contacts, std::size_t place) {
-    http::RpcCall call{std::move(contacts.url), "conductor_clusterMembership"};
-    call.limit = limit_;
-    call.answer_limit = membership_limit;
-    call.repeat = http::Repeat::once;
-    call.trust = std::move(contacts.trust);
-    if (!contacts.token.empty()) call.fields.emplace_back("Authorization", "Bearer " + contacts.token);
+asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t place) {
+    auto call = contact.query("conductor_clusterMembership", limit_, membership_limit);
     const auto answer = co_await rpc_.call(std::move(call));
     if (answer) {
         heard_[place].membership = read_membership(*answer, self_, addresses_);

@@ -6,8 +6,6 @@
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
 #include <functional>
-#include <memory>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -49,7 +47,7 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> ask_one(Contact contacts, std::size_t place);
+    boost::asio::awaitable<void> ask_one(Contact contact, std::size_t place);
 
     boost::asio::io_context& core_;
     ServerId self_;

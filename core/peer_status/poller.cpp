@@ -20,7 +20,7 @@ constexpr std::int64_t method_not_found = -32601;
 // op-conductor logs every unknown method, so it is not asked for `conductor_peerStatus` in every round. An
 // upgraded member is recognized after this many rounds, or at once if it missed a poll.
 constexpr int rounds_taken_for_go = 30;
-constexpr std::size_t answer_limit = std::size_t{64} << 10U;
+constexpr std::size_t max_status_bytes = std::size_t{64} << 10U;
 
 bool does_not_know(const http::RpcFailure& failure) {
     return failure.kind == http::RpcFailure::Kind::remote && failure.code == method_not_found;
@@ -33,22 +33,10 @@ Tristate read_flag(const std::string& json) {
 
 }  // namespace
 
-// Classes with constructors: GCC 12 destroys an aggregate within a co_await expression twice.
-struct Poller::PollRequest {
-    PollRequest(const Contact& contact, Instant end)
-        : url{contact.url}, token{contact.token}, trust{contact.trust}, until{end} {}
-    http::Url url;
-    std::string token;
-    std::shared_ptr<const TlsTrust> trust;
-    Instant until;
-};
-
 struct Poller::PollResult {
-    PollResult() = default;
     std::optional<Status> status;
-    std::string why;  ///< the error, if there is no status
-    bool is_go{false};
-    bool asked_anew{false};  ///< this poll tried `conductor_peerStatus`
+    std::string why;       ///< the error, if there is no status
+    bool found_go{false};  ///< this poll has shown that the member lacks `conductor_peerStatus`
 };
 
 Poller::Poller(asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
@@ -122,8 +110,16 @@ void Poller::begin_round() {
 }
 
 asio::awaitable<void> Poller::ask(Contact contact, bool known_as_go) {
-    PollRequest asked{contact, now() + settings_.limit};
-    auto heard = co_await poll_member(std::move(asked), known_as_go);
+    const auto until = now() + settings_.limit;
+    PollResult heard;
+    if (!known_as_go) {
+        auto call = contact.query("conductor_peerStatus", settings_.limit, max_status_bytes);
+        const auto answer = co_await rpc_.call(std::move(call));
+        if (answer) heard.status = read_status(*answer);
+        heard.found_go = !answer && does_not_know(answer.error());
+        if (!answer && !heard.found_go) heard.why = answer.error().message;
+    }
+    if (known_as_go || heard.found_go) heard.status = co_await poll_op_conductor(contact, until);
     record_result(contact, std::move(heard));
     if (--asking_ == 0) timer_.cancel();
 }
@@ -134,38 +130,21 @@ void Poller::record_result(const Contact& contact, PollResult heard) {
     const auto& id = contact.member.id;
     if (!heard.status) {
         one->go_rounds = 0;
-    } else if (heard.asked_anew && heard.is_go) {
+    } else if (heard.found_go) {
         one->go_rounds = rounds_taken_for_go;
     }
     // The guessed address leads back to this member.
-    if (heard.status && heard.status->id == self_ && contact.member.reach == Reach::guessed) return drop(id);
+    if (heard.status && heard.status->id == self_ && contact.member.reach == Reach::guessed) {
+        one->contact.member.reach = Reach::none;
+        return update_members();
+    }
     const auto notes = heard.status ? table_.answered(now(), id, std::move(*heard.status))
                                     : table_.silent(now(), id, heard.why);
     for (const auto& note : notes) callbacks_.noted(note);
 }
 
-void Poller::drop(const ServerId& id) {
-    for (auto& one : known_)
-        if (one.contact.member.id == id) one.contact.member.reach = Reach::none;
-    update_members();
-}
-
-asio::awaitable<Poller::PollResult> Poller::poll_member(PollRequest asked, bool known_as_go) {
-    PollResult heard;
-    heard.is_go = known_as_go;
-    if (!known_as_go) {
-        heard.asked_anew = true;
-        const auto answer = co_await call(asked, "conductor_peerStatus");
-        if (answer) heard.status = read_status(*answer);
-        heard.is_go = !answer && does_not_know(answer.error());
-        if (!answer && !heard.is_go) heard.why = answer.error().message;
-    }
-    if (heard.is_go) heard.status = co_await poll_op_conductor(std::move(asked));
-    co_return heard;
-}
-
 // A method that returns an error leaves its fact unknown. If all three do, the server is no conductor.
-asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(PollRequest asked) {
+asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(const Contact& contact, Instant until) {
     Tristate healthy{};
     Tristate paused{};
     Tristate overridden{};
@@ -173,7 +152,8 @@ asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(PollRequest ask
                                                                    {"conductor_paused", &paused},
                                                                    {"conductor_leaderOverridden", &overridden}};
     for (const auto& [method, flag] : questions) {
-        const auto answer = co_await call(asked, method);
+        auto call = contact.query(method, std::max(until - now(), Duration::zero()), max_status_bytes);
+        const auto answer = co_await rpc_.call(std::move(call));
         if (answer)
             *flag = read_flag(*answer);
         else if (answer.error().kind != http::RpcFailure::Kind::remote)
@@ -188,17 +168,6 @@ asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(PollRequest ask
     status.paused = paused;
     status.overridden = overridden;
     co_return status;
-}
-
-asio::awaitable<Result<std::string, http::RpcFailure>> Poller::call(PollRequest asked, std::string method) {
-    http::RpcCall call{std::move(asked.url), std::move(method)};
-    call.limit = std::max(asked.until - now(), Duration::zero());
-    call.answer_limit = answer_limit;
-    call.repeat = http::Repeat::once;
-    call.trust = std::move(asked.trust);
-    if (!asked.token.empty()) call.fields.emplace_back("Authorization", "Bearer " + asked.token);
-    auto answer = co_await rpc_.call(std::move(call));
-    co_return answer;
 }
 
 }  // namespace conductor::peer_status

@@ -48,16 +48,12 @@ private:
         Contact contact;
         int go_rounds{0};  ///< remaining rounds in which it is assumed to be an op-conductor
     };
-    struct PollRequest;
     struct PollResult;
     boost::asio::awaitable<void> run();
     boost::asio::awaitable<void> ask(Contact contact, bool known_as_go);
-    boost::asio::awaitable<PollResult> poll_member(PollRequest asked, bool known_as_go);
-    boost::asio::awaitable<std::optional<Status>> poll_op_conductor(PollRequest asked);
-    boost::asio::awaitable<Result<std::string, http::RpcFailure>> call(PollRequest asked, std::string method);
+    boost::asio::awaitable<std::optional<Status>> poll_op_conductor(const Contact& contact, Instant until);
     void begin_round();
     void record_result(const Contact& contact, PollResult heard);
-    void drop(const ServerId& id);
     void update_members();
     [[nodiscard]] Known* find(const Contact& contact);
 

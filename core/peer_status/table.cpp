@@ -68,24 +68,27 @@ bool healthy_candidate(const PeerEntry& row) {
 }
 
 void Table::set_members(const std::vector<Member>& members) {
-    std::vector<Member> others;
-    std::map<ServerId, Record> records;
+    std::vector<Record> records;
     for (const auto& member : members) {
         if (member.id == settings_.self) continue;
-        others.push_back(member);
-        const auto before = std::ranges::find(members_, member.id, &Member::id);
-        const bool same_way = before != members_.end() && before->reach == member.reach;
-        if (same_way) records[member.id] = std::move(records_[member.id]);
+        const auto* before = find(member.id);
+        records.push_back(before != nullptr && before->member.reach == member.reach ? *before : Record{});
+        records.back().member = member;
     }
-    members_ = std::move(others);
     records_ = std::move(records);
+}
+
+Table::Record* Table::find(const ServerId& id) {
+    const auto found =
+        std::ranges::find_if(records_, [&](const Record& record) { return record.member.id == id; });
+    return found == records_.end() ? nullptr : &*found;
 }
 
 std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status) {
     std::vector<Note> notes;
-    const auto member = std::ranges::find(members_, id, &Member::id);
-    if (member == members_.end()) return notes;  // removed while the poll was under way
-    auto& record = records_[id];
+    auto* const found = find(id);
+    if (found == nullptr) return notes;  // removed while the poll was under way
+    auto& record = *found;
     record.asked = true;
 
     if (!status.id.empty() && status.id != id) {
@@ -95,7 +98,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
         record.noted_id = status.id;
         record.heard.reset();
         record.status = {};
-        note_silence(notes, *member, record, "another server answers");
+        note_silence(notes, record, "another server answers");
         return notes;
     }
 
@@ -115,33 +118,28 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
 
 std::vector<Note> Table::silent(Instant now, const ServerId& id, const std::string& why) {
     std::vector<Note> notes;
-    const auto member = std::ranges::find(members_, id, &Member::id);
-    if (member == members_.end()) return notes;
-    auto& record = records_[id];
+    auto* const found = find(id);
+    if (found == nullptr) return notes;
+    auto& record = *found;
     record.asked = true;
     if (!known(now, record))
-        note_silence(notes, *member, record,
+        note_silence(notes, record,
                      (record.heard ? "no answer" : "never answered") + (why.empty() ? "" : ": " + why));
     return notes;
 }
 
 View Table::view(Instant now) const {
     View view;
-    view.rows.reserve(members_.size());
-    for (const auto& member : members_) {
-        PeerEntry row{.member = member, .known = false, .asked = false, .age = std::nullopt, .status = {}};
-        const auto found = records_.find(member.id);
-        if (found != records_.end()) {
-            const auto& record = found->second;
-            row.asked = record.asked;
-            row.known = known(now, record);
-            if (record.heard) row.age = now - *record.heard;
-            if (row.known && record.heard) {
-                row.status = record.status;
-                row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
-            }
-        }
-        view.rows.push_back(std::move(row));
+    for (const auto& record : records_) {
+        auto& row = view.rows.emplace_back();
+        row.member = record.member;
+        row.asked = record.asked;
+        if (!record.heard) continue;
+        row.age = now - *record.heard;
+        row.known = known(now, record);
+        if (!row.known) continue;
+        row.status = record.status;
+        row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
     }
     return view;
 }
@@ -150,11 +148,10 @@ bool Table::known(Instant now, const Record& record) const {
     return record.heard && now - *record.heard <= periods_an_answer_counts * settings_.poll_interval;
 }
 
-void Table::note_silence(std::vector<Note>& notes, const Member& member, Record& record,
-                         std::string why) const {
-    if (record.missed || !member.voter) return;
+void Table::note_silence(std::vector<Note>& notes, Record& record, std::string why) {
+    if (record.missed || !record.member.voter) return;
     record.missed = true;
-    notes.push_back({NoteKind::silent, member.id, std::move(why)});
+    notes.push_back({NoteKind::silent, record.member.id, std::move(why)});
 }
 
 }  // namespace conductor::peer_status

@@ -5,7 +5,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -139,6 +138,7 @@ public:
 
 private:
     struct Record {
+        Member member;
         bool asked{false};
         bool missed{false};  ///< its silence has been noted
         std::optional<Instant> heard;
@@ -147,11 +147,11 @@ private:
         std::optional<Duration> noted_lease;
     };
     [[nodiscard]] bool known(Instant now, const Record& record) const;
-    void note_silence(std::vector<Note>& notes, const Member& member, Record& record, std::string why) const;
+    [[nodiscard]] Record* find(const ServerId& id);
+    static void note_silence(std::vector<Note>& notes, Record& record, std::string why);
 
     Settings settings_;
-    std::vector<Member> members_;
-    std::map<ServerId, Record> records_;
+    std::vector<Record> records_;  ///< in the order of the membership
 };
 
 }  // namespace conductor::peer_status
