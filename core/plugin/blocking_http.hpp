@@ -16,9 +16,9 @@ namespace conductor::plugin {
 /// The settings of one `[endpoints.…]` table.
 struct HttpEndpoint {
     std::string url;
-    Duration timeout{std::chrono::seconds{5}};                ///< maximum for each request
-    std::vector<std::pair<std::string, std::string>> fields;  ///< HTTP headers; never logged
-    std::string ca;  ///< PEM file of the trusted CAs for https; empty: the system's CAs
+    Duration timeout{std::chrono::seconds{5}};                  ///< maximum for each request
+    std::vector<std::pair<std::string, std::string>> fields{};  ///< HTTP headers; never logged
+    std::string ca{};  ///< PEM file of the trusted CAs for https; empty: the system's CAs
 };
 using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
 

@@ -147,6 +147,13 @@ std::string unknown_option(const Descriptor& descriptor, const std::string& key)
 
 }  // namespace
 
+bool OptionValues::names_endpoint(const Descriptor& descriptor, std::string_view endpoint) const {
+    const OptionValue name{std::string{endpoint}};
+    return std::ranges::any_of(descriptor.options, [&](const OptionSpec& spec) {
+        return spec.type == OptionType::endpoint && std::ranges::count(of(spec.key), name) != 0;
+    });
+}
+
 std::string to_prefix(const Place& place) {
     if (place.file.empty()) return {};
     return (place.line == 0 ? place.file : config::to_string(place)) + ": ";

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <span>
 #include <string>
 #include <variant>
 #include <vector>
@@ -26,6 +27,15 @@ using OptionValue = std::variant<std::int64_t, double, std::string>;
 struct OptionValues {
     std::map<std::string, std::vector<OptionValue>, std::less<>> values;
     std::vector<std::string> secrets;  ///< masked in all output of the instance
+
+    /// Empty if the option is not set.
+    [[nodiscard]] std::span<const OptionValue> of(std::string_view key) const {
+        const auto found = values.find(key);
+        if (found == values.end()) return {};
+        return found->second;
+    }
+    /// True if an option of type endpoint has the value `endpoint`.
+    [[nodiscard]] bool names_endpoint(const Descriptor& descriptor, std::string_view endpoint) const;
 };
 
 /// `subject` names the instance in errors, such as `health "data-disk"`. Missing options get their defaults. On

@@ -80,29 +80,21 @@ struct ServiceTables {
     static std::int64_t unix_ns(const conductor_host* host) { return of(host).ports_.clock->unix_ns(); }
 
     static std::uint32_t count_of(const conductor_host* host, const char* key) {
-        const auto* values = of(host).values(key);
-        return values == nullptr ? 0 : static_cast<std::uint32_t>(values->size());
-    }
-    template <class T>
-    static conductor_status value(const conductor_host* host, const char* key, std::uint32_t index,
-                                  const T** out) {
-        const auto* values = of(host).values(key);
-        if (values == nullptr || index >= values->size()) return CONDUCTOR_NOT_FOUND;
-        *out = std::get_if<T>(&(*values)[index]);
-        return *out == nullptr ? CONDUCTOR_BAD_CONFIG : CONDUCTOR_OK;
+        return key == nullptr ? 0 : static_cast<std::uint32_t>(of(host).options_.of(key).size());
     }
     template <class T>
     static conductor_status number(const conductor_host* host, const char* key, std::uint32_t index, T* out) {
-        const T* found = nullptr;
-        const auto status = value(host, key, index, &found);
-        if (status == CONDUCTOR_OK) *out = *found;
-        return status;
+        if (index >= count_of(host, key)) return CONDUCTOR_NOT_FOUND;
+        const auto* found = std::get_if<T>(&of(host).options_.of(key)[index]);
+        if (found == nullptr) return CONDUCTOR_BAD_CONFIG;
+        *out = *found;
+        return CONDUCTOR_OK;
     }
     static conductor_status string(const conductor_host* host, const char* key, std::uint32_t index,
                                    conductor_sink to) {
-        const std::string* found = nullptr;
-        const auto status = value(host, key, index, &found);
-        if (status != CONDUCTOR_OK) return status;
+        if (index >= count_of(host, key)) return CONDUCTOR_NOT_FOUND;
+        const auto* found = std::get_if<std::string>(&of(host).options_.of(key)[index]);
+        if (found == nullptr) return CONDUCTOR_BAD_CONFIG;
         return write_to(to, *found) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
     }
 
@@ -128,7 +120,7 @@ struct ServiceTables {
     static conductor_status request(const conductor_host* host, const conductor_call* call,
                                     conductor_text endpoint, const conductor_sink& to, Send send) noexcept try {
         auto& mine = of(host);
-        if (!mine.names_endpoint(as_view(endpoint))) {
+        if (!mine.options_.names_endpoint(mine.descriptor_, as_view(endpoint))) {
             write_to(to, R"({"code":0,"message":"no option of this instance names that endpoint","http":0})");
             return CONDUCTOR_BAD_CONFIG;
         }
@@ -201,23 +193,6 @@ HostServices::~HostServices() {
 
 void HostServices::begin_stop() noexcept {
     if (stop_fd_ >= 0) ::eventfd_write(stop_fd_, 1);
-}
-
-const std::vector<OptionValue>* HostServices::values(const char* key) const {
-    if (key == nullptr) return nullptr;
-    const auto found = options_.values.find(std::string_view{key});
-    return found == options_.values.end() ? nullptr : &found->second;
-}
-
-bool HostServices::names_endpoint(std::string_view endpoint) const {
-    return std::ranges::any_of(descriptor_.options, [&](const OptionSpec& spec) {
-        if (spec.type != OptionType::endpoint) return false;
-        const auto* held = values(spec.key.c_str());
-        return held != nullptr && std::ranges::any_of(*held, [&](const OptionValue& value) {
-                   const auto* name = std::get_if<std::string>(&value);
-                   return name != nullptr && *name == endpoint;
-               });
-    });
 }
 
 bool HostServices::may_log(std::uint64_t& dropped_before) {

@@ -42,8 +42,6 @@ public:
 private:
     friend struct ServiceTables;
 
-    [[nodiscard]] const std::vector<OptionValue>* values(const char* key) const;
-    [[nodiscard]] bool names_endpoint(std::string_view endpoint) const;
     [[nodiscard]] bool may_log(std::uint64_t& dropped_before);
     [[nodiscard]] const MetricSpec* declared(const char* name, bool counter) const;
     [[nodiscard]] MetricSeries series(const MetricSpec& spec, std::string_view label_value);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include <chrono>
+#include <ctime>
 #include <filesystem>
 #include <utility>
 
@@ -24,20 +25,11 @@ constexpr auto open_limit = 5s;
 constexpr std::size_t left_behind_limit = 8;  // each holds a thread
 constexpr auto close_limit = 2s;              // applies twice in a row; the total must stay below 5 s
 
-std::filesystem::path mark_file(const config::Settings& settings) {
-    return std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
-}
-
 /// If the mark file is not writable, crashes are still reported but not counted.
 void watch_for_crashes(const std::filesystem::path& marks) {
     if (plugin::install_crash_handler(marks)) return;
     logging::warn("crashes of plugins cannot be counted", {{"file", marks.string()}});
     (void)plugin::install_crash_handler({});
-}
-
-std::int64_t unix_seconds() {
-    return std::chrono::duration_cast<std::chrono::seconds>(std::chrono::system_clock::now().time_since_epoch())
-        .count();
 }
 
 /// Returns a callback. After `count` calls it calls `done` with true if all arguments were true.
@@ -55,19 +47,11 @@ std::function<void(bool)> after(std::size_t count, std::function<void(bool)> don
 
 }  // namespace
 
-PluginManager::PluginManager(boost::asio::io_context& core, plugin::Ports ports, PluginPlan plan)
-    : core_{core},
-      ports_{std::move(ports)},
-      timer_{std::make_shared<plugin::TimerThread>()},
-      plan_{std::move(plan)} {}
-
-PluginManager::~PluginManager() = default;
-
 Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio::io_context& core,
                                                                      const config::Settings& settings,
                                                                      std::shared_ptr<metrics::Metrics> metrics,
                                                                      Purpose purpose) {
-    const auto marks = mark_file(settings);
+    const auto marks = std::filesystem::path{settings.raft.storage_dir} / "plugin-crashes";
     if (purpose == Purpose::start) {
         watch_for_crashes(marks);
         plugin::arm_process_guard([](const std::string& line) {
@@ -79,38 +63,34 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (settings.plugins.trust == config::PluginTrust::user)
         logging::warn("plugins of this user are trusted: for development and tests only",
                       {{"option", "plugins.trust"}});
-    auto plan = resolve_plugins(settings, plugin::CrashMarks::read(marks, unix_seconds()));
+    auto plan = resolve_plugins(settings, plugin::CrashMarks::read(marks, std::time(nullptr)));
     if (!plan) return plan.error();
     auto http = plugin::BlockingHttp::make(plan->endpoints);
     if (!http) return Problems{http.error().text};
 
-    const auto gauges =
+    std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(*plan)}};
+    manager->gauges_ =
         std::make_shared<NodeGauges>(std::make_shared<plugin::ServedMetrics>(std::move(metrics)));
-    plugin::Ports ports{std::make_shared<PluginLines>(), gauges, std::make_shared<plugin::SystemClock>(),
-                        *http};
-    std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(ports), std::move(*plan)}};
-    manager->gauges_ = gauges;
-    manager->http_ = std::move(*http);
-    // Checks come first, so that a check has the same index in `slots_`, `checks_` and `plans_`.
-    for (auto& check : manager->plan_.checks) {
-        const auto& wanted = check.request.instance;
-        manager->plans_.push_back(plan_of(wanted, check.admitted, settings.health));
-        if (check.admitted.bundled) gauges->know(wanted.name, check.admitted.descriptor->id);
-        manager->checks_.push_back(std::make_unique<plugin::HealthCheck>(manager->add_slot(check)));
-    }
-    manager->driver_ = &manager->add_slot(*manager->plan_.driver);
-    if (manager->plan_.transfer) manager->transfer_.emplace(manager->add_slot(*manager->plan_.transfer));
+    manager->http_ = *http;
+    manager->ports_ = {std::make_shared<PluginLines>(), manager->gauges_,
+                       std::make_shared<plugin::SystemClock>(), *http};
+    for (auto& resolved : manager->plan_.plugins) manager->add_slot(resolved, settings);
     return manager;
 }
 
-plugin::Instance& PluginManager::add_slot(ResolvedPlugin& resolved) {
-    slots_.push_back({&resolved, make(resolved, resolved.options), {}});
-    return *slots_.back().instance;
+void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& settings) {
+    auto& slot = slots_.emplace_back(PluginSlot{&resolved, make(resolved, resolved.options)});
+    if (resolved.request.kind == CONDUCTOR_SEQUENCER_DRIVER) driver_ = slot.instance.get();
+    if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) transfer_.emplace(*slot.instance);
+    if (resolved.request.kind != CONDUCTOR_HEALTH_CHECK) return;
+    slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
+    plans_.push_back(plan_of(resolved.request.instance, resolved.admitted, settings.health));
+    if (resolved.admitted.bundled) gauges_->know(resolved.name(), resolved.admitted.descriptor->id);
 }
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
                                                       const plugin::OptionValues& options) const {
-    plugin::InstanceSpec spec{resolved.request.instance.name, resolved.admitted, options};
+    plugin::InstanceSpec spec{resolved.name(), resolved.admitted, options};
     return std::make_unique<plugin::Instance>(
         std::move(spec), ports_, timer_,
         [core = &core_](std::function<void()> work) { boost::asio::post(*core, std::move(work)); });
@@ -160,71 +140,43 @@ void PluginManager::close(std::function<void(bool)> done) {
 // ---- reload ------------------------------------------------------------------------------------------------
 
 struct PluginManager::Round {
-    Round(std::function<void(control::ReloadReport)> callback, std::size_t behind)
-        : left_behind{behind}, done{std::move(callback)} {}
-    Round(const Round&) = delete;
-    Round& operator=(const Round&) = delete;
     void ended() {
         if (--waited_for == 0) done(std::move(report));
     }
 
-    std::size_t waited_for{1};      ///< running rebuilds, plus one for take_over() itself
-    const std::size_t left_behind;  ///< instances of earlier reloads that have not stopped
-    control::ReloadReport report;
+    std::size_t waited_for{1};   ///< running rebuilds, plus one for take_over() itself
+    std::size_t left_behind{0};  ///< instances of earlier reloads that have not stopped
+    control::ReloadReport report{};
     std::function<void(control::ReloadReport)> done;
 };
 
-KnownPlugins PluginManager::known() const {
-    KnownPlugins out;
-    for (const auto* one : plan_.all()) out[one->request.instance.plugin] = one->admitted;
-    return out;
-}
-
-PluginManager::PluginSlot* PluginManager::slot_of(const ResolvedPlugin& resolved) {
-    const auto slot = std::ranges::find_if(slots_, [&](const PluginSlot& one) {
-        return one.resolved->request.kind == resolved.request.kind &&
-               one.resolved->request.instance.name == resolved.request.instance.name;
-    });
-    return slot == slots_.end() ? nullptr : &*slot;
-}
-
 void PluginManager::take_over(PluginPlan plan, std::function<void(control::ReloadReport)> done) {
-    auto round = std::make_shared<Round>(std::move(done), replacements_.size());
+    auto round = std::make_shared<Round>(Round{.left_behind = replacements_.size(), .done = std::move(done)});
     auto& report = round->report;
     if (const auto renewed = http_->renew(plan.endpoints); !renewed) {
         report.problems.push_back(renewed.error().text);
         return round->ended();
     }
     plan_.endpoints.insert(plan.endpoints.begin(), plan.endpoints.end());  // adds only new endpoints
-    const auto waiting = moved(plan_, plan);
-    const auto waits = [&](const std::string& name) {
-        return std::ranges::find(waiting, name) != waiting.end();
-    };
-    report.needs_restart = waiting;
-    for (auto& slot : slots_) slot.note.clear();
-    for (auto& slot : slots_)
-        if (waits(slot.resolved->request.instance.name)) slot.note = "its change waits for a restart";
-    for (const auto* is : plan.all()) {
-        auto* slot = slot_of(*is);
-        if (slot == nullptr || waits(is->request.instance.name)) continue;
-        switch (difference_of(*slot->resolved, *is)) {
-            case Difference::none:
-                break;
-            case Difference::restart:
-                report.needs_restart.push_back(is->request.instance.name);
-                slot->note = "its change waits for a restart";
-                break;
-            case Difference::live:
-                ++round->waited_for;
-                rebuild(*slot, *is, round);
-        }
+    report.needs_restart = moved(plan_, plan);
+    for (auto& slot : slots_) {
+        slot.note = "its change waits for a restart";
+        if (std::ranges::count(report.needs_restart, slot.resolved->name()) != 0) continue;
+        const auto& is = *plan.find(*slot.resolved);
+        const auto difference = difference_of(*slot.resolved, is);
+        if (difference == Difference::restart)
+            report.needs_restart.push_back(is.name());
+        else
+            slot.note.clear();
+        if (difference == Difference::live) rebuild(slot, is, round);
     }
     round->ended();
 }
 
 void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const std::shared_ptr<Round>& round) {
+    ++round->waited_for;
     const auto ended = [&slot, is, round](const std::string& why) {
-        const auto& name = is.request.instance.name;
+        const auto& name = is.name();
         if (why.empty()) {
             slot.resolved->options = is.options;
             round->report.reloaded.push_back(name);
@@ -239,9 +191,7 @@ void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const st
     };
     if (round->left_behind >= left_behind_limit)
         return ended(std::to_string(round->left_behind) + " instances have failed to stop: restart conductord");
-    const auto place = static_cast<std::size_t>(&slot - slots_.data());
-    auto* port = place < checks_.size() ? checks_[place].get() : nullptr;
-    Rebuild::Place there{*slot.instance, port,
+    Rebuild::Place there{*slot.instance, slot.check.get(),
                          [this, &slot](const plugin::OptionValues& options) -> plugin::Instance& {
                              return *replacements_.emplace_back(make(*slot.resolved, options));
                          },
@@ -279,13 +229,15 @@ std::vector<control::PluginRow> PluginManager::rows() const {
 
 std::vector<std::string> PluginManager::check_plugins() const {
     std::vector<std::string> ids;
-    for (const auto& check : plan_.checks) ids.push_back(check.request.instance.plugin);
+    for (const auto& slot : slots_)
+        if (slot.check) ids.push_back(slot.resolved->request.instance.plugin);
     return ids;
 }
 
 std::vector<control::HealthCheck*> PluginManager::checks() {
     std::vector<control::HealthCheck*> out;
-    for (const auto& check : checks_) out.push_back(check.get());
+    for (const auto& slot : slots_)
+        if (slot.check) out.push_back(slot.check.get());
     return out;
 }
 

@@ -32,7 +32,6 @@ public:
     [[nodiscard]] static Result<std::unique_ptr<PluginManager>, Problems> load(
         boost::asio::io_context& core, const config::Settings& settings,
         std::shared_ptr<metrics::Metrics> metrics, Purpose purpose = Purpose::start);
-    ~PluginManager();
     PluginManager(const PluginManager&) = delete;
     PluginManager& operator=(const PluginManager&) = delete;
 
@@ -42,8 +41,7 @@ public:
     /// false, plugin code may still be running.
     void close(std::function<void(bool all_ended)> done);
 
-    /// The libraries in use.
-    [[nodiscard]] KnownPlugins known() const;
+    [[nodiscard]] const PluginPlan& plan() const { return plan_; }
     /// Applies a reloaded plan: replaces instances whose live options changed, updates the tokens of endpoints,
     /// and notes changes that need a restart. Call after open(), one at a time. `done` is called once, unless
     /// close() comes first.
@@ -64,24 +62,24 @@ public:
     [[nodiscard]] const NodeGauges& gauges() const { return *gauges_; }
 
 private:
-    PluginManager(boost::asio::io_context& core, plugin::Ports ports, PluginPlan plan);
+    PluginManager(boost::asio::io_context& core, PluginPlan plan) : core_{core}, plan_{std::move(plan)} {}
     /// One configured instance. `instance` keeps its address when a reload replaces the plugin in it.
     struct PluginSlot {
         ResolvedPlugin* resolved;  ///< in `plan_`
         std::unique_ptr<plugin::Instance> instance;
-        std::string note;  ///< shown after the state in `conductor_plugins`
+        std::unique_ptr<plugin::HealthCheck> check{};  ///< null for other kinds
+        std::string note{};                            ///< shown after the state in `conductor_plugins`
     };
     struct Round;  ///< one take_over()
 
-    plugin::Instance& add_slot(ResolvedPlugin& resolved);
+    void add_slot(ResolvedPlugin& resolved, const config::Settings& settings);
     [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved,
                                                          const plugin::OptionValues& options) const;
-    [[nodiscard]] PluginSlot* slot_of(const ResolvedPlugin& resolved);
     void rebuild(PluginSlot& slot, const ResolvedPlugin& is, const std::shared_ptr<Round>& round);
 
     boost::asio::io_context& core_;
     plugin::Ports ports_;
-    std::shared_ptr<plugin::TimerThread> timer_;
+    std::shared_ptr<plugin::TimerThread> timer_{std::make_shared<plugin::TimerThread>()};
     std::shared_ptr<plugin::BlockingHttp> http_;
     std::shared_ptr<NodeGauges> gauges_;
     PluginPlan plan_;  ///< the plan that is in effect
@@ -89,7 +87,6 @@ private:
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< being started or stopped by a reload
     plugin::Instance* driver_{nullptr};
     std::optional<plugin::LeaderTransfer> transfer_;
-    std::vector<std::unique_ptr<plugin::HealthCheck>> checks_;
     std::vector<control::CheckPlan> plans_;
     bool closing_{false};
 };

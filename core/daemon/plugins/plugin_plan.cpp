@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <fstream>
 #include <future>
-#include <memory>
 #include <set>
 #include <thread>
 #include <utility>
@@ -14,35 +13,7 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr auto default_timeout = std::chrono::seconds{5};
 constexpr auto map_limit = std::chrono::seconds{5};
-
-std::string token_line(const std::string& file) {
-    std::ifstream in{file};
-    std::string line;
-    std::getline(in, line);
-    return line;
-}
-
-/// The endpoints from the flags and from the file. The file takes precedence.
-Result<plugin::HttpEndpoints, Problems> endpoints_of(const config::Settings& settings) {
-    plugin::HttpEndpoints out;
-    for (const auto& flag : endpoints_of_flags(settings)) out[flag.name] = {flag.url, flag.timeout, {}, {}};
-    Problems problems;
-    for (const auto& endpoint : settings.plugins.endpoints) {
-        plugin::HttpEndpoint there{endpoint.url, endpoint.timeout.value_or(default_timeout), {}, endpoint.ca};
-        if (!endpoint.token_file.empty()) {
-            const auto token = token_line(endpoint.token_file);
-            if (token.empty())
-                problems.push_back(plugin::to_prefix(endpoint.place) + "endpoint \"" + endpoint.name +
-                                   "\": token_file " + endpoint.token_file + " cannot be read or is empty");
-            there.fields.emplace_back("Authorization", "Bearer " + token);
-        }
-        out[endpoint.name] = std::move(there);
-    }
-    if (!problems.empty()) return problems;
-    return out;
-}
 
 plugin::RegistrySettings registry_settings(const config::PluginSettings& plugins) {
     plugin::RegistrySettings out;
@@ -63,89 +34,84 @@ plugin::Request lookup_of(const PluginRequest& request) {
 /// Resolves each requested plugin and collects all problems.
 class PlanBuilder {
 public:
-    /// `crashes` is set at the start, `known` at a reload.
-    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const KnownPlugins* known)
-        : registry_{registry_settings(settings.plugins)}, crashes_{crashes}, known_{known} {}
+    /// `crashes` is set at the start, `running` at a reload.
+    PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const PluginPlan* running)
+        : registry_{registry_settings(settings.plugins)}, crashes_{crashes}, running_{running} {}
 
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
         auto requests = plugin_requests(settings);
         if (!requests) return requests.error();
-        auto endpoints = endpoints_of(settings);
-        if (!endpoints) return endpoints.error();
-        for (const auto& [name, endpoint] : *endpoints) endpoints_.push_back(name);
-        out_.endpoints = std::move(*endpoints);
-        if (known_ == nullptr) load_bundled(*requests);
-        for (auto& request : requests->checks)
-            if (auto made = resolve_one(std::move(request))) out_.checks.push_back(std::move(*made));
-        out_.driver = resolve_one(std::move(requests->driver));
-        if (requests->transfer) out_.transfer = resolve_one(std::move(*requests->transfer));
+        out_.endpoints = endpoints_of_flags(settings);
+        for (const auto& table : settings.plugins.endpoints) out_.endpoints[table.name] = endpoint_of(table);
+        if (!problems_.empty()) return problems_;
+        for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
+        if (running_ == nullptr) load_bundled(*requests);
+        for (const auto& request : *requests) add(request);
         if (!problems_.empty()) return problems_;
         return std::move(out_);
     }
 
 private:
-    std::optional<ResolvedPlugin> resolve_one(PluginRequest request) {
+    plugin::HttpEndpoint endpoint_of(const config::Endpoint& table) {
+        plugin::HttpEndpoint endpoint{.url = table.url, .ca = table.ca};
+        if (table.timeout) endpoint.timeout = *table.timeout;
+        if (table.token_file.empty()) return endpoint;
+        std::string token;
+        std::getline(std::ifstream{table.token_file}, token);
+        if (token.empty())
+            problems_.push_back(plugin::to_prefix(table.place) + "endpoint \"" + table.name +
+                                "\": token_file " + table.token_file + " cannot be read or is empty");
+        endpoint.fields.emplace_back("Authorization", "Bearer " + token);
+        return endpoint;
+    }
+
+    /// Adds the plugin to the plan, leaves it out, or records why it cannot be used.
+    void add(const PluginRequest& request) {
         if (!names_.insert(request.instance.name).second)
             problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
                                 ": the name is taken by another instance");
-        const auto admitted = library_of(request);
-        if (!admitted) return std::nullopt;
-        ResolvedPlugin out{std::move(request), *admitted, {}};
-        if (admitted->descriptor == nullptr) return out;
-        auto options =
-            plugin::check_options(out.request.subject, out.request.instance.place, *admitted->descriptor,
-                                  out.request.instance.options.entries, endpoints_);
-        if (!options) {
-            const auto wrong = options.error();  // error() returns a new copy each time
-            problems_.insert(problems_.end(), wrong.begin(), wrong.end());
-            return std::nullopt;
+        if (hung_) return;
+        if (running_ != nullptr)
+            for (const auto& loaded : running_->plugins)
+                if (loaded.request.instance.plugin == request.instance.plugin &&
+                    loaded.request.kind == request.kind)
+                    return add_loaded(request, loaded.admitted);
+        const auto lookup = lookup_of(request);
+        const auto found = registry_.vet(lookup);
+        if (!found) return problems_.push_back(found.error().text);
+        if (!found->bundled) {
+            // A reload loads only bundled libraries.
+            if (running_ != nullptr) return out_.plugins.push_back({request, {}, {}});
+            // Checked before loading, because the library's constructors may cause the crash.
+            if (crashes_->excluded(request.instance.plugin)) return leave_out(request);
         }
-        out.options = std::move(*options);
-        return out;
+        const auto admitted = map(lookup, *found);
+        if (!admitted) return problems_.push_back(admitted.error().text);
+        add_loaded(request, *admitted);
+    }
+
+    void add_loaded(const PluginRequest& request, const plugin::Admitted& admitted) {
+        auto options = plugin::check_options(request.subject, request.instance.place, *admitted.descriptor,
+                                             request.instance.options.entries, endpoints_);
+        if (options) return out_.plugins.push_back({request, admitted, std::move(*options)});
+        for (const auto& problem : options.error()) problems_.push_back(problem);
     }
 
     // Bundled libraries are loaded before any third-party code runs.
-    void load_bundled(const PluginRequests& requests) {
-        std::vector<const PluginRequest*> all{&requests.driver};
-        for (const auto& check : requests.checks) all.push_back(&check);
-        if (requests.transfer) all.push_back(&*requests.transfer);
-        for (const auto* request : all) {
-            const auto lookup = lookup_of(*request);
+    void load_bundled(const std::vector<PluginRequest>& requests) {
+        for (const auto& request : requests) {
+            const auto lookup = lookup_of(request);
             const auto found = registry_.vet(lookup);
-            if (found && found->bundled) (void)map(lookup, *found);  // library_of() reports errors later
+            if (found && found->bundled) (void)map(lookup, *found);  // add() reports errors later
         }
-    }
-
-    /// Empty if the plugin is left out, or if it cannot be loaded, which is recorded in `problems_`.
-    std::optional<plugin::Admitted> library_of(const PluginRequest& request) {
-        if (hung_) return std::nullopt;
-        if (known_ != nullptr) {
-            const auto known = known_->find(request.instance.plugin);
-            if (known != known_->end() && known->second.descriptor->kind == request.kind) return known->second;
-        }
-        const auto lookup = lookup_of(request);
-        const auto found = registry_.vet(lookup);
-        if (found && !found->bundled) {
-            if (known_ != nullptr) return plugin::Admitted{};  // a reload loads only bundled libraries
-            // Checked before loading, because the library's constructors may cause the crash.
-            if (crashes_->excluded(request.instance.plugin)) {
-                leave_out(request);
-                return std::nullopt;
-            }
-        }
-        auto admitted = found ? map(lookup, *found) : Result<plugin::Admitted, ErrorText>{found.error()};
-        if (admitted) return *admitted;
-        problems_.push_back(admitted.error().text);
-        return std::nullopt;
     }
 
     // Constructors and describe() may hang, so they run on a separate thread. A hanging library holds the
     // loader's lock, and no other library can be loaded afterwards.
     Result<plugin::Admitted, ErrorText> map(const plugin::Request& request, const plugin::Installed& found) {
-        auto work = std::make_shared<std::packaged_task<Result<plugin::Admitted, ErrorText>()>>(
-            [request, found] { return plugin::Registry::map(request, found); });
-        auto admitted = work->get_future();
-        std::thread thread{[work] { (*work)(); }};
+        std::packaged_task work{&plugin::Registry::map};
+        auto admitted = work.get_future();
+        std::thread thread{std::move(work), request, found};
         if (admitted.wait_for(map_limit) == std::future_status::ready) {
             thread.join();
             return admitted.get();
@@ -162,17 +128,14 @@ private:
         const auto text = plugin::to_prefix(request.instance.plugin_place) + request.subject + ": plugin \"" +
                           request.instance.plugin +
                           "\" crashed the daemon twice within ten minutes and is left out";
-        if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) {
-            problems_.push_back(text);
-            return;
-        }
+        if (request.kind == CONDUCTOR_SEQUENCER_DRIVER) return problems_.push_back(text);
         logging::error("plugin left out", {{"err", text}, {"event", "plugin_left_out"}});
         if (request.kind == CONDUCTOR_HEALTH_CHECK && request.instance.role == "gate") out_.gate_missing = true;
     }
 
     const plugin::Registry registry_;
     const plugin::CrashMarks* crashes_;
-    const KnownPlugins* known_;
+    const PluginPlan* running_;
     PluginPlan out_;
     Problems problems_;
     std::vector<std::string> endpoints_;
@@ -187,48 +150,12 @@ bool same_instance(const config::PluginInstance& a, const config::PluginInstance
            a.successes_to_healthy == b.successes_to_healthy && a.sha256 == b.sha256;
 }
 
-/// The checks of `plan` that are in `names`, in the order of `plan`.
-std::vector<std::string> common(const PluginPlan& plan, const std::set<std::string>& names) {
-    std::vector<std::string> out;
-    for (const auto& check : plan.checks)
-        if (names.contains(check.request.instance.name)) out.push_back(check.request.instance.name);
-    return out;
-}
-
-std::set<std::string> names_of(const PluginPlan& plan) {
-    std::set<std::string> out;
-    for (const auto* one : plan.all()) out.insert(one->request.kind + one->request.instance.name);
-    return out;
-}
-
-/// True if the URL, timeout or CA of an endpoint that the instance uses has changed.
-bool endpoint_changed(const ResolvedPlugin& one, const plugin::HttpEndpoints& was,
-                      const plugin::HttpEndpoints& is) {
-    if (one.admitted.descriptor == nullptr) return false;
-    for (const auto& spec : one.admitted.descriptor->options) {
-        const auto values = one.options.values.find(spec.key);
-        if (spec.type != plugin::OptionType::endpoint || values == one.options.values.end()) continue;
-        for (const auto& value : values->second) {
-            const auto& name = std::get<std::string>(value);
-            const auto before = was.find(name);
-            const auto after = is.find(name);
-            if (before == was.end() || after == is.end()) continue;
-            const auto& a = before->second;
-            const auto& b = after->second;
-            if (a.url != b.url || a.timeout != b.timeout || a.ca != b.ca) return true;
-        }
-    }
-    return false;
-}
-
 }  // namespace
 
-std::vector<const ResolvedPlugin*> PluginPlan::all() const {
-    std::vector<const ResolvedPlugin*> out;
-    for (const auto& check : checks) out.push_back(&check);
-    if (driver) out.push_back(&*driver);
-    if (transfer) out.push_back(&*transfer);
-    return out;
+const ResolvedPlugin* PluginPlan::find(const ResolvedPlugin& other) const {
+    for (const auto& resolved : plugins)
+        if (resolved.request.kind == other.request.kind && resolved.name() == other.name()) return &resolved;
+    return nullptr;
 }
 
 Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
@@ -236,8 +163,8 @@ Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
     return PlanBuilder{settings, &crashes, nullptr}.plan(settings);
 }
 
-Result<PluginPlan, Problems> resolve_again(const config::Settings& settings, const KnownPlugins& known) {
-    return PlanBuilder{settings, nullptr, &known}.plan(settings);
+Result<PluginPlan, Problems> resolve_again(const config::Settings& settings, const PluginPlan& running) {
+    return PlanBuilder{settings, nullptr, &running}.plan(settings);
 }
 
 Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is) {
@@ -245,11 +172,7 @@ Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is) {
         return Difference::restart;
     auto out = Difference::none;
     for (const auto& spec : is.admitted.descriptor->options) {
-        const auto before = was.options.values.find(spec.key);
-        const auto after = is.options.values.find(spec.key);
-        const bool had = before != was.options.values.end();
-        const bool has = after != is.options.values.end();
-        if (had == has && (!had || before->second == after->second)) continue;
+        if (std::ranges::equal(was.options.of(spec.key), is.options.of(spec.key))) continue;
         if (!spec.live && !spec.secret) return Difference::restart;
         out = Difference::live;
     }
@@ -258,26 +181,30 @@ Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is) {
 
 std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is) {
     std::set<std::string> out;
-    const auto before = names_of(was);
-    const auto after = names_of(is);
-    std::set<std::string> stay;
-    for (const auto* plan : {&was, &is}) {
-        for (const auto* one : plan->all()) {
-            const auto& name = one->request.instance.name;
-            const auto key = one->request.kind + name;
-            if (!before.contains(key) || !after.contains(key)) {
-                out.insert(name);
-            } else {
-                stay.insert(name);
-            }
-        }
+    std::vector<std::string> old_order;
+    std::vector<std::string> new_order;
+    for (const auto& resolved : was.plugins) {
+        if (is.find(resolved) == nullptr)
+            out.insert(resolved.name());
+        else
+            old_order.push_back(resolved.name());
     }
-    const auto old_places = common(was, stay);
-    const auto new_places = common(is, stay);
-    for (std::size_t i = 0; i < std::min(old_places.size(), new_places.size()); ++i)
-        if (old_places[i] != new_places[i]) out.insert({old_places[i], new_places[i]});
-    for (const auto* one : is.all())
-        if (endpoint_changed(*one, was.endpoints, is.endpoints)) out.insert(one->request.instance.name);
+    for (const auto& resolved : is.plugins) {
+        if (was.find(resolved) == nullptr)
+            out.insert(resolved.name());
+        else
+            new_order.push_back(resolved.name());
+    }
+    for (std::size_t i = 0; i < old_order.size(); ++i)
+        if (old_order[i] != new_order[i]) out.insert(old_order[i]);
+
+    for (const auto& [name, after] : is.endpoints) {
+        const auto& before = was.endpoints.contains(name) ? was.endpoints.at(name) : after;
+        if (before.url == after.url && before.timeout == after.timeout && before.ca == after.ca) continue;
+        for (const auto& [request, admitted, options] : is.plugins)
+            if (admitted.descriptor != nullptr && options.names_endpoint(*admitted.descriptor, name))
+                out.insert(request.instance.name);
+    }
     return {out.begin(), out.end()};
 }
 

@@ -2,50 +2,41 @@
 // instances are not touched, so a bad configuration is rejected before anything changes. Blocks on the disk.
 #pragma once
 
-#include <conductor/plugin.h>
-
-#include <map>
-#include <optional>
+#include <cstdint>
 #include <string>
 #include <vector>
 
 #include "core/config/settings.hpp"
 #include "core/daemon/plugins/plugin_requests.hpp"
-#include "core/plugin/blocking_http.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/registry.hpp"
 
 namespace conductor::daemon {
 
-using Problems = std::vector<std::string>;  ///< each begins with file, line and column if they are known
-
 struct ResolvedPlugin {
     PluginRequest request;
     plugin::Admitted admitted;     ///< empty if the library is accepted but not loaded until a restart
     plugin::OptionValues options;  ///< empty if the library is not loaded
+
+    [[nodiscard]] const std::string& name() const { return request.instance.name; }
 };
 
 struct PluginPlan {
-    std::vector<ResolvedPlugin> checks;
-    std::optional<ResolvedPlugin> driver;
-    std::optional<ResolvedPlugin> transfer;
+    std::vector<ResolvedPlugin> plugins;  ///< in the order of plugin_requests()
     plugin::HttpEndpoints endpoints;
     bool gate_missing{false};  ///< a gate is left out because it crashes
 
-    /// Checks first, in configured order.
-    [[nodiscard]] std::vector<const ResolvedPlugin*> all() const;
+    /// The instance with the kind and name of `other`, or null.
+    [[nodiscard]] const ResolvedPlugin* find(const ResolvedPlugin& other) const;
 };
-
-/// Libraries that are mapped already, by the id of their plugin.
-using KnownPlugins = std::map<std::string, plugin::Admitted>;
 
 /// For the start: loads the libraries and logs which plugins are left out. On failure it returns all problems.
 [[nodiscard]] Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
                                                            const plugin::CrashMarks& crashes);
-/// For a reload: reuses the `known` libraries and loads no third-party library. A new third-party library is
-/// checked on disk, but its options can only be validated at the next start.
+/// For a reload: reuses the libraries of `running` and loads no third-party library. A new third-party library
+/// is checked on disk, but its options can only be validated at the next start.
 [[nodiscard]] Result<PluginPlan, Problems> resolve_again(const config::Settings& settings,
-                                                         const KnownPlugins& known);
+                                                         const PluginPlan& running);
 
 /// How the configuration of one instance has changed.
 enum class Difference : std::uint8_t {

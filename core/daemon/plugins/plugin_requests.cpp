@@ -13,8 +13,6 @@ namespace conductor::daemon {
 
 namespace {
 
-using ProblemList = std::vector<std::string>;
-
 constexpr const char* sync_id = "io.conductord.op-node-sync";
 constexpr const char* peers_id = "io.conductord.op-node-peers";
 constexpr const char* driver_id = "io.conductord.op-node";
@@ -90,13 +88,6 @@ config::PluginInstance standard(const char* name, const char* id) {
     return instance;
 }
 
-PluginRequest request(config::PluginInstance instance, const char* kind, const std::string& table,
-                      const config::Settings& settings) {
-    apply_flags(instance, settings.values);
-    auto subject = table + " \"" + instance.name + '"';
-    return {std::move(instance), kind, std::move(subject)};
-}
-
 /// The default checks in op-conductor's order, followed by those of the file. A check in the file replaces a
 /// default one with the same name or plugin.
 std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
@@ -117,47 +108,44 @@ std::vector<config::PluginInstance> all_checks(const config::Settings& settings)
     return checks;
 }
 
-/// Without a strategy Raft chooses the target, as in op-conductor.
-std::optional<config::PluginInstance> strategy(const config::Settings& settings) {
-    if (settings.plugins.transfer) return settings.plugins.transfer;
-    if (settings.values.flag("raft.round-robin-leader-transfer"))
-        return standard("round-robin", round_robin_id);
-    if (settings.compat_go) return std::nullopt;
-    return standard("health-aware", health_aware_id);
-}
-
 }  // namespace
 
-std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settings) {
+plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
     const auto& values = settings.values;
     const auto& boost_url = values.flag("rollup-boost.next-enabled")
                                 ? values.text("rollup-boost.next-healthcheck-url")
                                 : settings.execution.url;
-    return {{"node", settings.node.url, settings.node.timeout},
-            {"execution", settings.execution.url, settings.execution.timeout},
-            {el_peers_endpoint, values.text("healthcheck.execution-p2p-rpc-url"), settings.execution.timeout},
-            {builder_endpoint, boost_url, values.duration("rollup-boost.healthcheck-timeout")}};
+    return {{"node", {settings.node.url, settings.node.timeout}},
+            {"execution", {settings.execution.url, settings.execution.timeout}},
+            {el_peers_endpoint, {values.text("healthcheck.execution-p2p-rpc-url"), settings.execution.timeout}},
+            {builder_endpoint, {boost_url, values.duration("rollup-boost.healthcheck-timeout")}}};
 }
 
 bool is_live_plugin_flag(std::string_view name) {
     return std::ranges::any_of(flag_bindings, [name](const auto& one) { return one.live && one.flag == name; });
 }
 
-Result<PluginRequests, std::vector<std::string>> plugin_requests(const config::Settings& settings) {
-    PluginRequests out;
-    const auto& plugins = settings.plugins;
+Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings) {
     const auto checks = all_checks(settings);
     if (checks.size() > checks_limit)
-        return ProblemList{plugin::to_prefix(checks[checks_limit].place) + "health \"" +
-                           checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
-                           " health checks are too many: at most " + std::to_string(checks_limit) +
-                           " are allowed, because each needs a thread"};
-    for (const auto& instance : checks)
-        out.checks.push_back(request(instance, CONDUCTOR_HEALTH_CHECK, "health", settings));
-    out.driver = request(plugins.driver.value_or(standard("op-node", driver_id)), CONDUCTOR_SEQUENCER_DRIVER,
-                         "driver", settings);
-    if (auto transfer = strategy(settings))
-        out.transfer = request(std::move(*transfer), CONDUCTOR_LEADER_TRANSFER, "transfer", settings);
+        return Problems{plugin::to_prefix(checks[checks_limit].place) + "health \"" +
+                        checks[checks_limit].name + "\": " + std::to_string(checks.size()) +
+                        " health checks are too many: at most " + std::to_string(checks_limit) +
+                        " are allowed, because each needs a thread"};
+
+    std::vector<PluginRequest> out;
+    const auto add = [&](const char* kind, const std::string& table, config::PluginInstance instance) {
+        apply_flags(instance, settings.values);
+        out.push_back({instance, kind, table + " \"" + instance.name + '"'});
+    };
+    for (const auto& check : checks) add(CONDUCTOR_HEALTH_CHECK, "health", check);
+    add(CONDUCTOR_SEQUENCER_DRIVER, "driver", settings.plugins.driver.value_or(standard("op-node", driver_id)));
+    if (settings.plugins.transfer)
+        add(CONDUCTOR_LEADER_TRANSFER, "transfer", *settings.plugins.transfer);
+    else if (settings.values.flag("raft.round-robin-leader-transfer"))
+        add(CONDUCTOR_LEADER_TRANSFER, "transfer", standard("round-robin", round_robin_id));
+    else if (!settings.compat_go)  // without a strategy Raft chooses the target, as in op-conductor
+        add(CONDUCTOR_LEADER_TRANSFER, "transfer", standard("health-aware", health_aware_id));
     return out;
 }
 

@@ -2,15 +2,17 @@
 // set those options of bundled plugins that the file leaves out. Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/base/result.hpp"
 #include "core/config/settings.hpp"
+#include "core/plugin/blocking_http.hpp"
 #include "core/plugin/options.hpp"
 
 namespace conductor::daemon {
+
+using Problems = std::vector<std::string>;  ///< each begins with file, line and column if they are known
 
 /// op-conductor's strategy. The daemon writes op-conductor's log lines when it is in use.
 inline constexpr const char* round_robin_id = "io.conductord.round-robin";
@@ -21,25 +23,14 @@ struct PluginRequest {
     std::string subject;  ///< the instance in messages: `health "data-disk"`
 };
 
-struct PluginRequests {
-    std::vector<PluginRequest> checks;
-    PluginRequest driver;
-    std::optional<PluginRequest> transfer;
-};
-
-/// An endpoint that is derived from flags. An `[endpoints.…]` table with the same name replaces it.
-struct RequestedEndpoint {
-    std::string name;
-    std::string url;
-    Duration timeout{};
-};
-[[nodiscard]] std::vector<RequestedEndpoint> endpoints_of_flags(const config::Settings& settings);
+/// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
+[[nodiscard]] plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings);
 
 /// True for a flag that takes effect at a reload, because it sets a live option of a bundled plugin.
 [[nodiscard]] bool is_live_plugin_flag(std::string_view name);
 
-/// Fails if there are too many health checks.
-[[nodiscard]] Result<PluginRequests, std::vector<std::string>> plugin_requests(
-    const config::Settings& settings);
+/// The health checks in their order, then the driver, then the transfer strategy if there is one. Fails if
+/// there are too many health checks.
+[[nodiscard]] Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings);
 
 }  // namespace conductor::daemon

@@ -69,11 +69,11 @@ void DaemonReloader::begin() {
     read_->core = &deps_.core;
 
     thread_ = plugin::start_thread(
-        [read = read_, ask = deps_.read, was = deps_.effective, known = deps_.plugins.known(), self = this] {
+        [read = read_, ask = deps_.read, was = deps_.effective, running = deps_.plugins.plan(), self = this] {
             auto now = ask();
             if (now) {
                 read->options = changed_options(was, now->effective);
-                read->plan.emplace(resolve_again(now->settings, known));
+                read->plan.emplace(resolve_again(now->settings, running));
             } else {
                 read->plan.emplace(now.error());
             }

@@ -41,14 +41,13 @@ PluginPlan started(const std::string& tables) {
     return std::move(*plan);
 }
 
-KnownPlugins known_of(const PluginPlan& plan) {
-    KnownPlugins out;
-    for (const auto* one : plan.all()) out[one->request.instance.plugin] = one->admitted;
-    return out;
+/// The first check of the file, which follows the two default checks.
+const ResolvedPlugin& file_check(const PluginPlan& plan) {
+    return plan.plugins.at(2);
 }
 
 PluginPlan reread(const PluginPlan& was, const std::string& tables) {
-    auto plan = resolve_again(settings_with(tables), known_of(was));
+    auto plan = resolve_again(settings_with(tables), was);
     if (!plan) FAIL(plan.error().front());
     return std::move(*plan);
 }
@@ -56,7 +55,7 @@ PluginPlan reread(const PluginPlan& was, const std::string& tables) {
 Difference difference(const std::string& was, const std::string& is) {
     const auto before = started(was);
     const auto after = reread(before, is);
-    return difference_of(before.checks.back(), after.checks.back());
+    return difference_of(file_check(before), file_check(after));
 }
 
 using Names = std::vector<std::string>;
@@ -81,11 +80,11 @@ TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
     const auto tables = extra("token = { file = \"" + file.string() + "\" }");
     std::ofstream{file} << "old";
     const auto was = started(tables);
-    CHECK(difference_of(was.checks.back(), reread(was, tables).checks.back()) == Difference::none);
+    CHECK(difference_of(file_check(was), file_check(reread(was, tables))) == Difference::none);
     std::ofstream{file} << "new";
-    CHECK(difference_of(was.checks.back(), reread(was, tables).checks.back()) == Difference::live);
+    CHECK(difference_of(file_check(was), file_check(reread(was, tables))) == Difference::live);
     std::filesystem::remove(file);
-    const auto gone = resolve_again(settings_with(tables), known_of(was));
+    const auto gone = resolve_again(settings_with(tables), was);
     REQUIRE_FALSE(gone.has_value());
     CHECK(gone.error().front().find("/c.toml:7:") != std::string::npos);
 }
@@ -122,7 +121,7 @@ TEST_CASE("a reload reports all errors with positions and loads no third-party l
         resolve_again(settings_with(extra("mod = \"healthy\", min = 5000") +
                                     "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n" +
                                     "[[health]]\nname = \"falls\"\nplugin = \"org.example.unborn\"\n"),
-                      known_of(was));
+                      was);
     REQUIRE_FALSE(bad.has_value());
     const auto& said = bad.error();
     REQUIRE(said.size() == 3);
@@ -136,9 +135,9 @@ TEST_CASE("a reload reports all errors with positions and loads no third-party l
 TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][reload]") {
     const auto was = started("");
     const auto after = reread(was, extra("whatever = 1"));
-    REQUIRE(after.checks.size() == was.checks.size() + 1);
-    CHECK(after.checks.back().request.instance.plugin == sample_id);
-    CHECK(after.checks.back().admitted.library == nullptr);
+    REQUIRE(after.plugins.size() == was.plugins.size() + 1);
+    CHECK(file_check(after).request.instance.plugin == sample_id);
+    CHECK(file_check(after).admitted.library == nullptr);
     CHECK(moved(was, after) == Names{"extra"});
 }
 
@@ -147,7 +146,7 @@ TEST_CASE("a reload validates the options of a newly added bundled plugin", "[da
     const auto bad =
         resolve_again(settings_with("[[health]]\nname = \"page\"\nplugin = \"io.conductord.http\"\n"
                                     "options = { endpont = \"node\" }\n"),
-                      known_of(was));
+                      was);
     REQUIRE_FALSE(bad.has_value());
     CHECK(bad.error().front().find("unknown option \"endpont\"; did you mean \"endpoint\"?") !=
           std::string::npos);
@@ -178,7 +177,7 @@ TEST_CASE("a check that crashed the daemon twice is left out without being loade
     ::unsetenv("CONDUCTOR_TEST_CRASH");
     if (!plan) FAIL(plan.error().front());
     CHECK(plan->gate_missing);
-    for (const auto* one : plan->all()) CHECK(one->request.instance.plugin != "org.example.unborn");
+    for (const auto& resolved : plan->plugins) CHECK(resolved.request.instance.plugin != "org.example.unborn");
 }
 
 TEST_CASE("changed daemon options are reported, except for live options of checks", "[daemon][reload]") {

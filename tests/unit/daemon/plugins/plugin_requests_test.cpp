@@ -25,15 +25,16 @@ Start plain() {
     return start;
 }
 
-PluginRequests requests_of(const Start& start) {
+std::vector<PluginRequest> requests_of(const Start& start) {
     auto requests = plugin_requests(settings_of(start));
     if (!requests) FAIL(requests.error().front());
     return std::move(*requests);
 }
 
-std::vector<std::string> ids(const std::vector<PluginRequest>& requests) {
+std::vector<std::string> check_ids(const std::vector<PluginRequest>& requests) {
     std::vector<std::string> out;
-    for (const auto& request : requests) out.push_back(request.instance.plugin);
+    for (const auto& request : requests)
+        if (request.kind == CONDUCTOR_HEALTH_CHECK) out.push_back(request.instance.plugin);
     return out;
 }
 
@@ -49,13 +50,6 @@ std::string said(const PluginRequest& request, const std::string& key) {
     return {};
 }
 
-const RequestedEndpoint& endpoint(const std::vector<RequestedEndpoint>& all, const std::string& name) {
-    for (const auto& one : all)
-        if (one.name == name) return one;
-    FAIL("no endpoint " << name);
-    return all.front();
-}
-
 const std::vector<std::string> go_list{"io.conductord.op-node-sync", "io.conductord.op-node-peers",
                                        "io.conductord.el-peers", "io.conductord.rollup-boost"};
 
@@ -63,12 +57,12 @@ const std::vector<std::string> go_list{"io.conductord.op-node-sync", "io.conduct
 
 TEST_CASE("the default checks are op-conductor's two checks of the consensus node", "[daemon][requests]") {
     const auto requests = requests_of(plain());
-    CHECK(ids(requests.checks) == std::vector<std::string>{go_list.begin(), go_list.begin() + 2});
-    CHECK(said(requests.checks[0], "unsafe_interval") == "12s");
-    CHECK(said(requests.checks[1], "min") == "1");
-    CHECK(requests.driver.instance.plugin == "io.conductord.op-node");
-    CHECK(said(requests.checks[0], "empty_head_timeout") == "5s");
-    CHECK(requests.driver.instance.options.find("execution_fallback") == nullptr);
+    CHECK(check_ids(requests) == std::vector<std::string>{go_list.begin(), go_list.begin() + 2});
+    CHECK(said(requests[0], "unsafe_interval") == "12s");
+    CHECK(said(requests[1], "min") == "1");
+    CHECK(requests.at(2).instance.plugin == "io.conductord.op-node");
+    CHECK(said(requests[0], "empty_head_timeout") == "5s");
+    CHECK(requests.at(2).instance.options.find("execution_fallback") == nullptr);
 }
 
 TEST_CASE("flags append the execution peer and rollup-boost checks in op-conductor's order",
@@ -83,21 +77,21 @@ TEST_CASE("flags append the execution peer and rollup-boost checks in op-conduct
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_LIMIT", "4")
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_INTERVAL_SECONDS", "60");
     const auto requests = requests_of(start);
-    CHECK(ids(requests.checks) == go_list);
-    CHECK(said(requests.checks[2], "api") == "admin");
-    CHECK(said(requests.checks[2], "min") == "3");
-    CHECK(said(requests.checks[2], "execution") == "execution-p2p");
-    CHECK(said(requests.checks[3], "boost") == "rollup-boost");
-    CHECK(said(requests.checks[3], "variant") == "standard");
-    CHECK(said(requests.checks[3], "tolerance_limit") == "4");
-    CHECK(said(requests.checks[3], "tolerance_interval") == "1m0s");
+    CHECK(check_ids(requests) == go_list);
+    CHECK(said(requests[2], "api") == "admin");
+    CHECK(said(requests[2], "min") == "3");
+    CHECK(said(requests[2], "execution") == "execution-p2p");
+    CHECK(said(requests[3], "boost") == "rollup-boost");
+    CHECK(said(requests[3], "variant") == "standard");
+    CHECK(said(requests[3], "tolerance_limit") == "4");
+    CHECK(said(requests[3], "tolerance_interval") == "1m0s");
     // The flag limits the HTTP request, and the check gets a margin.
-    CHECK(requests.checks[3].instance.timeout == Duration{7100ms});
+    CHECK(requests[3].instance.timeout == Duration{7100ms});
 
     const auto endpoints = endpoints_of_flags(settings_of(start));
-    CHECK(endpoint(endpoints, "execution-p2p").url == "http://127.0.0.1:8545");
-    CHECK(endpoint(endpoints, "rollup-boost").url == "http://127.0.0.1:8545");
-    CHECK(endpoint(endpoints, "rollup-boost").timeout == Duration{7s});
+    CHECK(endpoints.at("execution-p2p").url == "http://127.0.0.1:8545");
+    CHECK(endpoints.at("rollup-boost").url == "http://127.0.0.1:8545");
+    CHECK(endpoints.at("rollup-boost").timeout == Duration{7s});
 }
 
 TEST_CASE("the next variant asks its own URL, the peer check the URL that overrides execution.rpc",
@@ -109,15 +103,15 @@ TEST_CASE("the next variant asks its own URL, the peer check the URL that overri
                            .variable("ROLLUP_BOOST_NEXT_ENABLED", "true")
                            .variable("ROLLUP_BOOST_NEXT_HEALTHCHECK_URL", "http://127.0.0.1:8081/health");
     const auto requests = requests_of(start);
-    CHECK(ids(requests.checks) == go_list);
-    CHECK(said(requests.checks[2], "api") == "net");
-    CHECK(said(requests.checks[3], "variant") == "next");
-    const auto* fallback = requests.driver.instance.options.find("execution_fallback");
+    CHECK(check_ids(requests) == go_list);
+    CHECK(said(requests[2], "api") == "net");
+    CHECK(said(requests[3], "variant") == "next");
+    const auto* fallback = requests.at(4).instance.options.find("execution_fallback");
     REQUIRE(fallback != nullptr);
     CHECK(*fallback->node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
     const auto endpoints = endpoints_of_flags(settings_of(start));
-    CHECK(endpoint(endpoints, "execution-p2p").url == "http://127.0.0.1:8551");
-    CHECK(endpoint(endpoints, "rollup-boost").url == "http://127.0.0.1:8081/health");
+    CHECK(endpoints.at("execution-p2p").url == "http://127.0.0.1:8551");
+    CHECK(endpoints.at("rollup-boost").url == "http://127.0.0.1:8081/health");
 }
 
 TEST_CASE("a check in the file replaces the default one and keeps its position in the file",
@@ -135,13 +129,13 @@ options = { tolerance_limit = 9 }
 name = "peers"
 plugin = "io.conductord.el-peers"
 )"));
-    CHECK(ids(requests.checks) ==
+    CHECK(check_ids(requests) ==
           std::vector<std::string>{go_list[0], go_list[1], "io.conductord.disk", go_list[3], go_list[2]});
-    CHECK(said(requests.checks[3], "tolerance_limit") == "9");
-    CHECK(said(requests.checks[3], "variant") == "standard");
-    CHECK_FALSE(requests.checks[3].instance.timeout.has_value());
+    CHECK(said(requests[3], "tolerance_limit") == "9");
+    CHECK(said(requests[3], "variant") == "standard");
+    CHECK_FALSE(requests[3].instance.timeout.has_value());
     // No flag sets the minimum, so the plugin's default applies.
-    CHECK(said(requests.checks[4], "min").empty());
+    CHECK(said(requests[4], "min").empty());
 }
 
 TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") {
@@ -151,7 +145,7 @@ TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") 
             file += "[[health]]\nname = \"disk-" + std::to_string(i) + "\"\nplugin = \"io.conductord.disk\"\n";
         return plugin_requests(settings_of(plain().words({"--config", "/c.toml"}).file("/c.toml", file)));
     };
-    CHECK(with(62)->checks.size() == 64);
+    CHECK(check_ids(*with(62)).size() == 64);
     const auto requests = with(63);
     REQUIRE_FALSE(requests);
     CHECK(
@@ -162,13 +156,13 @@ TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") 
 
 TEST_CASE("the strategy is health-aware unless a flag, the file or compat selects another",
           "[daemon][requests]") {
-    CHECK(requests_of(plain()).transfer->instance.plugin == "io.conductord.health-aware");
+    CHECK(requests_of(plain()).back().instance.plugin == "io.conductord.health-aware");
     auto turns = plain().variable("RAFT_ROUND_ROBIN_LEADER_TRANSFER", "true");
-    CHECK(requests_of(turns).transfer->instance.plugin == "io.conductord.round-robin");
-    CHECK(requests_of(turns.variable("COMPAT", "go")).transfer->instance.plugin == "io.conductord.round-robin");
+    CHECK(requests_of(turns).back().instance.plugin == "io.conductord.round-robin");
+    CHECK(requests_of(turns.variable("COMPAT", "go")).back().instance.plugin == "io.conductord.round-robin");
     auto go = plain().variable("COMPAT", "go");
-    CHECK_FALSE(requests_of(go).transfer.has_value());
+    CHECK(requests_of(go).back().kind == CONDUCTOR_SEQUENCER_DRIVER);
     const std::string file = "[transfer]\nname = \"mine\"\nplugin = \"org.example.mine\"\n";
-    CHECK(requests_of(turns.words({"--config", "/c.toml"}).file("/c.toml", file)).transfer->instance.plugin ==
+    CHECK(requests_of(turns.words({"--config", "/c.toml"}).file("/c.toml", file)).back().instance.plugin ==
           "org.example.mine");
 }
