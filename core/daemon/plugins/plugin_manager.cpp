@@ -191,17 +191,9 @@ void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const st
     };
     if (round->left_behind >= left_behind_limit)
         return ended(std::to_string(round->left_behind) + " instances have failed to stop: restart conductord");
-    Rebuild::Place there{*slot.instance, slot.check.get(),
-                         [this, &slot](const plugin::OptionValues& options) -> plugin::Instance& {
-                             return *replacements_.emplace_back(make(*slot.resolved, options));
-                         },
-                         [this](plugin::Instance& replacement) {
-                             std::erase_if(replacements_,
-                                           [&](const auto& one) { return one.get() == &replacement; });
-                         },
-                         [this] { return closing_; }};
-    const auto& was = slot.resolved->options;
-    Rebuild::begin(core_, std::move(there), was, is.options, ended);
+    const auto create = [this, &slot](const auto& options) { return make(*slot.resolved, options); };
+    begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_, create,
+                          slot.resolved->options, is.options, ended});
 }
 
 // ---- status ------------------------------------------------------------------------------------------------

@@ -1,133 +1,124 @@
 #include "core/daemon/plugins/plugin_rebuild.hpp"
 
+#include <boost/asio/steady_timer.hpp>
 #include <utility>
 
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
+namespace {
 
-void Rebuild::begin(boost::asio::io_context& core, Place place, plugin::OptionValues was,
-                    plugin::OptionValues is, Done done, RebuildLimits limits) {
-    std::make_shared<Rebuild>(core, std::move(place), std::move(was), std::move(is), std::move(done), limits)
-        ->run();
-}
+class RebuildSteps : Rebuild, public std::enable_shared_from_this<RebuildSteps> {
+    using Opened = Result<void, plugin::CallError>;
 
-Rebuild::Rebuild(boost::asio::io_context& core, Place place, plugin::OptionValues was, plugin::OptionValues is,
-                 Done done, RebuildLimits limits)
-    : place_{std::move(place)},
-      was_{std::move(was)},
-      is_{std::move(is)},
-      done_{std::move(done)},
-      limits_{limits},
-      time_limit_{core} {}
-
-void Rebuild::run() {
-    if (place_.slot.out_of_service()) return end("it is out of service until a restart");
-    if (place_.slot.descriptor().single) return when_free(&Rebuild::old_goes_first);
-    open(is_, &Rebuild::opened_beside);
-}
-
-void Rebuild::open(const plugin::OptionValues& options, Opened then) {
-    replacement_ = &place_.make(options);
-    replacement_->open(limits_.open,
-                       [self = shared_from_this(), then](const Result<void, plugin::CallError>& opened) {
-                           if (!self->place_.over())
-                               (*self.*then)(opened ? std::string{} : opened.error().text);
-                       });
-}
-
-// ---- the new instance starts next to the old one -----------------------------------------------------------
-
-void Rebuild::opened_beside(std::string failure) {
-    if (failure.empty()) return when_free(&Rebuild::exchange);
-    close_replacement();
-    end(std::move(failure));
-}
-
-// Runs between two calls, so that no call is lost or sent to both instances.
-void Rebuild::exchange() {
-    place_.slot.swap(*replacement_);
-    close_replacement();
-    end({});
-}
-
-// ---- CONDUCTOR_SINGLE: the old instance stops first --------------------------------------------------------
-
-// Checks that are due in the gap are skipped, so that a reload does not change the health status.
-void Rebuild::old_goes_first() {
-    if (place_.port != nullptr) place_.port->hold(true);
-    place_.slot.close(limits_.stop, [self = shared_from_this()](bool ended) {
-        if (!self->place_.over()) self->old_gone(ended);
-    });
-}
-
-void Rebuild::old_gone(bool ended) {
-    if (!ended) return end("the old instance did not stop and is no longer called");
-    open(is_, &Rebuild::opened_alone);
-}
-
-void Rebuild::opened_alone(std::string failure) {
-    if (failure.empty()) {
-        swap_in();
-        return end({});
+    /// Wraps a callback, so that it keeps this object alive and is skipped during shutdown.
+    template <class Callback>
+    auto step(Callback callback) {
+        return [self = shared_from_this(), callback](const auto&... arguments) {
+            if (!self->closing) callback(arguments...);
+        };
     }
-    failure_ = std::move(failure);
-    close_replacement();
-    open(was_, &Rebuild::opened_again);
-}
 
-void Rebuild::opened_again(std::string failure) {
-    if (!failure.empty()) {
+public:
+    RebuildSteps(boost::asio::io_context& core, Rebuild rebuild) : Rebuild{std::move(rebuild)}, timer_{core} {}
+
+    void run() {
+        if (slot.out_of_service()) return end("it is out of service until a restart");
+        if (slot.descriptor().single) return between_calls([this] { stop_old_first(); });
+        open(new_options, [this](const Opened& opened) {
+            if (!opened) return end(opened.error().text);
+            // Swap between two calls, so that no call is lost or sent to both instances.
+            between_calls([this] {
+                slot.swap(*replacement_);
+                end({});
+            });
+        });
+    }
+
+private:
+    // Checks that are due in the gap are skipped, so that a reload does not change the health status.
+    void stop_old_first() {
+        if (check != nullptr) check->hold(true);
+        slot.close(limits.stop, step([this](bool stopped) { start_new(stopped); }));
+    }
+
+    void start_new(bool old_stopped) {
+        if (!old_stopped) return end("the old instance did not stop and is no longer called");
+        open(new_options, [this](const Opened& opened) {
+            if (!opened) return restore_old(opened.error().text);
+            replace_closed();
+            end({});
+        });
+    }
+
+    void restore_old(const std::string& error) {
         close_replacement();
-        return end(failure_ + "; the old instance could not be restored: " + failure);
+        open(old_options, [this, error](const Opened& opened) {
+            if (!opened) return end(error + "; the old instance could not be restored: " + opened.error().text);
+            replace_closed();
+            end(error);
+        });
     }
-    swap_in();
-    end(std::move(failure_));
-}
 
-// The old instance is already closed.
-void Rebuild::swap_in() {
-    place_.slot.swap(*replacement_);
-    place_.dismiss(*std::exchange(replacement_, nullptr));
-}
+    void replace_closed() {
+        slot.swap(*replacement_);
+        destroy(std::exchange(replacement_, nullptr));
+    }
 
-// ---- shared ------------------------------------------------------------------------------------------------
+    void open(const plugin::OptionValues& options, const std::function<void(const Opened&)>& next) {
+        replacement_ = replacements.emplace_back(make(options)).get();
+        replacement_->open(limits.open, step(next));
+    }
 
-void Rebuild::when_free(Then then) {
-    waits_ = true;
-    time_limit_.expires_after(limits_.free);
-    time_limit_.async_wait([self = shared_from_this()](const auto& error) {
-        if (error || !std::exchange(self->waits_, false) || self->place_.over()) return;
-        if (self->replacement_ != nullptr) self->close_replacement();
-        self->end("its previous call is still running");
-    });
-    poll_free(then);
-}
+    void between_calls(std::function<void()> next) {
+        waiting_ = std::move(next);
+        timer_.expires_after(limits.free);
+        timer_.async_wait([self = shared_from_this()](const auto& error) {
+            if (!error && std::exchange(self->waiting_, nullptr) && !self->closing)
+                self->end("its previous call is still running");
+        });
+        wait_until_free();
+    }
 
-void Rebuild::poll_free(Then then) {
-    place_.slot.when_free([self = shared_from_this(), then] {
-        if (!self->waits_ || self->place_.over()) return;
-        if (self->place_.slot.busy()) return self->poll_free(then);
-        self->waits_ = false;
-        self->time_limit_.cancel();
-        (*self.*then)();
-    });
-}
+    void wait_until_free() {
+        slot.when_free(step([this] {
+            if (!waiting_) return;
+            if (slot.busy()) return wait_until_free();
+            timer_.cancel();
+            std::exchange(waiting_, nullptr)();
+        }));
+    }
 
-void Rebuild::close_replacement() {
-    auto& replacement = *std::exchange(replacement_, nullptr);
-    replacement.close(limits_.stop, [self = shared_from_this(), &replacement](bool ended) {
-        if (self->place_.over()) return;
-        if (ended) return self->place_.dismiss(replacement);
-        logging::warn(
-            "plugin did not stop and is abandoned",
-            {{"plugin", replacement.name()}, {"id", replacement.descriptor().id}, {"event", "plugin_left"}});
-    });
-}
+    void close_replacement() {
+        auto* instance = std::exchange(replacement_, nullptr);
+        const auto closed = [this, instance](bool stopped) {
+            if (stopped) return destroy(instance);
+            logging::warn(
+                "plugin did not stop and is abandoned",
+                {{"plugin", instance->name()}, {"id", instance->descriptor().id}, {"event", "plugin_left"}});
+        };
+        instance->close(limits.stop, step(closed));
+    }
 
-void Rebuild::end(std::string why) {
-    if (place_.port != nullptr) place_.port->hold(false);
-    done_(std::move(why));
+    void destroy(const plugin::Instance* instance) {
+        std::erase_if(replacements, [instance](const auto& owned) { return owned.get() == instance; });
+    }
+
+    void end(std::string error) {
+        if (replacement_ != nullptr) close_replacement();
+        if (check != nullptr) check->hold(false);
+        done(std::move(error));
+    }
+
+    boost::asio::steady_timer timer_;
+    std::function<void()> waiting_;           ///< the step that waits for the running call to return
+    plugin::Instance* replacement_{nullptr};  ///< holds the old plugin after a swap
+};
+
+}  // namespace
+
+void begin_rebuild(boost::asio::io_context& core, Rebuild rebuild) {
+    std::make_shared<RebuildSteps>(core, std::move(rebuild))->run();
 }
 
 }  // namespace conductor::daemon

@@ -5,10 +5,10 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/steady_timer.hpp>
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/plugin/health_check.hpp"
 #include "core/plugin/instance.hpp"
@@ -21,53 +21,22 @@ struct RebuildLimits {
     std::chrono::milliseconds stop{2000};
 };
 
-class Rebuild : public std::enable_shared_from_this<Rebuild> {
-public:
-    struct Place {
-        plugin::Instance& slot;
-        plugin::HealthCheck* port;  ///< null unless the plugin is a health check
-        /// Creates an unopened instance, which lives until `dismiss`.
-        std::function<plugin::Instance&(const plugin::OptionValues&)> make;
-        std::function<void(plugin::Instance&)> dismiss;
-        std::function<bool()> over;  ///< true during shutdown: no further step starts
-    };
-    /// Gets the error, or an empty string if the new instance is running.
-    using Done = std::function<void(std::string)>;
-
-    /// `done` is called once, unless the daemon shuts down first.
-    static void begin(boost::asio::io_context& core, Place place, plugin::OptionValues was,
-                      plugin::OptionValues is, Done done, RebuildLimits limits = {});
-
-    Rebuild(boost::asio::io_context& core, Place place, plugin::OptionValues was, plugin::OptionValues is,
-            Done done, RebuildLimits limits);
-
-private:
-    using Then = void (Rebuild::*)();
-    using Opened = void (Rebuild::*)(std::string);
-
-    void run();
-    void open(const plugin::OptionValues& options, Opened then);
-    void when_free(Then then);
-    void poll_free(Then then);
-    void opened_beside(std::string failure);
-    void exchange();
-    void old_goes_first();
-    void old_gone(bool ended);
-    void opened_alone(std::string failure);
-    void opened_again(std::string failure);
-    void swap_in();
-    void close_replacement();
-    void end(std::string why);
-
-    Place place_;
-    plugin::OptionValues was_;
-    plugin::OptionValues is_;
-    Done done_;
-    RebuildLimits limits_;
-    boost::asio::steady_timer time_limit_;
-    bool waits_{false};
-    plugin::Instance* replacement_{nullptr};
-    std::string failure_;  ///< error of the new instance
+struct Rebuild {
+    plugin::Instance& slot;
+    plugin::HealthCheck* check;  ///< null unless the plugin is a health check
+    /// Owns the instances that are being started or stopped, and those that failed to stop.
+    std::vector<std::unique_ptr<plugin::Instance>>& replacements;
+    const bool& closing;  ///< true during shutdown: no further step starts
+    /// Creates an unopened instance.
+    std::function<std::unique_ptr<plugin::Instance>(const plugin::OptionValues&)> make;
+    plugin::OptionValues old_options;
+    plugin::OptionValues new_options;
+    /// Gets the error, or an empty string if the new instance is running. Called once, unless `closing` is set
+    /// first.
+    std::function<void(std::string)> done;
+    RebuildLimits limits{};
 };
+
+void begin_rebuild(boost::asio::io_context& core, Rebuild rebuild);
 
 }  // namespace conductor::daemon

@@ -51,18 +51,11 @@ public:
         return *values;
     }
     void begin(const std::string& was, const std::string& is, RebuildLimits limits = {}) {
-        Rebuild::Place place{*slot_, port_.get(),
-                             [this](const plugin::OptionValues& values) -> plugin::Instance& {
-                                 return *replacements_.emplace_back(make(values));
-                             },
-                             [this](plugin::Instance& replacement) {
-                                 std::erase_if(replacements_,
-                                               [&](const auto& one) { return one.get() == &replacement; });
-                             },
-                             [] { return false; }};
-        Rebuild::begin(
-            core_, std::move(place), options(was), options(is),
-            [this](std::string why) { outcome = std::move(why); }, limits);
+        static constexpr bool closing = false;
+        const auto create = [this](const plugin::OptionValues& values) { return make(values); };
+        const auto done = [this](std::string error) { outcome = std::move(error); };
+        begin_rebuild(core_, {*slot_, port_.get(), replacements_, closing, create, options(was), options(is),
+                              done, limits});
     }
     /// The outcome of a whole rebuild.
     std::string rebuild(const std::string& was, const std::string& is, RebuildLimits limits = {}) {
