@@ -29,33 +29,12 @@ constexpr auto open_limit = 5s;
 constexpr auto call_limit = 2s;
 constexpr auto close_limit = 500ms;
 
-// Profiles are looked up before logging, metrics and endpoints exist, so providers get inactive services.
-class NoLog final : public PluginLog {
-public:
-    void write(LogLevel, std::string_view, std::string_view, std::string_view,
-               std::span<const LogPair>) override {}
-};
-class NoMetrics final : public PluginMetrics {
-public:
-    void gauge(const MetricSeries&, double) override {}
-    void count(const MetricSeries&, std::uint64_t) override {}
-};
-class NoHttp final : public HttpPost {
-public:
-    Result<HttpReply, HttpError> post(const HttpCall&) override { return none(); }
-    Result<HttpReply, HttpError> get(const HttpCall&) override { return none(); }
-
-private:
-    static HttpError none() { return {HttpError::Kind::no_endpoint, "there are no endpoints yet"}; }
-};
-
 /// Blocking calls to a provider. The calling thread acts as the core thread while it waits.
 class Provider {
 public:
     Provider(const Admitted& admitted, OptionValues options)
         : instance_{{"network", admitted, std::move(options)},
-                    {std::make_shared<NoLog>(), std::make_shared<NoMetrics>(), std::make_shared<SystemClock>(),
-                     std::make_shared<NoHttp>()},
+                    Ports{},  // logging, metrics and endpoints do not exist yet
                     std::make_shared<TimerThread>(),
                     [this](std::function<void()> work) { boost::asio::post(core_, std::move(work)); }},
           profiles_{instance_} {}

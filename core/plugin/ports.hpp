@@ -15,6 +15,7 @@
 
 #include "core/base/log_line.hpp"
 #include "core/base/result.hpp"
+#include "core/metrics/metrics.hpp"
 
 namespace conductor::plugin {
 
@@ -25,40 +26,35 @@ class PluginLog {
 public:
     virtual ~PluginLog() = default;
     /// Text is valid UTF-8 without control characters, and holds no secret of the instance.
-    virtual void write(LogLevel level, std::string_view instance, std::string_view id, std::string_view message,
-                       std::span<const LogPair> pairs) = 0;
+    virtual void write(LogLevel, std::string_view /*instance*/, std::string_view /*id*/,
+                       std::string_view /*message*/, std::span<const LogPair>) {}
 };
 
-/// One series: the daemon adds its prefix. `label` and `label_value` are empty where the metric has none.
-struct MetricSeries {
-    std::string instance;
-    std::string name;
-    std::string summary;
-    std::string label;
-    std::string label_value;
-};
+using MetricSeries = metrics::PluginSeries;
 
 class PluginMetrics {
 public:
     virtual ~PluginMetrics() = default;
-    virtual void gauge(const MetricSeries& series, double value) = 0;
-    virtual void count(const MetricSeries& series, std::uint64_t delta) = 0;
+    virtual void gauge(const MetricSeries&, double /*value*/) {}
+    virtual void count(const MetricSeries&, std::uint64_t /*delta*/) {}
 };
 
-class PluginClock {
+class SystemClock {
 public:
-    virtual ~PluginClock() = default;
+    virtual ~SystemClock() = default;
     /// CLOCK_MONOTONIC: the clock of every deadline.
-    virtual std::uint64_t monotonic_ns() = 0;
-    virtual std::int64_t unix_ns() = 0;
+    virtual std::uint64_t monotonic_ns() {
+        return static_cast<std::uint64_t>(std::chrono::steady_clock::now().time_since_epoch().count());
+    }
+    virtual std::int64_t unix_ns() { return std::chrono::system_clock::now().time_since_epoch().count(); }
 };
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 
 struct HttpCall {
     std::string_view endpoint;  ///< name of an `[endpoints.…]` table, which holds URL, TLS and credentials
-    std::string_view path;      ///< appended to the URL unchanged; empty for JSON-RPC
-    std::string_view body;      ///< JSON; empty for GET
+    std::string_view path{};    ///< appended to the URL unchanged; empty for JSON-RPC
+    std::string_view body{};    ///< JSON; empty for GET
     SteadyTime deadline{SteadyTime::max()};  ///< max: only the endpoint's timeout applies
     int cancel_fd{-1};                       ///< poll() only: readable once the call is cancelled
     std::size_t limit{0};                    ///< maximum size of the response body in bytes
@@ -86,22 +82,18 @@ struct HttpError {
 class HttpPost {
 public:
     virtual ~HttpPost() = default;
-    virtual Result<HttpReply, HttpError> post(const HttpCall& call) = 0;
-    virtual Result<HttpReply, HttpError> get(const HttpCall& call) = 0;
+    virtual Result<HttpReply, HttpError> post(const HttpCall&) {
+        return HttpError{HttpError::Kind::no_endpoint, "there are no endpoints yet"};
+    }
+    virtual Result<HttpReply, HttpError> get(const HttpCall& call) { return HttpPost::post(call); }
 };
 
+/// The defaults discard log lines and metrics, and have no endpoints.
 struct Ports {
-    std::shared_ptr<PluginLog> log;
-    std::shared_ptr<PluginMetrics> metrics;
-    std::shared_ptr<PluginClock> clock;
-    std::shared_ptr<HttpPost> http;
-};
-
-/// The clocks of this machine.
-class SystemClock final : public PluginClock {
-public:
-    std::uint64_t monotonic_ns() override;
-    std::int64_t unix_ns() override;
+    std::shared_ptr<PluginLog> log{std::make_shared<PluginLog>()};
+    std::shared_ptr<PluginMetrics> metrics{std::make_shared<PluginMetrics>()};
+    std::shared_ptr<SystemClock> clock{std::make_shared<SystemClock>()};
+    std::shared_ptr<HttpPost> http{std::make_shared<HttpPost>()};
 };
 
 }  // namespace conductor::plugin

@@ -51,34 +51,31 @@ SteadyTime exchange_deadline(SteadyTime deadline, SteadyTime now) {
     return deadline - margin;
 }
 
-RpcReply RpcClient::exchange(std::string_view endpoint, std::string_view body, SteadyTime deadline,
-                             int cancel_fd) {
-    const auto until = exchange_deadline(deadline, std::chrono::steady_clock::now());
-    auto reply = http_.post({endpoint, {}, body, until, cancel_fd, answer_bound_});
+RpcReply RpcClient::exchange(HttpCall target, std::string_view body) {
+    target.body = body;
+    auto reply = http_.post(target);
     if (!reply) return failed(reply.error());
     if (reply->status < 200 || reply->status > 299)
         return bad_response("HTTP status " + std::to_string(reply->status), reply->body, reply->status);
     return {CONDUCTOR_OK, std::move(reply->body)};
 }
 
-RpcReply RpcClient::json(std::string_view endpoint, std::string_view method, std::string_view params,
-                         SteadyTime deadline, int cancel_fd) {
-    auto reply = exchange(endpoint, request_of(next_id_++, method, params), deadline, cancel_fd);
+RpcReply RpcClient::json(HttpCall target, std::string_view method, std::string_view params) {
+    auto reply = exchange(target, request_of(next_id_++, method, params));
     if (reply.status < 0) return reply;
     if (auto read = reply_of(json::View::parse(reply.text))) return std::move(*read);
     return bad_response("the response is not JSON-RPC", reply.text);
 }
 
 // Responses may come in any order or be missing. Those with an unknown or repeated id are ignored.
-RpcReply RpcClient::batch(std::string_view endpoint, std::span<const conductor_ask> asks, SteadyTime deadline,
-                          int cancel_fd, const TakeAnswer& take) {
+RpcReply RpcClient::batch(HttpCall target, std::span<const conductor_ask> asks, const TakeAnswer& take) {
     if (asks.empty() || asks.size() > CONDUCTOR_RPC_BATCH_MOST)
         return {CONDUCTOR_REFUSED, error_object("a batch holds 1 to 100 calls", 0)};
     const auto first = next_id_.fetch_add(asks.size());
     json::Array body;
     for (std::size_t i = 0; i < asks.size(); ++i)
         body.raw(request_of(first + i, as_view(asks[i].method), as_view(asks[i].params)));
-    auto reply = exchange(endpoint, body.text(), deadline, cancel_fd);
+    auto reply = exchange(target, body.text());
     if (reply.status < 0) return reply;
 
     const auto responses = json::View::parse(reply.text);
@@ -95,10 +92,9 @@ RpcReply RpcClient::batch(std::string_view endpoint, std::span<const conductor_a
     return {CONDUCTOR_OK, {}};
 }
 
-RpcReply RpcClient::get(std::string_view endpoint, std::string_view path, SteadyTime deadline, int cancel_fd,
-                        std::int32_t& http_status) {
-    const auto until = exchange_deadline(deadline, std::chrono::steady_clock::now());
-    auto reply = http_.get({endpoint, path, {}, until, cancel_fd, answer_bound_});
+RpcReply RpcClient::get(HttpCall target, std::string_view path, std::int32_t& http_status) {
+    target.path = path;
+    auto reply = http_.get(target);
     if (!reply) return failed(reply.error());
     http_status = reply->status;
     return {CONDUCTOR_OK, std::move(reply->body)};

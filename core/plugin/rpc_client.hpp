@@ -1,5 +1,5 @@
 // The JSON-RPC 2.0 client of one plugin instance. Each call returns a status and the JSON text of either
-// `result` or an error object. It blocks the calling thread, at most until shortly before the deadline. Any
+// `result` or an error object. It blocks the calling thread, at most until the deadline of `target`. Any
 // thread.
 #pragma once
 
@@ -28,26 +28,22 @@ struct RpcReply {
 
 class RpcClient {
 public:
-    RpcClient(HttpPost& http, std::size_t answer_bound) : http_{http}, answer_bound_{answer_bound} {}
+    explicit RpcClient(HttpPost& http) : http_{http} {}
 
     /// If `params` is empty or `[]`, the request has no `params`.
-    RpcReply json(std::string_view endpoint, std::string_view method, std::string_view params,
-                  SteadyTime deadline, int cancel_fd);
+    RpcReply json(HttpCall target, std::string_view method, std::string_view params);
     /// Sends `asks` as one batch. `take` gets each response with the index of its request. OK means that the
     /// node returned a batch, which may be incomplete.
     using TakeAnswer = std::function<void(std::size_t index, conductor_status, std::string_view text)>;
-    RpcReply batch(std::string_view endpoint, std::span<const conductor_ask> asks, SteadyTime deadline,
-                   int cancel_fd, const TakeAnswer& take);
+    RpcReply batch(HttpCall target, std::span<const conductor_ask> asks, const TakeAnswer& take);
     /// OK for any HTTP status. Else `text` is an error object.
-    RpcReply get(std::string_view endpoint, std::string_view path, SteadyTime deadline, int cancel_fd,
-                 std::int32_t& http_status);
+    RpcReply get(HttpCall target, std::string_view path, std::int32_t& http_status);
 
 private:
     /// The body of a 2xx response, or an error object.
-    RpcReply exchange(std::string_view endpoint, std::string_view body, SteadyTime deadline, int cancel_fd);
+    RpcReply exchange(HttpCall target, std::string_view body);
 
     HttpPost& http_;
-    std::size_t answer_bound_;
     std::atomic<std::uint64_t> next_id_{1};
 };
 

@@ -5,8 +5,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include <cstring>
-#include <ctime>
 #include <utility>
 
 #include "core/plugin/json_select.hpp"
@@ -19,20 +17,7 @@ static_assert(static_cast<int>(LogLevel::error) == CONDUCTOR_LOG_ERROR);
 
 constexpr std::uint32_t pairs_limit = 32;
 
-std::int64_t read_clock(clockid_t clock) {
-    struct timespec now{};
-    ::clock_gettime(clock, &now);
-    return std::int64_t{now.tv_sec} * 1'000'000'000 + now.tv_nsec;
-}
-
 }  // namespace
-
-std::uint64_t SystemClock::monotonic_ns() {
-    return static_cast<std::uint64_t>(read_clock(CLOCK_MONOTONIC));
-}
-std::int64_t SystemClock::unix_ns() {
-    return read_clock(CLOCK_REALTIME);
-}
 
 // The functions of the C tables. No exception may reach the plugin: if memory runs out, a function returns
 // INTERNAL or does nothing.
@@ -113,7 +98,7 @@ struct ServiceTables {
     } catch (...) {
     }
 
-    /// Runs `send(client, deadline, cancel_fd)` if an option of the instance names the endpoint. A request from
+    /// Runs `send(client, target)` if an option of the instance names the endpoint. A request from
     /// a plugin's own thread has no `call`: it has the endpoint's timeout, and stopping the instance cancels
     /// it.
     template <class Send>
@@ -124,10 +109,14 @@ struct ServiceTables {
             write_to(to, R"({"code":0,"message":"no option of this instance names that endpoint","http":0})");
             return CONDUCTOR_BAD_CONFIG;
         }
-        auto deadline = SteadyTime::max();
+        HttpCall target{.endpoint = as_view(endpoint),
+                        .cancel_fd = call == nullptr ? mine.stop_fd_ : call->cancel_fd};
+        target.limit =
+            mine.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound;
         if (call != nullptr && call->deadline_ns < INT64_MAX)
-            deadline = SteadyTime{std::chrono::nanoseconds{call->deadline_ns}};
-        const RpcReply reply = send(mine.rpc_, deadline, call == nullptr ? mine.stop_fd_ : call->cancel_fd);
+            target.deadline = exchange_deadline(SteadyTime{std::chrono::nanoseconds{call->deadline_ns}},
+                                                SteadyTime::clock::now());
+        const RpcReply reply = send(mine.rpc_, target);
         return write_to(to, reply.text) || reply.status < 0 ? reply.status : CONDUCTOR_TRUNCATED;
     } catch (...) {
         return CONDUCTOR_INTERNAL;
@@ -136,8 +125,8 @@ struct ServiceTables {
     static conductor_status json(const conductor_host* host, const conductor_call* call,
                                  conductor_text endpoint, conductor_text method, conductor_text params,
                                  conductor_sink result) {
-        return request(host, call, endpoint, result, [&](RpcClient& client, SteadyTime deadline, int fd) {
-            return client.json(as_view(endpoint), as_view(method), as_view(params), deadline, fd);
+        return request(host, call, endpoint, result, [&](RpcClient& client, const HttpCall& target) {
+            return client.json(target, as_view(method), as_view(params));
         });
     }
     static conductor_status batch(const conductor_host* host, const conductor_call* call,
@@ -146,14 +135,14 @@ struct ServiceTables {
         const auto take = [&](std::size_t index, conductor_status status, std::string_view text) {
             answers.take(answers.self, static_cast<std::uint32_t>(index), status, as_slice(text));
         };
-        return request(host, call, endpoint, error, [&](RpcClient& client, SteadyTime deadline, int fd) {
-            return client.batch(as_view(endpoint), {asks, count}, deadline, fd, take);
+        return request(host, call, endpoint, error, [&](RpcClient& client, const HttpCall& target) {
+            return client.batch(target, {asks, count}, take);
         });
     }
     static conductor_status get(const conductor_host* host, const conductor_call* call, conductor_text endpoint,
                                 conductor_text path, std::int32_t* http_status, conductor_sink body) {
-        return request(host, call, endpoint, body, [&](RpcClient& client, SteadyTime deadline, int fd) {
-            return client.get(as_view(endpoint), as_view(path), deadline, fd, *http_status);
+        return request(host, call, endpoint, body, [&](RpcClient& client, const HttpCall& target) {
+            return client.get(target, as_view(path), *http_status);
         });
     }
     static conductor_status select(const conductor_host*, conductor_text json, conductor_text pointer,
@@ -177,8 +166,7 @@ HostServices::HostServices(std::string instance_name, const Descriptor& descript
       descriptor_{descriptor},
       options_{std::move(options)},
       ports_{std::move(ports)},
-      rpc_{*ports_.http,
-           descriptor.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound},
+      rpc_{*ports_.http},
       stop_fd_{::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)} {
     size = sizeof(conductor_host);
     abi_major = CONDUCTOR_ABI_MAJOR;
@@ -204,7 +192,6 @@ bool HostServices::may_log(std::uint64_t& dropped_before) {
             std::min(log_burst, log_credit_ + static_cast<double>(passed) * 1e-9 * log_lines_per_second);
     log_credit_at_ns_ = now;
     if (log_credit_ < 1) {
-        ++dropped_lines_;
         ++unreported_lines_;
         return false;
     }
@@ -221,15 +208,11 @@ const MetricSpec* HostServices::declared(const char* name, bool counter) const {
 MetricSeries HostServices::series(const MetricSpec& spec, std::string_view label_value) {
     MetricSeries out{name_, spec.name, spec.summary, spec.label, {}};
     if (spec.label.empty()) return out;
-    out.label_value = sanitize_text(label_value.substr(0, reason_bound), secrets());
+    const auto value = sanitize_text(label_value.substr(0, reason_bound), secrets());
     const std::scoped_lock lock{mutex_};
-    auto& seen = label_values_[spec.name];
-    if (seen.contains(out.label_value)) return out;
-    if (seen.size() < label_values_limit) {
-        seen.insert(out.label_value);
-    } else {
-        out.label_value = "other";
-    }
+    auto& seen = label_values_[spec.name];  // never shrinks, so `out` may point into it
+    out.label_value = "other";
+    if (seen.contains(value) || seen.size() < label_values_limit) out.label_value = *seen.insert(value).first;
     return out;
 }
 

@@ -5,8 +5,6 @@
 
 #include <conductor/services.h>
 
-#include <array>
-#include <atomic>
 #include <map>
 #include <mutex>
 #include <set>
@@ -36,8 +34,6 @@ public:
     [[nodiscard]] const Descriptor& descriptor() const noexcept { return descriptor_; }
     [[nodiscard]] const std::string& name() const noexcept { return name_; }
     [[nodiscard]] const std::vector<std::string>& secrets() const noexcept { return options_.secrets; }
-    /// Total number of log lines that the rate limit dropped. The next written line reports the recent ones.
-    [[nodiscard]] std::uint64_t dropped_lines() const noexcept { return dropped_lines_; }
 
 private:
     friend struct ServiceTables;
@@ -56,9 +52,8 @@ private:
     std::mutex mutex_;  // the plugin may log and measure from several threads
     double log_credit_{log_burst};
     std::uint64_t log_credit_at_ns_{0};
-    std::uint64_t unreported_lines_{0};  // dropped since the last line that passed
+    std::uint64_t unreported_lines_{0};  // dropped by the rate limit; the next written line reports them
     std::map<std::string, std::set<std::string, std::less<>>, std::less<>> label_values_;  // by metric
-    std::atomic<std::uint64_t> dropped_lines_{0};
 };
 
 }  // namespace conductor::plugin

@@ -24,11 +24,11 @@ std::optional<Duration> span(const std::optional<double>& value) {
 }  // namespace
 
 void NodeGauges::gauge(const plugin::MetricSeries& series, double value) {
-    next_->gauge(series, value);
+    served_->plugin_gauge(series, value);
     const auto known = ids_.find(series.instance);
     if (known == ids_.end() || !series.label.empty()) return;
     const std::lock_guard lock{mutex_};
-    levels_[{known->second, series.name}] = {value, now()};
+    levels_[{known->second, std::string{series.name}}] = {value, now()};
 }
 
 std::optional<double> NodeGauges::level(Instant now, const char* id, const char* name) const {

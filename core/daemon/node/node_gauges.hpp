@@ -9,21 +9,22 @@
 #include <string>
 
 #include "core/base/clock.hpp"
-#include "core/metrics/figures.hpp"
+#include "core/metrics/metrics.hpp"
 #include "core/plugin/ports.hpp"
 
 namespace conductor::daemon {
 
 class NodeGauges final : public plugin::PluginMetrics {
 public:
-    explicit NodeGauges(std::shared_ptr<plugin::PluginMetrics> next) : next_{std::move(next)} {}
+    /// Shared ownership, because an abandoned call may report a value after shutdown has begun.
+    explicit NodeGauges(std::shared_ptr<metrics::Metrics> served) : served_{std::move(served)} {}
 
     /// Registers an instance of the bundled plugin `id`. Call before plugins run.
     void know(const std::string& instance, const std::string& id) { ids_[instance] = id; }
 
     void gauge(const plugin::MetricSeries& series, double value) override;
     void count(const plugin::MetricSeries& series, std::uint64_t delta) override {
-        next_->count(series, delta);
+        served_->plugin_counter(series, delta);
     }
 
     /// Sets the fields of `chain` to the values that are current at `now`.
@@ -36,8 +37,8 @@ private:
     };
     [[nodiscard]] std::optional<double> level(Instant now, const char* id, const char* name) const;
 
-    std::shared_ptr<plugin::PluginMetrics> next_;
-    std::map<std::string, std::string> ids_;
+    std::shared_ptr<metrics::Metrics> served_;
+    std::map<std::string, std::string, std::less<>> ids_;
     mutable std::mutex mutex_;  // workers write, the core thread reads
     std::map<std::pair<std::string, std::string>, Level> levels_;
 };

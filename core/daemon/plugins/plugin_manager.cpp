@@ -12,7 +12,6 @@
 #include "core/daemon/plugins/plugin_log.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/process_guard.hpp"
-#include "core/plugin/served_metrics.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -69,11 +68,9 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (!http) return Problems{http.error().text};
 
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(*plan)}};
-    manager->gauges_ =
-        std::make_shared<NodeGauges>(std::make_shared<plugin::ServedMetrics>(std::move(metrics)));
+    manager->gauges_ = std::make_shared<NodeGauges>(std::move(metrics));
     manager->http_ = *http;
-    manager->ports_ = {std::make_shared<PluginLines>(), manager->gauges_,
-                       std::make_shared<plugin::SystemClock>(), *http};
+    manager->ports_ = {.log = std::make_shared<PluginLines>(), .metrics = manager->gauges_, .http = *http};
     for (auto& resolved : manager->plan_.plugins) manager->add_slot(resolved, settings);
     return manager;
 }

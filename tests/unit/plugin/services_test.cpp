@@ -271,7 +271,6 @@ TEST_CASE("log credit comes back with time", "[plugin][services]") {
     const auto write = [&] { log.write(served.services.get(), CONDUCTOR_LOG_WARN, as_slice("x"), nullptr, 0); };
     for (int i = 0; i < 60; ++i) write();
     CHECK(served.world.log->lines.size() == 50);
-    CHECK(served.services->dropped_lines() == 10);
     served.world.clock->monotonic += 1'000'000'000;
     for (int i = 0; i < 60; ++i) write();
     CHECK(served.world.log->lines.size() == 60);

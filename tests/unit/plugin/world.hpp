@@ -112,17 +112,17 @@ struct FakeLog final : PluginLog {
 struct FakeMetrics final : PluginMetrics {
     void gauge(const MetricSeries& series, double value) override {
         const std::scoped_lock lock{mutex};
-        gauges[series.name + "/" + series.label_value] = value;
+        gauges[std::string{series.name} + "/" + std::string{series.label_value}] = value;
     }
     void count(const MetricSeries& series, std::uint64_t delta) override {
         const std::scoped_lock lock{mutex};
-        counts[series.name] += delta;
+        counts[std::string{series.name}] += delta;
     }
     std::mutex mutex;
     std::map<std::string, double> gauges;
     std::map<std::string, std::uint64_t> counts;
 };
-struct FakeClock final : PluginClock {
+struct FakeClock final : SystemClock {
     std::uint64_t monotonic_ns() override { return monotonic; }
     std::int64_t unix_ns() override { return unix_time; }
     std::atomic<std::uint64_t> monotonic{1'000'000'000};

@@ -10,14 +10,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct Served final : plugin::PluginMetrics {
-    int gauges{0};
-    int counts{0};
-    void gauge(const plugin::MetricSeries&, double) override { ++gauges; }
-    void count(const plugin::MetricSeries&, std::uint64_t) override { ++counts; }
-};
-
-plugin::MetricSeries series(const std::string& instance, const std::string& name) {
+plugin::MetricSeries series(std::string_view instance, std::string_view name) {
     return {instance, name, "", "", ""};
 }
 
@@ -25,7 +18,7 @@ plugin::MetricSeries series(const std::string& instance, const std::string& name
 
 TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics are forwarded",
           "[daemon][gauges]") {
-    const auto served = std::make_shared<Served>();
+    const auto served = std::make_shared<metrics::Metrics>("v1");
     NodeGauges gauges{served};
     gauges.know("sync", "io.conductord.op-node-sync");
     gauges.know("peers", "io.conductord.op-node-peers");
@@ -34,8 +27,12 @@ TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics ar
     gauges.gauge(series("peers", "connected_peers"), 5);
     gauges.gauge(series("foreign", "connected_peers"), 99);
     gauges.count(series("foreign", "looks_total"), 1);
-    CHECK(served->gauges == 4);
-    CHECK(served->counts == 1);
+    const auto scrape = served->scrape();
+    for (const auto* line :
+         {R"(unsafe_head_number{plugin="sync"} 41)", R"(unsafe_head_age_seconds{plugin="sync"} 2)",
+          R"(connected_peers{plugin="peers"} 5)", R"(connected_peers{plugin="foreign"} 99)",
+          R"(looks_total{plugin="foreign"} 1)"})
+        CHECK_THAT(scrape, Catch::Contains(line));
 
     metrics::ChainFigures chain;
     gauges.show(now(), chain);
