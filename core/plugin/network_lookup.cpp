@@ -5,14 +5,12 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
-#include <map>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "core/base/near_name.hpp"
 #include "core/plugin/network_profile.hpp"
-#include "core/plugin/profile_text.hpp"
 #include "core/plugin/registry.hpp"
 
 namespace conductor::plugin {
@@ -78,14 +76,8 @@ ErrorText provider_error(const std::string& id, const std::string& why) {
     return ErrorText{"the provider " + id + " failed: " + why};
 }
 
-Registry own_registry() {
-    RegistrySettings settings;
-    settings.executable = own_executable();
-    return Registry{std::move(settings)};
-}
-
-Result<std::unique_ptr<Provider>, ErrorText> open_provider(const Registry& registry,
-                                                           const NetworkProvider& wanted) {
+Result<std::unique_ptr<Provider>, ErrorText> open_provider(const NetworkProvider& wanted) {
+    const Registry registry{RegistrySettings{.executable = own_executable()}};
     const auto admitted = registry.admit({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
     if (!admitted) return provider_error(wanted.id, admitted.error().text);
     auto options = check_options("network", {}, *admitted->descriptor, wanted.options, {});
@@ -112,31 +104,31 @@ std::vector<NetworkProvider> network_providers() {
     return {{files_id, files_in(operators_files)}, {files_id, files_in(shipped_files)}, {superchain_id, {}}};
 }
 
-Result<config::Profile, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
-                                                  const std::string& name) {
-    config::Profile policy;
-    std::map<std::string, std::pair<std::string, std::string>> known;  // fact → value, provider
+Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
+                                                 const std::string& name) {
+    ProfileContent merged;
+    std::map<std::string, std::string> provider_of;  // by fact
     for (auto text = texts.rbegin(); text != texts.rend(); ++text) {
         const auto read = read_profile_text(text->text, file_of(*text, name));
         if (!read) return read.error();
         for (const auto& [fact, value] : read->facts) {
-            const auto& [shipped, provider] = known.try_emplace(fact, value, text->provider).first->second;
+            const auto& shipped = merged.facts.try_emplace(fact, value).first->second;
+            const auto& provider = provider_of.try_emplace(fact, text->provider).first->second;
             if (shipped != value)
                 return ErrorText{"profile of " + name + ": " + text->provider + " says that " + fact + " is " +
                                  value + ", " + provider + " that it is " + shipped +
                                  "; facts cannot be overridden"};
         }
-        for (const auto& [option, value] : read->policy) policy[option] = value;
+        for (const auto& [option, value] : read->policy) merged.policy[option] = value;
     }
-    return policy;
+    return merged;
 }
 
 Result<std::vector<ProfileText>, ErrorText> profile_texts(const std::string& name,
                                                           const std::vector<NetworkProvider>& providers) {
-    const Registry registry = own_registry();
     std::vector<ProfileText> texts;
     for (const auto& one : providers) {
-        const auto provider = open_provider(registry, one);
+        const auto provider = open_provider(one);
         if (!provider) return provider.error();
         const auto text = (*provider)->resolve(name);
         if (!text) return provider_error(one.id, text.error().text);
@@ -149,39 +141,32 @@ Result<config::Profile, ErrorText> network_facts(const std::string& name,
                                                  const std::vector<NetworkProvider>& providers) {
     const auto texts = profile_texts(name, providers);
     if (!texts) return texts.error();
-    config::Profile out;
-    for (const auto& text : *texts) {
-        auto read = read_profile_text(text.text, file_of(text, name));
-        if (!read) return read.error();
-        out.merge(std::move(read->facts));
-    }
-    return out;
+    const auto merged = merge_profiles(*texts, name);
+    if (!merged) return merged.error();
+    return merged->facts;
 }
 
-Result<std::vector<NetworkName>, ErrorText> network_names(const std::vector<NetworkProvider>& providers) {
-    const Registry registry = own_registry();
-    std::map<std::string, std::string> known;
+Result<NetworkNames, ErrorText> network_names(const std::vector<NetworkProvider>& providers) {
+    NetworkNames known;
     for (const auto& one : providers) {
-        const auto provider = open_provider(registry, one);
+        const auto provider = open_provider(one);
         if (!provider) return provider.error();
         const auto names = (*provider)->names();
         if (!names) return provider_error(one.id, names.error().text);
         for (const auto& name : *names) known.try_emplace(name, one.id);
     }
-    std::vector<NetworkName> out;
-    for (const auto& [name, provider] : known) out.push_back({name, provider});
-    return out;
+    return known;
 }
 
-Result<config::Profile, ErrorText> look_up_network(const std::string& name,
-                                                   const std::vector<NetworkProvider>& wanted) {
+Result<ProfileContent, ErrorText> read_network(const std::string& name,
+                                               const std::vector<NetworkProvider>& wanted) {
     const auto texts = profile_texts(name, wanted);
     if (!texts) return texts.error();
     if (!texts->empty()) return merge_profiles(*texts, name);
 
     std::vector<std::string> names;
     if (const auto known = network_names(wanted))
-        for (const auto& one : *known) names.push_back(one.name);
+        for (const auto& [network, provider] : *known) names.push_back(network);
     std::string near;
     if (const auto meant = near_name(name, names)) near = "did you mean \"" + *meant + "\"? ";
     return ErrorText{near +
@@ -190,7 +175,9 @@ Result<config::Profile, ErrorText> look_up_network(const std::string& name,
 }
 
 Result<config::Profile, ErrorText> look_up_network(const std::string& name) {
-    return look_up_network(name, network_providers());
+    const auto profile = read_network(name, network_providers());
+    if (!profile) return profile.error();
+    return profile->policy;
 }
 
 }  // namespace conductor::plugin

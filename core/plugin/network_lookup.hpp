@@ -2,12 +2,12 @@
 // while the configuration is being read, and only if a network is named. Blocks.
 #pragma once
 
+#include <map>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "core/config/load.hpp"
-#include "core/plugin/options.hpp"
+#include "core/config/toml.hpp"
+#include "core/plugin/profile_text.hpp"
 
 namespace conductor::plugin {
 
@@ -18,11 +18,12 @@ struct NetworkProvider {
 /// In order of precedence: the operator's files, packaged files, built-in profiles.
 [[nodiscard]] std::vector<NetworkProvider> network_providers();
 
-/// The option defaults of the network, merged key by key from all providers. Fails if a provider fails, facts
+/// The profile of the network, merged key by key from all providers. Fails if a provider fails, facts
 /// conflict, or the name is unknown. In the last case the error suggests a similar name and explains how to add
 /// a network.
-[[nodiscard]] Result<config::Profile, ErrorText> look_up_network(const std::string& name,
-                                                                 const std::vector<NetworkProvider>& providers);
+[[nodiscard]] Result<ProfileContent, ErrorText> read_network(const std::string& name,
+                                                             const std::vector<NetworkProvider>& providers);
+/// The option defaults from read_network() with the standard providers.
 [[nodiscard]] Result<config::Profile, ErrorText> look_up_network(const std::string& name);
 
 struct ProfileText {
@@ -38,17 +39,12 @@ struct ProfileText {
 [[nodiscard]] Result<config::Profile, ErrorText> network_facts(const std::string& name,
                                                                const std::vector<NetworkProvider>& providers);
 
-struct NetworkName {
-    std::string name;
-    std::string provider;  ///< the first provider that has this name
-};
-/// All names, aliases included, sorted, each once.
-[[nodiscard]] Result<std::vector<NetworkName>, ErrorText> network_names(
-    const std::vector<NetworkProvider>& providers);
+/// Every name and alias, with the first provider that has it.
+using NetworkNames = std::map<std::string, std::string>;
+[[nodiscard]] Result<NetworkNames, ErrorText> network_names(const std::vector<NetworkProvider>& providers);
 
-/// Merges the `[policy]` tables into option values in flag syntax. Earlier texts take precedence. Fails if a
-/// text is invalid or two texts differ in a fact. Pure.
-[[nodiscard]] Result<config::Profile, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
-                                                                const std::string& name);
+/// Earlier texts take precedence. Fails if a text is invalid or two texts differ in a fact. Pure.
+[[nodiscard]] Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>& texts,
+                                                               const std::string& name);
 
 }  // namespace conductor::plugin

@@ -17,9 +17,9 @@
 namespace conductor::plugin {
 
 struct RegistrySettings {
-    std::vector<std::filesystem::path> directories;  ///< `plugins.directories`, searched first
-    std::filesystem::path executable;                ///< bundled plugins are in ../lib/conductord/plugins
-    std::vector<std::string> allow;  ///< ids, or prefixes that end in `*`; empty: all are allowed
+    std::vector<std::filesystem::path> directories{};  ///< `plugins.directories`, searched first
+    std::filesystem::path executable;                  ///< bundled plugins are in ../lib/conductord/plugins
+    std::vector<std::string> allow{};  ///< ids, or prefixes that end in `*`; empty: all are allowed
     Trust trust{Trust::root};
     bool drafts{false};  ///< `plugins.drafts`: allow kinds with an unstable interface
 };

@@ -7,7 +7,6 @@
 #include "core/base/json_write.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/config/options.hpp"
-#include "core/config/toml.hpp"
 #include "core/plugin/network_lookup.hpp"
 
 namespace conductor::conductorctl {
@@ -15,32 +14,14 @@ namespace {
 
 using Facts = std::map<std::string, std::string>;  // `facts.chain_id` → text
 
-void flatten(const config::TomlTable& table, const std::string& prefix, Facts& out) {
-    for (const auto& entry : table.entries) {
-        const auto name = prefix + entry.key;
-        const auto& node = entry.node;
-        if (const auto* inner = node.as<config::TomlTable>()) flatten(*inner, name + ".", out);
-        // If several providers set a key, the first one wins.
-        else if (const auto* text = node.as<std::string>())
-            out.try_emplace(name, *text);
-        else if (const auto* whole = node.as<std::int64_t>())
-            out.try_emplace(name, std::to_string(*whole));
-        else if (const auto* flag = node.as<bool>())
-            out.try_emplace(name, *flag ? "true" : "false");
-        else if (const auto* real = node.as<double>())
-            out.try_emplace(name, std::to_string(*real));
-    }
-}
-
 /// The merged profile of all providers.
 Facts facts_of(const std::string& name) {
-    const auto providers = plugin::network_providers();
     // The same checks as at the daemon's start: contradictions, invalid values and misspelt names.
-    const auto profile = plugin::look_up_network(name, providers);
+    const auto profile = plugin::read_network(name, plugin::network_providers());
     if (!profile) throw CommandError{"network " + go_quote(name) + ": " + profile.error().text};
     Facts out;
-    for (const auto& source : value_or_fail(plugin::profile_texts(name, providers)))
-        flatten(value_or_fail(config::parse_toml(source.text, "profile of " + name)), "", out);
+    for (const auto& [fact, value] : profile->facts) out["facts." + fact] = value;
+    for (const auto& [option, value] : profile->policy) out["policy." + option] = value;
     return out;
 }
 
@@ -58,7 +39,7 @@ Facts defaults() {
 int profile_list(const Context& context) {
     const auto names = value_or_fail(plugin::network_names(plugin::network_providers()));
     Table table{{"network", "provider"}};
-    for (const auto& one : names) table.add({one.name, one.provider});
+    for (const auto& [name, provider] : names) table.add({name, provider});
     context.out << table.in(context.format);
     return exit_ok;
 }

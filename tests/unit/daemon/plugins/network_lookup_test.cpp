@@ -10,17 +10,17 @@ using conductor::plugin::test::TemporaryDirectory;
 
 namespace {
 
-conductor::Result<conductor::config::Profile, conductor::ErrorText> read_profile(const std::string& text,
-                                                                                 const std::string& name) {
+conductor::Result<ProfileContent, conductor::ErrorText> read_profile(const std::string& text,
+                                                                     const std::string& name) {
     return merge_profiles({{"io.example", text}}, name);
 }
 
 /// Looks up a network with `files` as the operator's directory.
-conductor::Result<conductor::config::Profile, conductor::ErrorText> look_up(const TemporaryDirectory& files,
-                                                                            const std::string& name) {
+conductor::Result<ProfileContent, conductor::ErrorText> look_up(const TemporaryDirectory& files,
+                                                                const std::string& name) {
     auto providers = network_providers();
     providers.front().options = {raw("directory", files.path().string()), raw("shipped", "")};
-    return look_up_network(name, providers);
+    return read_network(name, providers);
 }
 
 }  // namespace
@@ -31,16 +31,16 @@ TEST_CASE("the policy of a profile sets options as their flags would", "[daemon]
         "[policy.raft]\nlease-timeout = \"250ms\"\n",
         "op-mainnet");
     REQUIRE(profile.has_value());
-    CHECK(profile->size() == 3);
-    CHECK(profile->at("healthcheck.interval") == "1");
-    CHECK(profile->at("healthcheck.safe-enabled") == "false");
-    CHECK(profile->at("raft.lease-timeout") == "250ms");
+    CHECK(profile->policy.size() == 3);
+    CHECK(profile->policy.at("healthcheck.interval") == "1");
+    CHECK(profile->policy.at("healthcheck.safe-enabled") == "false");
+    CHECK(profile->policy.at("raft.lease-timeout") == "250ms");
 }
 
 TEST_CASE("a profile without a policy sets nothing", "[daemon]") {
     const auto profile = read_profile("[facts]\nchain_id = 10\n", "op-mainnet");
     REQUIRE(profile.has_value());
-    CHECK(profile->empty());
+    CHECK(profile->policy.empty());
 }
 
 TEST_CASE("an invalid profile is rejected with the position of the error", "[daemon]") {
@@ -86,13 +86,13 @@ TEST_CASE("a file adds a network, and changes the policy of a shipped one key by
                 "[facts]\nchain_id = 10\nlab = true\n[policy]\nhealthcheck.unsafe-interval = 30\n");
     const auto ours = look_up(files, "ours");
     REQUIRE(ours.has_value());
-    CHECK(*ours == conductor::config::Profile{{"healthcheck.interval", "2"}});
+    CHECK(ours->policy == conductor::config::Profile{{"healthcheck.interval", "2"}});
 
     const auto shipped = look_up(files, "op-mainnet");
     REQUIRE(shipped.has_value());
-    CHECK(shipped->at("healthcheck.unsafe-interval") == "30");
-    CHECK(shipped->at("healthcheck.interval") == "1");
-    CHECK(shipped->at("healthcheck.min-peer-count") == "1");
+    CHECK(shipped->policy.at("healthcheck.unsafe-interval") == "30");
+    CHECK(shipped->policy.at("healthcheck.interval") == "1");
+    CHECK(shipped->policy.at("healthcheck.min-peer-count") == "1");
 }
 
 TEST_CASE("a file overrides the policy of a packaged profile key by key, but not its facts", "[daemon]") {
@@ -106,12 +106,12 @@ TEST_CASE("a file overrides the policy of a packaged profile key by key, but not
                   "[facts]\nchain_id = 42\n[policy]\nhealthcheck.interval = 2\n"
                   "healthcheck.unsafe-interval = 20\n");
     own.write("ours.toml", "[policy]\nhealthcheck.unsafe-interval = 30\n");
-    const auto merged = look_up_network("ours", providers);
+    const auto merged = read_network("ours", providers);
     REQUIRE(merged.has_value());
-    CHECK(*merged ==
+    CHECK(merged->policy ==
           conductor::config::Profile{{"healthcheck.interval", "2"}, {"healthcheck.unsafe-interval", "30"}});
     own.write("ours.toml", "[facts]\nchain_id = 43\n");
-    const auto rejected = look_up_network("ours", providers);
+    const auto rejected = read_network("ours", providers);
     REQUIRE_FALSE(rejected.has_value());
     CHECK(rejected.error().text.ends_with("facts cannot be overridden"));
 }
