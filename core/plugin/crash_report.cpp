@@ -8,7 +8,6 @@
 #include <cerrno>
 #include <charconv>
 #include <climits>
-#include <cstdint>
 #include <cstring>
 #include <ctime>
 
@@ -32,22 +31,13 @@ int open_mark_file() noexcept {
     return ::open(mark_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
-// No allocation, no lock, no stdio.
-struct Line {
-    char text[1024];
-    std::size_t size{0};
-
-    void add(std::string_view piece) noexcept {
-        const auto count = std::min(piece.size(), sizeof text - size);
-        std::memcpy(text + size, piece.data(), count);
-        size += count;
-    }
-    void add_number(std::uint64_t number) noexcept {
-        char digits[20];
-        add({digits, std::to_chars(digits, digits + sizeof digits, number).ptr});
-    }
-    void write_to(int fd) const noexcept { [[maybe_unused]] const auto written = ::write(fd, text, size); }
-};
+// One write(), so that lines of several threads do not mix. No allocation, no lock, no stdio.
+void write_line(int fd, std::initializer_list<std::string_view> pieces) noexcept {
+    char line[1024];
+    std::size_t size = 0;
+    for (const auto piece : pieces) size += piece.copy(line + size, sizeof line - size);
+    [[maybe_unused]] const auto written = ::write(fd, line, size);
+}
 
 }  // namespace
 
@@ -66,29 +56,15 @@ Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_f
 }
 
 void write_last_line(std::string_view text) noexcept {
-    Line line;
-    line.add(text);
-    line.write_to(line_fd);
+    write_line(line_fd, {text});
 }
 
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view what,
                         std::string_view how) noexcept {
-    Line mark;
-    mark.add_number(static_cast<std::uint64_t>(::time(nullptr)));
-    mark.add(" ");
-    mark.add(label.id());
-    mark.add("\n");
-    if (mark_path[0] != '\0') mark.write_to(open_mark_file());
-
-    Line line;
-    line.add(label.line());
-    line.add(verb);
-    line.add(" in ");
-    line.add(what);
-    if (!how.empty()) line.add(": ");
-    line.add(how);
-    line.add("\n");
-    line.write_to(line_fd);
+    char digits[20];
+    const std::string_view now{digits, std::to_chars(digits, digits + sizeof digits, ::time(nullptr)).ptr};
+    if (mark_path[0] != '\0') write_line(open_mark_file(), {now, " ", label.id(), "\n"});
+    write_line(line_fd, {label.line(), verb, " in ", what, ": ", how, "\n"});
 }
 
 }  // namespace conductor::plugin

@@ -3,8 +3,7 @@
 #include <boost/dll/shared_library.hpp>
 
 #include <algorithm>
-#include <map>
-#include <memory>
+#include <list>
 #include <mutex>
 #include <utility>
 
@@ -18,27 +17,10 @@ constexpr const char* symbol = "conductor_plugin_v1";
 constexpr std::uint32_t plugins_limit = 64;
 
 struct Mapped {
-    explicit Mapped(CrashLabel name) : label{std::move(name)} {}
-
-    CrashLabel label;                   // the library's threads may crash at any time
-    boost::dll::shared_library handle;  // unmaps in its destructor, which never runs
-    Library library;
+    CrashLabel label;                     // the library's threads may crash at any time
+    boost::dll::shared_library handle{};  // unmaps in its destructor, which never runs
+    Library library{};                    // empty if the library was rejected
 };
-
-// Leaked on purpose: exit() must not unmap code that another thread may be in.
-std::map<std::string, std::unique_ptr<Mapped>>& loaded_libraries() {
-    static auto& all = *new std::map<std::string, std::unique_ptr<Mapped>>;
-    return all;
-}
-// A rejected library also stays loaded, because its constructors have already run.
-void keep_refused(std::unique_ptr<Mapped> mapped) {
-    static auto& all = *new std::vector<std::unique_ptr<Mapped>>;
-    all.push_back(std::move(mapped));
-}
-std::mutex& libraries_mutex() {
-    static auto& mutex = *new std::mutex;
-    return mutex;
-}
 
 void guard_process(const CrashLabel& label, const char* what) {
     verify_descriptors(label, what);
@@ -84,40 +66,35 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
 
 Result<const Library*, ErrorText> map_library(const std::filesystem::path& file, const std::vector<Note>& notes,
                                               std::string_view id) try {
-    const std::scoped_lock lock{libraries_mutex()};
-    if (const auto found = loaded_libraries().find(file.string()); found != loaded_libraries().end())
-        return &found->second->library;
+    // Leaked on purpose: exit() must not unmap code that another thread may be in. A rejected library also
+    // stays loaded, because its constructors have already run.
+    static auto& all = *new std::list<Mapped>;
+    static auto& mutex = *new std::mutex;
+    const std::scoped_lock lock{mutex};
+    for (const auto& earlier : all)
+        if (earlier.library.path == file) return &earlier.library;
 
     const auto refuse = [&file](const std::string& why) { return ErrorText{file.string() + ": " + why}; };
     // Loading runs the library's constructors, so a crash must already be attributed to it.
     const std::string first{notes.empty() ? std::string{} : notes.front().id};
-    auto mapped = std::make_unique<Mapped>(CrashLabel{file.string(), id.empty() ? first : id, file.string()});
-    const auto& label = mapped->label;
+    auto& [label, handle, library] =
+        all.emplace_back(Mapped{{file.string(), id.empty() ? first : id, file.string()}});
     const CrashScope scope{label, "its constructors"};
 
     using boost::dll::load_mode::type;
     const auto mode = static_cast<type>(boost::dll::load_mode::rtld_now | boost::dll::load_mode::rtld_local);
-    mapped->handle.load(file, mode);
+    handle.load(file, mode);
     guard_process(label, "its constructors");
-    if (!mapped->handle.has(symbol)) {
-        keep_refused(std::move(mapped));
-        return refuse(std::string("has no symbol ") + symbol);
-    }
-    const auto& entry = mapped->handle.get<const conductor_entry>(symbol);
+    if (!handle.has(symbol)) return refuse(std::string("has no symbol ") + symbol);
+    const auto& entry = handle.get<const conductor_entry>(symbol);
     claim_code(label, &entry);
-    auto& library = mapped->library;
-    library = {file, &entry, {}};
-    auto keep = [&](ErrorText why) {
-        keep_refused(std::move(mapped));
-        return refuse(why.text);
-    };
-    if (const auto good = check_entry(entry); !good) return keep(good.error());
+    if (const auto good = check_entry(entry); !good) return refuse(good.error().text);
     const CrashScope described{label, "describe"};
     auto plugins = read_descriptors(entry, notes);
     guard_process(label, "describe");
-    if (!plugins) return keep(plugins.error());
-    library.plugins = std::move(*plugins);
-    return &loaded_libraries().emplace(file.string(), std::move(mapped)).first->second->library;
+    if (!plugins) return refuse(plugins.error().text);
+    library = {file, &entry, std::move(*plugins)};
+    return &library;
 } catch (const std::exception& error) {
     return ErrorText{file.string() + ": " + error.what()};
 }

@@ -39,8 +39,8 @@ std::string quote(std::string_view text) {
     return '"' + sanitize_text(text) + '"';
 }
 
-ErrorText refused(const Installed& found, const std::string& why) {
-    return {"plugin " + quote(found.note.id) + " " + why};
+ErrorText refused(const Request& request, const std::string& why) {
+    return {to_prefix(request.place) + "plugin " + quote(request.id) + " " + why};
 }
 
 }  // namespace
@@ -59,11 +59,12 @@ Registry::Registry(RegistrySettings settings) : settings_{std::move(settings)} {
     directories_.push_back({local_directory, false});
 }
 
-std::vector<Installed> Registry::installed() const {
+std::vector<Installed> Registry::installed(std::vector<std::string>* skipped) const {
     std::vector<Installed> all;
     for (const auto& directory : directories_) {
         for (const auto& file : libraries_in(directory.path)) {
             const auto notes = read_notes(file);
+            if (!notes && skipped != nullptr) skipped->push_back(sanitize_text(notes.error().text));
             if (!notes) continue;
             for (const auto& note : *notes) all.push_back({file, note, directory.bundled});
         }
@@ -77,35 +78,20 @@ Result<Admitted, ErrorText> Registry::admit(const Request& request) const {
     return map(request, *found);
 }
 
-Result<Admitted, ErrorText> Registry::map(const Request& request, const Installed& found) {
-    auto admitted = admit_file(found);
-    if (!admitted) return ErrorText{to_prefix(request.place) + admitted.error().text};
-    return admitted;
-}
-
 Result<Installed, ErrorText> Registry::vet(const Request& request) const {
-    const auto all = installed();
-    const auto found = std::ranges::find(all, request.id, [](const Installed& one) { return one.note.id; });
-    if (found == all.end()) {
-        std::vector<std::string> ids;
-        // Suggest only plugins of the requested kind.
-        for (const auto& one : all)
-            if (one.note.kind == request.kind) ids.push_back(one.note.id);
-        std::vector<std::string> searched;
-        std::vector<std::string> unread;
-        for (const auto& directory : directories_) {
-            searched.push_back(directory.path.string());
-            for (const auto& file : libraries_in(directory.path))
-                if (const auto notes = read_notes(file); !notes)
-                    unread.push_back(sanitize_text(notes.error().text));
-        }
-        return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
-                         " is not installed;" + did_you_mean(request.id, ids) +
-                         " searched: " + text::join(searched) + skipped_files(unread)};
+    std::vector<std::string> skipped;
+    std::vector<std::string> same_kind;
+    for (const auto& found : installed(&skipped)) {
+        if (found.note.kind == request.kind) same_kind.push_back(found.note.id);
+        if (found.note.id != request.id) continue;
+        if (const auto good = vet_file(request, found); !good) return refused(request, good.error().text);
+        return found;
     }
-    if (const auto good = vet_file(request, *found); !good)
-        return ErrorText{to_prefix(request.place) + refused(*found, good.error().text).text};
-    return *found;
+    std::vector<std::string> searched;
+    for (const auto& directory : directories_) searched.push_back(directory.path.string());
+    return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
+                     " is not installed;" + did_you_mean(request.id, same_kind) +
+                     " searched: " + text::join(searched) + skipped_files(skipped)};
 }
 
 Result<void, ErrorText> Registry::vet_file(const Request& request, const Installed& found) const {
@@ -129,14 +115,14 @@ Result<void, ErrorText> Registry::vet_file(const Request& request, const Install
     return {};
 }
 
-Result<Admitted, ErrorText> Registry::admit_file(const Installed& found) {
+Result<Admitted, ErrorText> Registry::map(const Request& request, const Installed& found) {
     const auto notes = read_notes(found.file);
-    if (!notes) return notes.error();
+    if (!notes) return ErrorText{to_prefix(request.place) + notes.error().text};
     const auto library = map_library(found.file, *notes, found.note.id);
-    if (!library) return refused(found, "cannot be loaded: " + library.error().text);
+    if (!library) return refused(request, "cannot be loaded: " + library.error().text);
     const auto& plugins = (*library)->plugins;
     const auto descriptor = std::ranges::find(plugins, found.note.id, &Descriptor::id);
-    if (descriptor == plugins.end()) return refused(found, "has a note but no descriptor");
+    if (descriptor == plugins.end()) return refused(request, "has a note but no descriptor");
     return Admitted{*library, &*descriptor, found.bundled};
 }
 

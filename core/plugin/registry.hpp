@@ -53,8 +53,8 @@ class Registry {
 public:
     explicit Registry(RegistrySettings settings);
 
-    /// All plugins in search order. Files without a note are skipped.
-    [[nodiscard]] std::vector<Installed> installed() const;
+    /// All plugins in search order. Files without a valid note are skipped; `skipped` gets the reasons.
+    [[nodiscard]] std::vector<Installed> installed(std::vector<std::string>* skipped = nullptr) const;
 
     /// vet() followed by map(). An error begins with the position of the request in the configuration.
     [[nodiscard]] Result<Admitted, ErrorText> admit(const Request& request) const;
@@ -69,7 +69,6 @@ private:
         bool bundled{false};
     };
     [[nodiscard]] Result<void, ErrorText> vet_file(const Request& request, const Installed& found) const;
-    [[nodiscard]] static Result<Admitted, ErrorText> admit_file(const Installed& found);
     [[nodiscard]] bool allowed(std::string_view id) const;
 
     RegistrySettings settings_;

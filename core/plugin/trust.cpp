@@ -11,11 +11,10 @@
 #include <deque>
 #include <fstream>
 #include <memory>
-#include <optional>
-#include <span>
 #include <vector>
 
 #include "core/base/hex.hpp"
+#include "core/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -24,15 +23,7 @@ namespace fs = std::filesystem;
 
 // Quotes for a shell, so that the operator can paste the suggested command.
 std::string quoted(const fs::path& path) {
-    std::string out{'\''};
-    for (const char c : path.string()) {
-        if (c == '\'') {
-            out += "'\\''";
-        } else {
-            out += c;
-        }
-    }
-    return out + '\'';
+    return "'" + text::join(text::split(path.native(), '\''), R"('\'')") + "'";
 }
 
 ErrorText refusal(const fs::path& path, const std::string& rule, const std::string& command) {
