@@ -136,14 +136,12 @@ Instance::Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> 
     life_->plugin = spec.plugin;
 }
 
-Instance::~Instance() = default;
-
 void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> done) {
-    submit("create", limit, &create_and_start,
-           [done = std::move(done)](conductor_status, const CallError* error) {
-               if (error != nullptr) return done(*error);
-               done({});
-           });
+    auto opened = [done = std::move(done)](conductor_status, const CallError* error) {
+        if (error != nullptr) return done(*error);
+        done({});
+    };
+    worker_->submit(job("create", limit, &create_and_start, std::move(opened)));
 }
 
 void Instance::close(Limit limit, std::function<void(bool)> done) {
@@ -157,8 +155,7 @@ void Instance::close(Limit limit, std::function<void(bool)> done) {
     auto stopped = [done = std::move(done)](conductor_status, const CallError* error) {
         done(error == nullptr);
     };
-    worker_->finish(std::make_shared<CallJob<decltype(stop), decltype(stopped)>>("stop", limit, life_, stop,
-                                                                                 std::move(stopped)));
+    worker_->finish(job("stop", limit, stop, std::move(stopped)));
 }
 
 void Instance::swap(Instance& other) noexcept {

@@ -43,7 +43,7 @@ public:
     Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
              WorkerLimits limits = {});
     /// Without a prior close(), the plugin is neither stopped nor destroyed, and its services are leaked.
-    ~Instance();
+    ~Instance() = default;
     Instance(const Instance&) = delete;
     Instance& operator=(const Instance&) = delete;
 
@@ -84,13 +84,26 @@ public:
     /// `read(*value, status)`, otherwise a CallError. `read` and `done` run on the core thread.
     template <class Table, class Value, class Work, class Read, class Done>
     void call(const char* what, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
-              Done done);
+              Done done) {
+        auto run = [value, work = std::move(work)](Life& life,
+                                                   const conductor_call& frame) -> conductor_status {
+            if (life.table == nullptr) return CONDUCTOR_INTERNAL;
+            return work(*static_cast<const Table*>(life.table), life.instance->self, frame, *value);
+        };
+        auto deliver = [value, read, done = std::move(done)](conductor_status status, const CallError* error) {
+            if (error != nullptr) return done(*error);
+            done(read(*value, status));
+        };
+        worker_->submit(job(what, limit, std::move(run), std::move(deliver)));
+    }
 
 private:
     template <class Work, class Done>
     class CallJob;
     template <class Work, class Done>
-    void submit(const char* what, Limit limit, Work work, Done done);
+    [[nodiscard]] std::shared_ptr<Job> job(const char* what, Limit limit, Work work, Done done) const {
+        return std::make_shared<CallJob<Work, Done>>(what, limit, life_, std::move(work), std::move(done));
+    }
 
     std::shared_ptr<Life> life_;
     std::unique_ptr<PluginWorker> worker_;
@@ -130,26 +143,5 @@ private:
     conductor_status status_{CONDUCTOR_INTERNAL};
     bool threw_{false};
 };
-
-template <class Work, class Done>
-void Instance::submit(const char* what, Limit limit, Work work, Done done) {
-    worker_->submit(
-        std::make_shared<CallJob<Work, Done>>(what, limit, life_, std::move(work), std::move(done)));
-}
-
-template <class Table, class Value, class Work, class Read, class Done>
-void Instance::call(const char* what, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
-                    Done done) {
-    submit(
-        what, limit,
-        [value, work = std::move(work)](Life& life, const conductor_call& call) -> conductor_status {
-            if (life.table == nullptr) return CONDUCTOR_INTERNAL;
-            return work(*static_cast<const Table*>(life.table), life.instance->self, call, *value);
-        },
-        [value, read, done = std::move(done)](conductor_status status, const CallError* error) {
-            if (error != nullptr) return done(*error);
-            done(read(*value, status));
-        });
-}
 
 }  // namespace conductor::plugin

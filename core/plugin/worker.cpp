@@ -5,7 +5,6 @@
 
 #include <algorithm>
 #include <condition_variable>
-#include <mutex>
 #include <utility>
 #include <vector>
 
@@ -79,17 +78,10 @@ struct WorkerState {
         return true;
     }
 
-    // Call with the lock held. True if the pending alarm is later than `when`; the caller must then set a new
-    // one.
-    bool needs_alarm(TimerThread::Time when) {
-        if (alarm_at <= when) return false;
-        alarm_at = when;
-        return true;
-    }
     // All calls of a worker share one alarm. Usually the call for which it was set has long returned.
-    TimerThread::Time on_alarm(TimerThread::Time mine) {
+    TimerThread::Time on_alarm(TimerThread::Time due) {
         const std::scoped_lock lock{mutex};
-        if (mine != alarm_at) return TimerThread::never;  // an earlier one has been set since
+        if (due != alarm_at) return TimerThread::never;  // an earlier one has been set since
         alarm_at = TimerThread::never;
         for (const auto& job : {running, pending})
             if (job) alarm_at = std::min(alarm_at, check_deadline(job));
@@ -115,33 +107,31 @@ struct WorkerState {
         return TimerThread::never;
     }
 
-    static void work(const std::shared_ptr<WorkerState>& state) {
+    void work() {
         use_alternate_stack();
-        auto& mine = *state;
-        std::unique_lock lock{mine.mutex};
+        std::unique_lock lock{mutex};
         while (true) {
-            mine.changed.wait(lock, [&] { return mine.pending || mine.closing; });
-            if (!mine.pending) return;
-            mine.running = std::move(mine.pending);
-            mine.pending = nullptr;
-            const auto job = mine.running;
+            changed.wait(lock, [&] { return pending || closing; });
+            if (!pending) return;
+            running = std::exchange(pending, nullptr);
+            const auto job = running;
             lock.unlock();
             // On an overloaded machine a call may time out before it starts. It is then skipped.
             const bool wanted = !job->settled_;
-            const CrashScope scope{mine.label, job->what};
+            const CrashScope scope{label, job->what};
             if (wanted) {
                 job->run();
-                verify_descriptors(mine.label, job->what);
+                verify_descriptors(label, job->what);
             }
             lock.lock();
-            mine.running = nullptr;
-            if (!mine.pending)
-                for (auto& free : std::exchange(mine.waiters, {})) mine.post(std::move(free));
+            running = nullptr;
+            if (!pending)
+                for (auto& free : std::exchange(waiters, {})) post(std::move(free));
             // `running` is cleared first, so that the callback can submit the next call.
-            if (mine.settle(job, CallOutcome::finished)) mine.abandoned_in_row = 0;
-            mine.changed.notify_all();
+            if (settle(job, CallOutcome::finished)) abandoned_in_row = 0;
+            changed.notify_all();
             lock.unlock();
-            if (wanted) restore_handlers(mine.label, job->what);  // does not delay the result
+            if (wanted) restore_handlers(label, job->what);  // does not delay the result
             lock.lock();
         }
     }
@@ -150,7 +140,7 @@ struct WorkerState {
 PluginWorker::PluginWorker(std::shared_ptr<TimerThread> timer, Post post, CrashLabel label, WorkerLimits limits)
     : timer_{std::move(timer)},
       state_{std::make_shared<WorkerState>(std::move(post), std::move(label), limits)},
-      worker_{start_thread([state = state_] { WorkerState::work(state); })} {}
+      worker_{start_thread([state = state_] { state->work(); })} {}
 
 PluginWorker::~PluginWorker() {
     std::unique_lock lock{state_->mutex};
@@ -172,35 +162,19 @@ PluginWorker::~PluginWorker() {
 }
 
 void PluginWorker::submit(std::shared_ptr<Job> job) {
-    const auto deadline = job->frame.deadline();
-    bool alarm = false;
-    {
-        const std::scoped_lock lock{state_->mutex};
-        if (state_->finishing) return (void)state_->settle(job, CallOutcome::stopped);
-        if (state_->out || state_->running || state_->pending) {
-            (void)state_->settle(job, state_->out ? CallOutcome::out_of_service : CallOutcome::busy);
-            return;
-        }
-        state_->pending = std::move(job);
-        alarm = state_->needs_alarm(deadline);
-    }
-    state_->changed.notify_all();
-    if (alarm) wake_at(deadline);
+    std::unique_lock lock{state_->mutex};
+    if (state_->finishing) return (void)state_->settle(job, CallOutcome::stopped);
+    if (state_->out) return (void)state_->settle(job, CallOutcome::out_of_service);
+    if (state_->running || state_->pending) return (void)state_->settle(job, CallOutcome::busy);
+    enqueue(std::move(job), std::move(lock));
 }
 
 void PluginWorker::finish(std::shared_ptr<Job> job) {
-    const auto deadline = job->frame.deadline();
-    bool alarm = false;
-    {
-        const std::scoped_lock lock{state_->mutex};
-        if (std::exchange(state_->finishing, true)) return (void)state_->settle(job, CallOutcome::stopped);
-        if (state_->running) state_->running->frame.cancel();
-        if (state_->pending) (void)state_->settle(state_->pending, CallOutcome::stopped);
-        state_->pending = std::move(job);
-        alarm = state_->needs_alarm(deadline);
-    }
-    state_->changed.notify_all();
-    if (alarm) wake_at(deadline);
+    std::unique_lock lock{state_->mutex};
+    if (std::exchange(state_->finishing, true)) return (void)state_->settle(job, CallOutcome::stopped);
+    if (state_->running) state_->running->frame.cancel();
+    if (state_->pending) (void)state_->settle(state_->pending, CallOutcome::stopped);
+    enqueue(std::move(job), std::move(lock));
 }
 
 void PluginWorker::when_free(std::function<void()> free) {
@@ -209,11 +183,18 @@ void PluginWorker::when_free(std::function<void()> free) {
     state_->waiters.push_back(std::move(free));
 }
 
-void PluginWorker::wake_at(TimerThread::Time when) {
-    timer_->at(when, [state = std::weak_ptr{state_}, mine = when]() mutable {
+void PluginWorker::enqueue(std::shared_ptr<Job> job, std::unique_lock<std::mutex> lock) {
+    const auto deadline = job->frame.deadline();
+    state_->pending = std::move(job);
+    const bool needs_earlier_alarm = deadline < state_->alarm_at;
+    if (needs_earlier_alarm) state_->alarm_at = deadline;
+    lock.unlock();
+    state_->changed.notify_all();
+    if (!needs_earlier_alarm) return;
+    timer_->at(deadline, [state = std::weak_ptr{state_}, due = deadline]() mutable {
         const auto alive = state.lock();
-        if (alive) mine = alive->on_alarm(mine);
-        return alive ? mine : TimerThread::never;
+        if (alive) due = alive->on_alarm(due);
+        return alive ? due : TimerThread::never;
     });
 }
 

@@ -11,6 +11,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <mutex>
 #include <thread>
 
 #include "core/plugin/crash.hpp"
@@ -107,7 +108,7 @@ public:
     [[nodiscard]] std::uint64_t abandoned() const;
 
 private:
-    void wake_at(TimerThread::Time when);
+    void enqueue(std::shared_ptr<Job> job, std::unique_lock<std::mutex> lock);
 
     std::shared_ptr<TimerThread> timer_;
     std::shared_ptr<WorkerState> state_;
