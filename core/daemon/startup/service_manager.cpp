@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include <algorithm>
-#include <cstddef>
 #include <cstdlib>
 #include <cstring>
 #include <utility>
@@ -31,25 +30,6 @@ std::string take_variable(const char* name) {
     return out;
 }
 
-struct Address {
-    sockaddr_un name{};
-    socklen_t size{0};
-};
-
-/// Empty for AF_VSOCK addresses and relative paths, which are not supported.
-std::optional<Address> address_of(std::string_view text) {
-    Address out;
-    if (text.size() < 2 || text.size() >= sizeof out.name.sun_path) return std::nullopt;
-    if (text.front() != '/' && text.front() != '@') return std::nullopt;
-    out.name.sun_family = AF_UNIX;
-    std::memcpy(out.name.sun_path, text.data(), text.size());
-    const bool abstract = text.front() == '@';
-    if (abstract) out.name.sun_path[0] = '\0';
-    // The size of a path includes its final zero byte; an abstract name has none.
-    out.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + text.size() + (abstract ? 0 : 1));
-    return out;
-}
-
 }  // namespace
 
 ServiceSocket ServiceSocket::from_environment() {
@@ -65,11 +45,15 @@ ServiceSocket ServiceSocket::from_environment() {
 ServiceManager::ServiceManager(boost::asio::io_context& core, ServiceSocket socket)
     : socket_{std::move(socket)}, watchdog_timer_{core}, status_timer_{core} {
     if (socket_.address.empty()) return;
-    if (!address_of(socket_.address)) {
+    // AF_VSOCK addresses and relative paths are not supported.
+    auto name = socket_.address;
+    if (name.size() < 2 || name.size() >= sizeof(sockaddr_un::sun_path) || name.find_first_of("/@") != 0) {
         logging::warn("NOTIFY_SOCKET is not a Unix socket address, not notifying the service manager",
                       {{"address", socket_.address}});
         return;
     }
+    if (name.front() == '@') name.front() = '\0';
+    endpoint_.path(name);
     fd_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 }
 
@@ -141,9 +125,8 @@ void ServiceManager::report_status() {
 
 void ServiceManager::send(std::string_view message) {
     if (fd_ < 0) return;
-    const auto to = address_of(socket_.address);
-    const auto* name = reinterpret_cast<const sockaddr*>(&to->name);
-    if (::sendto(fd_, message.data(), message.size(), MSG_NOSIGNAL, name, to->size) >= 0) return;
+    const auto size = static_cast<socklen_t>(endpoint_.size());
+    if (::sendto(fd_, message.data(), message.size(), MSG_NOSIGNAL, endpoint_.data(), size) >= 0) return;
     if (std::exchange(warned_, true)) return;
     logging::warn("cannot notify the service manager",
                   {{"address", socket_.address}, {"err", std::strerror(errno)}});

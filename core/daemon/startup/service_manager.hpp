@@ -4,6 +4,7 @@
 #pragma once
 
 #include <boost/asio/io_context.hpp>
+#include <boost/asio/local/datagram_protocol.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <chrono>
 #include <functional>
@@ -48,6 +49,7 @@ private:
     void send(std::string_view message);
 
     const ServiceSocket socket_;
+    boost::asio::local::datagram_protocol::endpoint endpoint_;
     int fd_{-1};
     bool ready_{false};
     bool reloading_{false};
