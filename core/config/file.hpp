@@ -51,12 +51,15 @@ struct PeerRpc {
     friend bool operator==(const PeerRpc&, const PeerRpc&) = default;
 };
 
-struct FileContents {
-    std::vector<Assignment> options;  ///< in the order of the files; the last one counts
+struct PluginTables {
     std::vector<PluginInstance> health;
     std::optional<PluginInstance> driver;
     std::optional<PluginInstance> transfer;
     std::vector<Endpoint> endpoints;
+};
+
+struct FileContents : PluginTables {
+    std::vector<Assignment> options;  ///< in the order of the files; the last one counts
     std::vector<PeerRpc> peers;
     std::vector<std::string> problems;            ///< each with file, line and column
     std::set<std::string, std::less<>> rejected;  ///< keys that were set with a wrong value or spelling

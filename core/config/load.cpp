@@ -6,7 +6,6 @@
 #include "core/base/json_view.hpp"
 #include "core/base/text.hpp"
 #include "core/config/addresses.hpp"
-#include "core/config/build.hpp"
 #include "core/config/dump.hpp"
 #include "core/config/flags.hpp"
 #include "core/config/help.hpp"
@@ -69,7 +68,7 @@ public:
             take_id_from_prefix();
         }
         apply_profile();
-        auto settings = build(values_, file_, log_settings(values_, deps_.output_is_terminal));
+        auto settings = make_settings(values_, file_, deps_.output_is_terminal);
         settings.peers.rpc = peers();
         settings.network.unknown = unknown_network_;
         return settings;

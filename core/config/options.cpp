@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/config/option_tables.hpp"
-
 namespace conductor::config {
 
 std::span<const Option> options() noexcept {

@@ -1,4 +1,4 @@
-#include "core/config/option_tables.hpp"
+#include "core/config/options.hpp"
 
 // The options of op-conductor v1.19 and of its forks. Names, defaults and help texts must stay as they are
 // there, because tools parse the help.

@@ -1,4 +1,4 @@
-#include "core/config/option_tables.hpp"
+#include "core/config/options.hpp"
 
 // The options that op-conductor v1.19 does not have: our own, and those of later or forked versions.
 namespace conductor::config {

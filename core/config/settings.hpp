@@ -6,7 +6,6 @@
 #include <cstddef>
 #include <cstdint>
 #include <map>
-#include <optional>
 #include <string>
 #include <vector>
 
@@ -47,12 +46,6 @@ struct RaftSettings {
     std::vector<std::string> allow_cidr;  ///< valid networks; empty: all
 };
 
-struct StorageSettings {
-    Duration lock_wait{};
-    std::uint64_t retain_bytes{0};
-    bool give_up_unreadable{false};
-};
-
 struct NodeSettings {
     std::string url;
     Duration timeout{};
@@ -61,33 +54,13 @@ struct NodeSettings {
 struct HealthSettings {
     Duration interval{};
     Duration unsafe_interval{};
-    Duration timeout{};
-    std::uint64_t failures_to_unhealthy{1};
-    std::uint64_t successes_to_healthy{1};
-};
-
-struct ControlSettings {
-    bool paused{false};
-    bool paused_persist{false};
-};
-
-enum class CheckHash : std::uint8_t { off, async, sync };
-
-struct CommitSettings {
-    bool go_on_sibling{false};  ///< a conflicting payload at the head is answered with success, as in Go
-    bool strict{true};
-    CheckHash check_hash{CheckHash::async};
 };
 
 struct RpcSettings {
     std::string addr;
-    std::uint16_t port{0};  ///< 0: the system chooses
-    bool enable_admin{false};
-    bool enable_proxy{true};
-    bool status_page{true};
+    std::uint16_t port{0};             ///< 0: the system chooses
     std::size_t json_body_limit{0};    ///< bytes
     std::size_t binary_body_limit{0};  ///< bytes
-    std::vector<std::string> proxy_methods;
 };
 
 struct RelaySettings {
@@ -98,7 +71,6 @@ struct RelaySettings {
 };
 
 struct MetricsSettings {
-    bool enabled{false};
     std::string addr;
     std::uint16_t port{0};
 };
@@ -107,19 +79,6 @@ struct PeersSettings {
     std::vector<PeerRpc> rpc;
     Duration poll_interval{};
     Duration poll_timeout{};
-};
-
-enum class PluginTrust : std::uint8_t { root, user };
-
-struct PluginSettings {
-    std::vector<std::string> directories;
-    std::vector<std::string> allow;
-    PluginTrust trust{PluginTrust::root};
-    bool drafts{false};
-    std::vector<PluginInstance> health;
-    std::optional<PluginInstance> driver;
-    std::optional<PluginInstance> transfer;
-    std::vector<Endpoint> endpoints;
 };
 
 struct NetworkSettings {
@@ -135,19 +94,21 @@ struct Settings {
     bool compat_go{false};  ///< for the rules that have no option of their own
     ConsensusSettings consensus;
     RaftSettings raft;
-    StorageSettings storage;
     NodeSettings node;       ///< op-node
     NodeSettings execution;  ///< the execution client
     HealthSettings health;
-    ControlSettings control;
-    CommitSettings commit;
     RpcSettings rpc;
     RelaySettings relay;
     MetricsSettings metrics;
     PeersSettings peers;
-    PluginSettings plugins;
+    PluginTables plugins;
     NetworkSettings network;
     LogSettings log;
 };
+
+/// If `values` has not passed validate(), numbers that are out of range are clamped. The caller adds the peers
+/// and the rollup configuration. Pure.
+[[nodiscard]] Settings make_settings(const Resolved& values, const PluginTables& plugins,
+                                     bool output_is_terminal);
 
 }  // namespace conductor::config

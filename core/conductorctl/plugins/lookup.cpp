@@ -13,7 +13,8 @@ namespace fs = std::filesystem;
 
 plugin::Registry registry_of(const Context& context) {
     plugin::RegistrySettings settings;
-    for (const auto& list : {context.list("--directory"), context.local_daemon().settings.plugins.directories})
+    for (const auto& list :
+         {context.list("--directory"), context.local_daemon().settings.values.list("plugins.directories")})
         settings.directories.insert(settings.directories.end(), list.begin(), list.end());
     settings.executable = plugin::own_executable();
     return plugin::Registry{std::move(settings)};

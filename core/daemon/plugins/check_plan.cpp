@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <limits>
-#include <utility>
 
 namespace conductor::daemon {
 
@@ -24,17 +23,20 @@ std::uint32_t times(std::uint64_t count) {
 }  // namespace
 
 control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& admitted,
-                           const config::HealthSettings& health) {
+                           const config::Resolved& values) {
     control::CheckPlan plan;
-    plan.interval = instance.interval.value_or(admitted.descriptor->interval_or(health.interval));
-    plan.limit = instance.timeout.value_or(admitted.descriptor->timeout_or(health.timeout));
+    plan.interval =
+        instance.interval.value_or(admitted.descriptor->interval_or(values.duration("healthcheck.interval")));
+    plan.limit =
+        instance.timeout.value_or(admitted.descriptor->timeout_or(values.duration("healthcheck.timeout")));
     auto& settings = plan.settings;
     settings.instance = instance.name;
     settings.role = instance.role == "advice" ? control::CheckRole::advice : control::CheckRole::gate;
     settings.names_reason = !admitted.bundled;
     settings.failures_to_unhealthy =
-        times(instance.failures_to_unhealthy.value_or(health.failures_to_unhealthy));
-    settings.successes_to_healthy = times(instance.successes_to_healthy.value_or(health.successes_to_healthy));
+        times(instance.failures_to_unhealthy.value_or(values.count("healthcheck.failures-to-unhealthy")));
+    settings.successes_to_healthy =
+        times(instance.successes_to_healthy.value_or(values.count("healthcheck.successes-to-healthy")));
     settings.on_unknown = on_unknown_of(instance.on_unknown);
     settings.hold_for = instance.hold_for.value_or(default_hold_intervals * plan.interval);
     settings.fault_cooldown = instance.fault_cooldown.value_or(settings.fault_cooldown);

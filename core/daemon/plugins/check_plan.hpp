@@ -7,10 +7,9 @@
 
 namespace conductor::daemon {
 
-/// A value from the file takes precedence over the plugin's default, which takes precedence over `health`. A
+/// A value from the file takes precedence over the plugin's default, which takes precedence over `values`. A
 /// bundled check reports op-conductor's error texts without a reason, so that existing alerts still match.
 [[nodiscard]] control::CheckPlan plan_of(const config::PluginInstance& instance,
-                                         const plugin::Admitted& admitted,
-                                         const config::HealthSettings& health);
+                                         const plugin::Admitted& admitted, const config::Resolved& values);
 
 }  // namespace conductor::daemon

@@ -59,7 +59,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     } else {
         (void)plugin::install_crash_handler({});
     }
-    if (settings.plugins.trust == config::PluginTrust::user)
+    if (settings.values.text("plugins.trust") == "user")
         logging::warn("plugins of this user are trusted: for development and tests only",
                       {{"option", "plugins.trust"}});
     auto plan = resolve_plugins(settings, plugin::CrashMarks::read(marks, std::time(nullptr)));
@@ -81,7 +81,7 @@ void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& s
     if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) transfer_.emplace(*slot.instance);
     if (resolved.request.kind != CONDUCTOR_HEALTH_CHECK) return;
     slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
-    plans_.push_back(plan_of(resolved.request.instance, resolved.admitted, settings.health));
+    plans_.push_back(plan_of(resolved.request.instance, resolved.admitted, settings.values));
     if (resolved.admitted.bundled) gauges_->know(resolved.name(), resolved.admitted.descriptor->id);
 }
 

@@ -15,13 +15,13 @@ namespace {
 
 constexpr auto map_limit = std::chrono::seconds{5};
 
-plugin::RegistrySettings registry_settings(const config::PluginSettings& plugins) {
+plugin::RegistrySettings registry_settings(const config::Resolved& values) {
     plugin::RegistrySettings out;
-    out.directories.assign(plugins.directories.begin(), plugins.directories.end());
+    for (const auto& directory : values.list("plugins.directories")) out.directories.emplace_back(directory);
     out.executable = plugin::own_executable();
-    out.allow = plugins.allow;
-    out.trust = plugins.trust == config::PluginTrust::user ? plugin::Trust::user : plugin::Trust::root;
-    out.drafts = plugins.drafts;
+    out.allow = values.list("plugins.allow");
+    out.trust = values.text("plugins.trust") == "user" ? plugin::Trust::user : plugin::Trust::root;
+    out.drafts = values.flag("plugins.drafts");
     return out;
 }
 
@@ -36,7 +36,7 @@ class PlanBuilder {
 public:
     /// `crashes` is set at the start, `running` at a reload.
     PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const PluginPlan* running)
-        : registry_{registry_settings(settings.plugins)}, crashes_{crashes}, running_{running} {}
+        : registry_{registry_settings(settings.values)}, crashes_{crashes}, running_{running} {}
 
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
         auto requests = plugin_requests(settings);

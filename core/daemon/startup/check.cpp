@@ -70,8 +70,8 @@ std::vector<std::string> problems_of_start(const config::Settings& settings) {
     if (const auto fault = fault_of_advertised(settings.consensus.advertised); !fault.empty())
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);
     if (const auto builder = Flashblocks::check(settings); !builder) problems.push_back(builder.error().text);
-    if (settings.rpc.enable_proxy) {
-        for (const auto& problem : rpc::proxy_method_errors(settings.rpc.proxy_methods))
+    if (settings.values.flag("rpc.enable-proxy")) {
+        for (const auto& problem : rpc::proxy_method_errors(settings.values.list("proxy.methods")))
             problems.push_back("failed to initialize rpc server: " + problem);
         if (const auto nodes = proxied_nodes(settings); !nodes)
             problems.push_back("failed to initialize rpc server: " + nodes.error().text);

@@ -10,7 +10,7 @@ namespace conductor::daemon {
 
 namespace {
 
-std::string ca_of(std::string_view endpoint, const config::PluginSettings& plugins) {
+std::string ca_of(std::string_view endpoint, const config::PluginTables& plugins) {
     const auto named = std::ranges::find(plugins.endpoints, endpoint, &config::Endpoint::name);
     return named == plugins.endpoints.end() ? std::string{} : named->ca;
 }
@@ -27,14 +27,14 @@ chain_log::Options raft_node_options(const config::Settings& settings, const std
     raft.snapshot_interval = settings.values.duration("raft.snapshot-interval");
     raft.snapshot_threshold = settings.values.count("raft.snapshot-threshold");
     raft.trailing_logs = settings.values.count("raft.trailing-logs");
-    raft.retain_bytes = settings.storage.retain_bytes;
+    raft.retain_bytes = settings.values.count("storage.retain-bytes");
     raft.empty_snapshots = settings.values.flag("raft.empty-snapshots");
-    raft.give_up_unreadable = settings.storage.give_up_unreadable;
+    raft.give_up_unreadable = settings.values.flag("storage.give-up-unreadable");
     raft.add_voter_at_once = settings.compat_go;
     raft.seed = std::random_device{}();
     options.stall_timeout = std::chrono::duration_cast<std::chrono::milliseconds>(
         settings.values.duration("storage.stall-timeout"));
-    options.refuse_siblings = !settings.commit.go_on_sibling;
+    options.refuse_siblings = settings.values.text("commit.on-sibling") == "refuse";
     return options;
 }
 
@@ -51,7 +51,7 @@ raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft) {
 storage::StoreOptions store_options(const config::Settings& settings) {
     storage::StoreOptions options;
     options.directory = settings.raft.storage_dir + "/" + settings.raft.server_id;
-    options.retain_bytes = settings.storage.retain_bytes;
+    options.retain_bytes = settings.values.count("storage.retain-bytes");
     return options;
 }
 

@@ -34,11 +34,11 @@ TEST_CASE("the required variables are enough, all else has its default", "[confi
     CHECK(s.rpc.json_body_limit == 32U * 1024 * 1024);
     CHECK(s.rpc.binary_body_limit == 16U * 1024 * 1024);
     CHECK(s.rpc.port == 8545);
-    CHECK(s.rpc.proxy_methods.size() == 6);
-    CHECK(s.storage.retain_bytes == 1U << 30U);
+    CHECK(s.values.list("proxy.methods").size() == 6);
+    CHECK(s.values.count("storage.retain-bytes") == 1U << 30U);
     CHECK(s.raft.max_message_size == 1U << 30U);
-    CHECK(s.commit.check_hash == CheckHash::async);
-    CHECK_FALSE(s.commit.go_on_sibling);
+    CHECK(s.values.text("commit.check-hash") == "async");
+    CHECK(s.values.text("commit.on-sibling") == "refuse");
     CHECK(s.network.overrides.empty());
     CHECK_FALSE(s.compat_go);
 }
@@ -175,7 +175,7 @@ TEST_CASE("compat=go turns our defaults off, and an explicit option still wins",
     const auto s = start.settings();
     CHECK(s.compat_go);
     CHECK(s.rpc.json_body_limit == 5U * 1024 * 1024);
-    CHECK(s.commit.go_on_sibling);
+    CHECK(s.values.text("commit.on-sibling") == "go");
     CHECK_FALSE(s.values.flag("paused.yield-leadership"));
     CHECK_FALSE(s.values.flag("shutdown.transfer-leadership"));
     CHECK_FALSE(s.values.flag("rollup-boost.hold-partial"));
@@ -183,7 +183,7 @@ TEST_CASE("compat=go turns our defaults off, and an explicit option still wins",
     CHECK(s.values.duration("control.startup-grace") == 0s);
     CHECK(s.values.duration("control.catchup-timeout") == 0s);
     CHECK(s.values.list("rpc.cors-origins") == std::vector<std::string>{"*"});
-    CHECK(s.commit.strict);
+    CHECK(s.values.flag("commit.strict"));
     CHECK(s.values.count("unsafe-repair-depth") == 7);
     // Defaults that protect stored data stay.
     CHECK(s.values.duration("storage.stall-timeout") == 2s);

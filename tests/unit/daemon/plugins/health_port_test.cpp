@@ -37,12 +37,12 @@ plugin::Admitted bundled_check() {
     return admitted;
 }
 
-config::HealthSettings health_settings() {
-    config::HealthSettings health;
-    health.interval = 2s;
-    health.timeout = 5s;
-    health.failures_to_unhealthy = 2;
-    health.successes_to_healthy = 3;
+config::Resolved health_settings() {
+    config::Resolved health;
+    health.set("healthcheck.interval", "2s");
+    health.set("healthcheck.timeout", "5s");
+    health.set("healthcheck.failures-to-unhealthy", "2");
+    health.set("healthcheck.successes-to-healthy", "3");
     return health;
 }
 
