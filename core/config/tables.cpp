@@ -86,8 +86,8 @@ public:
     void finish() {
         for (const auto& entry : table_.entries) {
             if (std::ranges::find(known_, entry.key) != known_.end()) continue;
-            const auto near = suggestion(entry.key, known_);
-            report(entry.key_place, "unknown option " + go_quote(entry.key) + (near.empty() ? ";" : near) +
+            report(entry.key_place, "unknown option " + go_quote(entry.key) +
+                                        suggestion(entry.key, known_, ";") +
                                         " it accepts: " + text::join(known_));
         }
     }
@@ -109,7 +109,8 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
     out.name = keys.text("name", is_health);
     if (!is_health && out.name.empty()) out.name = kind;
     keys.rename(std::string{kind} + " " + go_quote(out.name));
-    if (!out.name.empty() && !is_instance_name(out.name))
+    if (out.name.size() > 63 ||
+        out.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
         keys.report(place, "a name has 1 to 63 of a-z, 0-9 and -");
     out.plugin = keys.text("plugin", true);
     if (const auto* entry = table.find("plugin")) out.plugin_place = entry->node.place;
@@ -225,16 +226,9 @@ bool read_special_table(FileContents& into, const std::string& key, const TomlEn
     return true;
 }
 
-std::string suggestion(const std::string& word, const std::vector<std::string>& names) {
+std::string suggestion(const std::string& word, const std::vector<std::string>& names, const char* otherwise) {
     const auto near = near_name(word, names);
-    return near ? "; did you mean " + go_quote(*near) + "?" : "";
-}
-
-bool is_instance_name(std::string_view name) noexcept {
-    constexpr std::size_t longest = 63;
-    return !name.empty() && name.size() <= longest && std::ranges::all_of(name, [](char c) {
-        return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '-';
-    });
+    return near ? "; did you mean " + go_quote(*near) + "?" : otherwise;
 }
 
 }  // namespace conductor::config

@@ -12,10 +12,8 @@ namespace conductor::config {
 /// If the dotted `key` names such a table, reads it into `into` and returns true.
 [[nodiscard]] bool read_special_table(FileContents& into, const std::string& key, const TomlEntry& entry);
 
-/// `; did you mean "x"?` or nothing.
-[[nodiscard]] std::string suggestion(const std::string& word, const std::vector<std::string>& names);
-
-/// 1 to 63 characters of a-z, 0-9 and `-`.
-[[nodiscard]] bool is_instance_name(std::string_view name) noexcept;
+/// `; did you mean "x"?`, or `otherwise` if no name is similar.
+[[nodiscard]] std::string suggestion(const std::string& word, const std::vector<std::string>& names,
+                                     const char* otherwise = "");
 
 }  // namespace conductor::config

@@ -10,6 +10,7 @@
 #include "core/base/go_duration.hpp"
 #include "core/base/text.hpp"
 #include "core/config/go_values.hpp"
+#include "core/config/tables.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -99,8 +100,8 @@ Converted convert_text(const OptionSpec& spec, const TomlNode& node,
     const bool choice = spec.type == OptionType::choice;
     const auto& names = choice ? spec.choices : endpoints;
     if (std::ranges::find(names, *string) != names.end()) return OptionValue{*string};
-    return bad_value(node, (choice ? "is not a valid choice;" : "is not an endpoint;") +
-                               did_you_mean(*string, names) + " choose from: " + text::join(names));
+    return bad_value(node, (choice ? "is not a valid choice" : "is not an endpoint") +
+                               config::suggestion(*string, names, ";") + " choose from: " + text::join(names));
 }
 
 Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vector<std::string>& endpoints) {
@@ -141,7 +142,7 @@ Converted convert(const OptionSpec& spec, const TomlNode& node, const std::vecto
 std::string unknown_option(const Descriptor& descriptor, const std::string& key) {
     std::vector<std::string> keys(descriptor.options.size());
     std::ranges::transform(descriptor.options, keys.begin(), &OptionSpec::key);
-    return "unknown option \"" + sanitize_text(key) + "\";" + did_you_mean(key, keys) +
+    return "unknown option \"" + sanitize_text(key) + "\"" + config::suggestion(key, keys, ";") +
            (keys.empty() ? " it takes none" : " it accepts: " + text::join(keys));
 }
 

@@ -5,6 +5,7 @@
 #include <system_error>
 
 #include "core/base/text.hpp"
+#include "core/config/tables.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {
@@ -90,7 +91,7 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
     std::vector<std::string> searched;
     for (const auto& directory : directories_) searched.push_back(directory.path.string());
     return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
-                     " is not installed;" + did_you_mean(request.id, same_kind) +
+                     " is not installed" + config::suggestion(request.id, same_kind, ";") +
                      " searched: " + text::join(searched) + skipped_files(skipped)};
 }
 

@@ -5,7 +5,6 @@
 #include <vector>
 
 #include "core/base/go_text.hpp"
-#include "core/base/near_name.hpp"
 
 namespace conductor::plugin {
 namespace {
@@ -90,11 +89,6 @@ bool is_slug(std::string_view text) noexcept {
     return !text.empty() && text.size() <= reason_bound && std::ranges::all_of(text, [](char c) {
         return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9') || c == '.' || c == '_' || c == '-';
     });
-}
-
-std::string did_you_mean(std::string_view wrong, std::span<const std::string> names) {
-    const auto near = near_name(wrong, names);
-    return near ? " did you mean \"" + *near + "\"?" : std::string{};
 }
 
 }  // namespace conductor::plugin

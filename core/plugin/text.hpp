@@ -58,7 +58,4 @@ private:
 /// Whether `text` is a slug: [a-z0-9._-], 1 to 64 bytes.
 [[nodiscard]] bool is_slug(std::string_view text) noexcept;
 
-/// ` did you mean "x"?` or nothing.
-[[nodiscard]] std::string did_you_mean(std::string_view wrong, std::span<const std::string> names);
-
 }  // namespace conductor::plugin

@@ -4,7 +4,7 @@
 #include <system_error>
 
 #include "core/config/local_daemon.hpp"
-#include "core/plugin/text.hpp"
+#include "core/config/tables.hpp"
 #include "core/plugin/trust.hpp"
 
 namespace conductor::conductorctl {
@@ -33,7 +33,7 @@ ChosenLibrary choose(const Context& context, const std::string& plugin) {
         if (found.note.id == plugin) return ChosenLibrary{found.file, {found.note}, found.bundled};
         ids.push_back(found.note.id);
     }
-    throw CommandError{"plugin \"" + plugin + "\" is not installed;" + plugin::did_you_mean(plugin, ids) +
+    throw CommandError{"plugin \"" + plugin + "\" is not installed" + config::suggestion(plugin, ids, ";") +
                            " a library can also be named by its path",
                        "conductorctl plugin list"};
 }

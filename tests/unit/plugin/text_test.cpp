@@ -3,6 +3,8 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
+#include "core/config/tables.hpp"
+
 using namespace conductor::plugin;
 
 namespace {
@@ -78,6 +80,6 @@ TEST_CASE("a slug has small letters, digits, dots, dashes and underscores", "[pl
 
 TEST_CASE("a near name is offered as a question", "[plugin][text]") {
     const std::vector<std::string> names{"path", "min_free"};
-    CHECK(did_you_mean("minfree", names) == " did you mean \"min_free\"?");
-    CHECK(did_you_mean("colour", names).empty());
+    CHECK(conductor::config::suggestion("minfree", names) == "; did you mean \"min_free\"?");
+    CHECK(conductor::config::suggestion("colour", names).empty());
 }
