@@ -14,23 +14,23 @@ constexpr std::string_view variable_prefix = "OP_CONDUCTOR";  // without undersc
 // For a Service NAME, Kubernetes sets NAME_PORT=tcp://…, NAME_PORT_8547_TCP[_ADDR|_PORT|_PROTO],
 // NAME_SERVICE_HOST and NAME_SERVICE_PORT[_…] in every pod. Returns NAME, or "" for any other variable.
 std::string linked_service(const std::string& name, const std::string& value, const Environment& environment) {
-    const auto is_protocol = [](const std::string& word) {
-        return word == "tcp" || word == "udp" || word == "sctp";
+    const auto is_protocol = [](const std::string& part) {
+        return part == "tcp" || part == "udp" || part == "sctp";
     };
-    const auto words = text::split(name, '_');
+    const auto parts = text::split(name, '_');
     std::string service;
-    for (std::size_t i = 1; i < words.size(); ++i) {
-        service.append(i == 1 ? "" : "_").append(words[i - 1]);
-        if (words[i] == "SERVICE" && environment.contains(service + "_SERVICE_HOST")) return service;
-        if (words[i] != "PORT") continue;
-        if (i + 1 == words.size() && is_protocol(value.substr(0, value.find("://")))) return service;
-        if (i + 2 < words.size() && is_protocol(text::lower(words[i + 2]))) return service;
+    for (std::size_t i = 1; i < parts.size(); ++i) {
+        service.append(i == 1 ? "" : "_").append(parts[i - 1]);
+        if (parts[i] == "SERVICE" && environment.contains(service + "_SERVICE_HOST")) return service;
+        if (parts[i] != "PORT") continue;
+        if (i + 1 == parts.size() && is_protocol(value.substr(0, value.find("://")))) return service;
+        if (i + 2 < parts.size() && is_protocol(text::lower(parts[i + 2]))) return service;
     }
     return {};
 }
 
 // Also true if an env file has left a byte order mark, `export ` or indentation before the name.
-bool has_our_prefix(const std::string& name) {
+bool has_variable_prefix(const std::string& name) {
     const auto at = name.find(variable_prefix);
     return at == 0 || (at != std::string::npos && name[at - 1] != '_' && !text::is_letter(name[at - 1]));
 }
@@ -47,19 +47,19 @@ std::string parse_error(const Option& option, const std::string& name, const std
 
 Variables read_environment(const Environment& environment) {
     Variables out;
-    Environment ours;
+    Environment prefixed;
     for (const auto& [name, value] : environment) {
-        if (!has_our_prefix(name)) continue;
+        if (!has_variable_prefix(name)) continue;
         auto service = text::lower(linked_service(name, value, environment));
         std::ranges::replace(service, '_', '-');
         if (service.empty())
-            ours.emplace(name, value);
+            prefixed.emplace(name, value);
         else
             out.services.insert(service);
     }
     for (const auto& option : options()) {
         const auto name = variable_of(option);
-        const auto found = ours.extract(name);
+        const auto found = prefixed.extract(name);
         if (!found) continue;
         auto written = check_raw_value(option, name, found.mapped(), out.malformed);
         if (written.empty() && option.type == Type::boolean) written = "false";
@@ -69,7 +69,7 @@ Variables read_environment(const Environment& environment) {
         else
             out.problems.push_back(parse_error(option, name, written, value.error()));
     }
-    for (const auto& [name, value] : ours) out.unknown.push_back(name);
+    for (const auto& [name, value] : prefixed) out.unknown.push_back(name);
     return out;
 }
 

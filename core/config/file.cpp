@@ -85,9 +85,9 @@ private:
             (renamed.empty() ? suggestion(key, names) : "; in a file that is " + go_quote(renamed)));
     }
 
-    void report(const Option& option, const Place& place, const std::string& what) {
+    void report(const Option& option, const Place& place, const std::string& problem) {
         into_.rejected.insert(file_key_of(option));
-        into_.problems.push_back(to_string(place) + ": " + file_key_of(option) + ": " + what);
+        into_.problems.push_back(to_string(place) + ": " + file_key_of(option) + ": " + problem);
     }
 
     void read_option(const Option& option, const TomlEntry& entry) {
@@ -100,13 +100,13 @@ private:
             report(option, at.place, "expected " + wanted(option) + ", got " + std::string{at.kind()});
         };
         if (const auto* items = node.as<TomlArray>(); items != nullptr && option.type == Type::list) {
-            std::vector<std::string> words;
+            std::vector<std::string> strings;
             for (const auto& item : *items) {
-                const auto* word = item.as<std::string>();
-                if (word == nullptr) return wrong(item);
-                words.push_back(*word);
+                const auto* written = item.as<std::string>();
+                if (written == nullptr) return wrong(item);
+                strings.push_back(*written);
             }
-            return keep(Value{std::move(words)});
+            return keep(Value{std::move(strings)});
         }
         if (const auto* flag = node.as<bool>(); flag != nullptr && option.type == Type::boolean)
             return keep(Value{*flag});
@@ -114,8 +114,8 @@ private:
         std::string text;
         if (const auto* number = node.as<std::int64_t>(); number != nullptr && takes_integer(option.type))
             text = std::to_string(*number);
-        else if (const auto* word = node.as<std::string>(); word != nullptr && takes_text(option.type))
-            text = *word;
+        else if (const auto* written = node.as<std::string>(); written != nullptr && takes_text(option.type))
+            text = *written;
         else
             return wrong(node);
         auto value = parse_value(option, text);

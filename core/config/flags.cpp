@@ -21,25 +21,25 @@ void add_flag(std::vector<Assignment>& given, const Option& option, Value value)
     given.push_back({&option, std::move(value), Source::flag, "--" + std::string{option.name}});
 }
 
-// Removes one flag and its value from `words`. Returns the error, if any.
-std::optional<std::string> take_flag(std::span<const std::string>& words, Flags& out) {
+// Removes one flag and its value from `arguments`. Returns the error, if any.
+std::optional<std::string> take_flag(std::span<const std::string>& arguments, Flags& out) {
     // --help and --version are not in the option table, because only the command line can set them.
     static constexpr Option plain_switch{"", Type::boolean, "false", ""};
-    const auto& word = words.front();
-    words = words.subspan(1);
-    const auto equals = word.find('=');
-    const auto name = word.substr(0, equals).substr(word[1] == '-' ? 2 : 1);
-    if (name.empty() || name.front() == '-') return "bad flag syntax: " + word;
+    const auto& argument = arguments.front();
+    arguments = arguments.subspan(1);
+    const auto equals = argument.find('=');
+    const auto name = argument.substr(0, equals).substr(argument[1] == '-' ? 2 : 1);
+    if (name.empty() || name.front() == '-') return "bad flag syntax: " + argument;
     const bool help = name == "help" || name == "h";
     const auto* option = help || name == "version" || name == "v" ? &plain_switch : find_option(name);
     if (option == nullptr) return "flag provided but not defined: -" + name;
 
     const bool boolean = option->type == Type::boolean;
-    std::string written = equals == std::string::npos ? "true" : word.substr(equals + 1);
+    std::string written = equals == std::string::npos ? "true" : argument.substr(equals + 1);
     if (equals == std::string::npos && !boolean) {
-        if (words.empty()) return "flag needs an argument: -" + name;
-        written = words.front();
-        words = words.subspan(1);
+        if (arguments.empty()) return "flag needs an argument: -" + name;
+        written = arguments.front();
+        arguments = arguments.subspan(1);
     }
     auto value = parse_value(*option, check_raw_value(*option, "--" + name, written, out.malformed));
     if (!value && boolean)
@@ -52,17 +52,18 @@ std::optional<std::string> take_flag(std::span<const std::string>& words, Flags&
     return std::nullopt;
 }
 
-bool is_flag(const std::string& word) {
-    return word.size() > 1 && word.front() == '-' && word != "--";
+bool is_flag(const std::string& argument) {
+    return argument.size() > 1 && argument.front() == '-' && argument != "--";
 }
 
-std::string stray_message(const std::string& word, const Flags& flags) {
-    auto out = "unexpected argument " + quoted_value(word);
+std::string stray_message(const std::string& argument, const Flags& flags) {
+    auto out = "unexpected argument " + quoted_value(argument);
     const auto* last = flags.given.empty() ? nullptr : &flags.given.back();
     if (last != nullptr) out += " after " + last->origin;
     out += flags.flags_ignored ? ": all flags after it are ignored" : ": it is ignored";
     if (last == nullptr) return out;
-    if (last->option->type == Type::boolean && parse_bool(word)) out += "; write " + last->origin + "=" + word;
+    if (last->option->type == Type::boolean && parse_bool(argument))
+        out += "; write " + last->origin + "=" + argument;
     if (last->option->name.starts_with("consensus.ad"))
         out += "; give one address (`hostname -i` may print several)";
     return out;
@@ -70,16 +71,17 @@ std::string stray_message(const std::string& word, const Flags& flags) {
 
 }  // namespace
 
-Flags parse_flags(std::span<const std::string> words) {
+Flags parse_flags(std::span<const std::string> arguments) {
     Flags out;
-    while (!out.problem && !words.empty() && is_flag(words.front())) out.problem = take_flag(words, out);
-    if (words.empty() || (words.size() == 1 && words.front() == "--")) return out;
-    out.help = out.help || words.front() == "help" || words.front() == "h";
-    out.flags_ignored = std::ranges::any_of(words, is_flag);
-    out.stray = stray_message(words.front(), out);
+    while (!out.problem && !arguments.empty() && is_flag(arguments.front()))
+        out.problem = take_flag(arguments, out);
+    if (arguments.empty() || (arguments.size() == 1 && arguments.front() == "--")) return out;
+    out.help = out.help || arguments.front() == "help" || arguments.front() == "h";
+    out.flags_ignored = std::ranges::any_of(arguments, is_flag);
+    out.stray = stray_message(arguments.front(), out);
     // A command that was meant as a check must never start the daemon.
-    for (const auto& word : words)
-        if (const auto flag = text::trim(word, "-"); flag == "check-config" || flag == "check-config=true")
+    for (const auto& argument : arguments)
+        if (const auto flag = text::trim(argument, "-"); flag == "check-config" || flag == "check-config=true")
             add_flag(out.given, *find_option("check-config"), Value{true});
     return out;
 }

@@ -21,7 +21,7 @@ struct Flags {
     bool flags_ignored{false};           ///< there are flags among the arguments that are left over
 };
 
-/// `words` without the program's name.
-[[nodiscard]] Flags parse_flags(std::span<const std::string> words);
+/// `arguments` without the program's name.
+[[nodiscard]] Flags parse_flags(std::span<const std::string> arguments);
 
 }  // namespace conductor::config

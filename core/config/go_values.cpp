@@ -15,9 +15,10 @@ namespace {
 constexpr std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
 
 ValueError strconv(std::string_view function, std::string_view kind, std::string_view text, bool in_range) {
-    const std::string what = in_range ? "invalid syntax" : "value out of range";
-    return {std::string{kind}, "strconv." + std::string{function} + ": parsing " + go_quote(text) + ": " + what,
-            in_range ? "parse error" : what};
+    const std::string problem = in_range ? "invalid syntax" : "value out of range";
+    return {std::string{kind},
+            "strconv." + std::string{function} + ": parsing " + go_quote(text) + ": " + problem,
+            in_range ? "parse error" : problem};
 }
 
 ValueError generic(std::string text) {
@@ -52,9 +53,9 @@ Magnitude parse_magnitude(std::string_view text, std::uint64_t& value) {
 
 Result<Value, ValueError> parse_choice(const Option& option, std::string_view text) {
     const bool any_case = option.name == "log.level";
-    const auto word = any_case ? text::lower(text) : std::string{text};
+    const auto item = any_case ? text::lower(text) : std::string{text};
     for (const auto choice : text::split(option.choices, ' '))
-        if (choice == word) return Value{word};
+        if (choice == item) return Value{item};
     if (option.name == "log.level") return generic("unknown level: " + std::string{text});
     if (option.name == "log.format") return generic("unrecognized log-format: " + go_quote(text));
     if (option.name == "pprof.type") return generic("unknown profile type: " + go_quote(text));
@@ -82,7 +83,7 @@ Result<Value, ValueError> parse_duration(std::string_view text) {
 std::vector<std::string> parse_list(std::string_view text) {
     std::vector<std::string> out;
     for (const auto part : text::split(text, ','))
-        if (const auto word = text::trim(part); !word.empty()) out.emplace_back(word);
+        if (const auto item = text::trim(part); !item.empty()) out.emplace_back(item);
     return out;
 }
 

@@ -26,8 +26,8 @@ constexpr const char* while_reading = "failed to read config: ";
 
 class Loading {
 public:
-    Loading(std::span<const std::string> words, const Dependencies& deps)
-        : deps_{deps}, variables_{read_environment(deps.environment)}, flags_{parse_flags(words)} {
+    Loading(std::span<const std::string> arguments, const Dependencies& deps)
+        : deps_{deps}, variables_{read_environment(deps.environment)}, flags_{parse_flags(arguments)} {
         out_.log.color = deps.output_is_terminal;
         apply_sources();
         for (const auto& problem : variables_.malformed) problems_.push_back({while_reading, problem});
@@ -267,8 +267,8 @@ private:
 
 }  // namespace
 
-Loaded load(std::span<const std::string> words, const Dependencies& deps) {
-    return Loading{words, deps}.run();
+Loaded load(std::span<const std::string> arguments, const Dependencies& deps) {
+    return Loading{arguments, deps}.run();
 }
 
 Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems) {

@@ -61,8 +61,8 @@ struct Loaded {
     std::string effective;              ///< from effective_json(); empty after a usage error
 };
 
-/// `words` without the program's name. Bounded by the sizes of the files.
-[[nodiscard]] Loaded load(std::span<const std::string> words, const Dependencies& deps);
+/// `arguments` without the program's name. Bounded by the sizes of the files.
+[[nodiscard]] Loaded load(std::span<const std::string> arguments, const Dependencies& deps);
 
 /// The settings as far as they can be read, for tools. Nothing is validated and no option is required.
 [[nodiscard]] Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems);

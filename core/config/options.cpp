@@ -8,7 +8,7 @@ namespace conductor::config {
 std::span<const Option> options() noexcept {
     static const auto table = [] {
         std::vector<Option> out{go_options().begin(), go_options().end()};
-        out.insert(out.end(), our_options().begin(), our_options().end());
+        out.insert(out.end(), conductord_options().begin(), conductord_options().end());
         std::ranges::sort(out, {}, &Option::name);
         return out;
     }();

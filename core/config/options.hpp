@@ -57,7 +57,7 @@ struct Option : OptionTraits {
 
 /// The two parts of the table.
 [[nodiscard]] std::span<const Option> go_options() noexcept;
-[[nodiscard]] std::span<const Option> our_options() noexcept;
+[[nodiscard]] std::span<const Option> conductord_options() noexcept;
 /// All options, sorted by name. Lives as long as the program.
 [[nodiscard]] std::span<const Option> options() noexcept;
 [[nodiscard]] const Option* find_option(std::string_view name) noexcept;

@@ -48,23 +48,23 @@ NetworkSettings network(const Resolved& values) {
     return out;
 }
 
-logging::Level level_from(std::string_view word) {
+logging::Level level_from(std::string_view choice) {
     using logging::Level;
-    if (word == "trace" || word == "trce") return Level::trace;
-    if (word == "debug" || word == "dbug") return Level::debug;
-    if (word == "warn") return Level::warn;
-    if (word == "error" || word == "eror") return Level::error;
-    if (word == "crit") return Level::crit;
+    if (choice == "trace" || choice == "trce") return Level::trace;
+    if (choice == "debug" || choice == "dbug") return Level::debug;
+    if (choice == "warn") return Level::warn;
+    if (choice == "error" || choice == "eror") return Level::error;
+    if (choice == "crit") return Level::crit;
     return Level::info;
 }
 
-logging::Format format_from(std::string_view word) {
+logging::Format format_from(std::string_view choice) {
     using logging::Format;
-    if (word == "terminal") return Format::terminal;
-    if (word == "logfmt") return Format::logfmt;
-    if (word == "logfmtms") return Format::logfmtms;
-    if (word == "json") return Format::json;
-    if (word == "jsonms") return Format::jsonms;
+    if (choice == "terminal") return Format::terminal;
+    if (choice == "logfmt") return Format::logfmt;
+    if (choice == "logfmtms") return Format::logfmtms;
+    if (choice == "json") return Format::json;
+    if (choice == "jsonms") return Format::jsonms;
     return Format::text;
 }
 

@@ -56,12 +56,12 @@ public:
         return value;
     }
 
-    std::optional<std::string> one_of(const std::string& key, const std::vector<std::string>& words) {
+    std::optional<std::string> one_of(const std::string& key, const std::vector<std::string>& choices) {
         const auto* value = take<std::string>(key, "a string");
         if (value == nullptr) return std::nullopt;
-        if (std::ranges::find(words, *value) != words.end()) return *value;
+        if (std::ranges::find(choices, *value) != choices.end()) return *value;
         std::string all;
-        for (const auto& word : words) all += (all.empty() ? "" : ", ") + go_quote(word);
+        for (const auto& choice : choices) all += (all.empty() ? "" : ", ") + go_quote(choice);
         report(table_.find(key)->node.place, key + ": " + go_quote(*value) + " is not one of " + all);
         return std::nullopt;
     }
@@ -226,8 +226,8 @@ bool read_special_table(FileContents& into, const std::string& key, const TomlEn
     return true;
 }
 
-std::string suggestion(const std::string& word, const std::vector<std::string>& names, const char* otherwise) {
-    const auto near = near_name(word, names);
+std::string suggestion(const std::string& wrong, const std::vector<std::string>& names, const char* otherwise) {
+    const auto near = near_name(wrong, names);
     return near ? "; did you mean " + go_quote(*near) + "?" : otherwise;
 }
 

@@ -13,7 +13,7 @@ namespace conductor::config {
 [[nodiscard]] bool read_special_table(FileContents& into, const std::string& key, const TomlEntry& entry);
 
 /// `; did you mean "x"?`, or `otherwise` if no name is similar.
-[[nodiscard]] std::string suggestion(const std::string& word, const std::vector<std::string>& names,
+[[nodiscard]] std::string suggestion(const std::string& wrong, const std::vector<std::string>& names,
                                      const char* otherwise = "");
 
 }  // namespace conductor::config

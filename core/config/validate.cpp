@@ -105,7 +105,7 @@ public:
                 "raft.election-timeout");
     }
 
-    void forks() {
+    void fork_options() {
         one_of("raft.storage.backend", {"boltdb", "wal"}, "invalid raft storage backend ");
         one_of("raft.backend", {"bbolt", "mdb", "pebble", "badger", "leveldb"}, "invalid raft backend ");
         if (values_.count("raft.mdb.max-size") == 0)
@@ -145,7 +145,7 @@ public:
             add(in_config, "must be " + std::string{option.most} + " or less", option.name);
     }
 
-    void ours(const std::vector<PeerRpc>& peers) {
+    void conductord_options(const std::vector<PeerRpc>& peers) {
         for (const auto& option : options()) range(option);
         const auto& id = values_.text("raft.server.id");
         if (id.find('/') != std::string::npos || id == "." || id == "..")
@@ -193,16 +193,17 @@ private:
             add(in_config, text, std::string{name} + ": " + std::to_string(number));
     }
 
-    void body_limit(std::string_view name, const std::string& what) {
+    void body_limit(std::string_view name, const std::string& subject) {
         const auto limit = values_.integer(name);
         if (limit < 1)
-            add(in_config, what + " must be greater than 0, got " + std::to_string(limit) + "MB", name);
+            add(in_config, subject + " must be greater than 0, got " + std::to_string(limit) + "MB", name);
     }
 
-    void one_of(std::string_view name, std::initializer_list<std::string_view> words, const std::string& text) {
-        const auto& word = values_.text(name);
-        if (std::ranges::find(words, std::string_view{word}) == words.end())
-            add(in_config, text + go_quote(word), name);
+    void one_of(std::string_view name, std::initializer_list<std::string_view> choices,
+                const std::string& text) {
+        const auto& choice = values_.text(name);
+        if (std::ranges::find(choices, std::string_view{choice}) == choices.end())
+            add(in_config, text + go_quote(choice), name);
     }
 
     const Resolved& values_;
@@ -217,9 +218,9 @@ std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>
     validation.health();
     validation.servers();
     validation.raft();
-    validation.forks();
+    validation.fork_options();
     validation.addresses();
-    validation.ours(peers);
+    validation.conductord_options(peers);
     return validation.take();
 }
 

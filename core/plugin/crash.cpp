@@ -18,7 +18,7 @@ namespace conductor::plugin {
 namespace {
 
 thread_local const CrashLabel* running = nullptr;
-thread_local const char* running_what = "";
+thread_local const char* running_call = "";
 constexpr int exit_code = 1;  // the daemon's exit code for a failure
 
 // The address range of one library. Never freed, because the signal handler may read it at any time.
@@ -92,7 +92,7 @@ const char* name_of(int number) noexcept {
 void on_fault(int number, siginfo_t*, void* context) noexcept {
     if (const auto* label = running; label != nullptr) {
         running = nullptr;  // prevents recursion if the report itself faults
-        write_crash_report(*label, "crashed", running_what, name_of(number));
+        write_crash_report(*label, "crashed", running_call, name_of(number));
     } else if (const auto* owner = owner_of(fault_address(context)); owner != nullptr) {
         write_crash_report(*owner, "crashed", "a thread of its own", name_of(number));
     }
@@ -105,7 +105,7 @@ void on_fault(int number, siginfo_t*, void* context) noexcept {
 void on_exit() noexcept {
     if (running == nullptr && ::gettid() == ::getpid()) return;
     if (running != nullptr) {
-        write_crash_report(*running, "called exit", running_what, "exiting");
+        write_crash_report(*running, "called exit", running_call, "exiting");
     } else {
         write_last_line("conductord: a plugin's thread called exit: exiting\n");
     }
@@ -120,10 +120,10 @@ CrashLabel::CrashLabel(std::string_view instance, std::string_view id, std::stri
             std::string(library) + ") ";
 }
 
-CrashScope::CrashScope(const CrashLabel& label, const char* what) noexcept
-    : label_{label}, what_{what}, label_before_{running}, what_before_{running_what} {
+CrashScope::CrashScope(const CrashLabel& label, const char* call_name) noexcept
+    : label_{label}, call_name_{call_name}, label_before_{running}, call_before_{running_call} {
     running = &label;
-    running_what = what;
+    running_call = call_name;
     if (label.bundled()) return;
     const std::scoped_lock lock{third_party_calls().mutex};
     third_party_calls().scopes.push_back(this);
@@ -131,18 +131,18 @@ CrashScope::CrashScope(const CrashLabel& label, const char* what) noexcept
 
 CrashScope::~CrashScope() {
     running = label_before_;
-    running_what = what_before_;
+    running_call = call_before_;
     if (label_.bundled()) return;
     const std::scoped_lock lock{third_party_calls().mutex};
     std::erase(third_party_calls().scopes, this);
 }
 
-std::pair<const CrashLabel*, const char*> CrashScope::suspect(const CrashLabel& label, const char* what) {
-    if (!label.bundled()) return {&label, what};
+std::pair<const CrashLabel*, const char*> CrashScope::suspect(const CrashLabel& label, const char* call_name) {
+    if (!label.bundled()) return {&label, call_name};
     const std::scoped_lock lock{third_party_calls().mutex};
     const auto& inside = third_party_calls().scopes;
-    if (inside.empty()) return {&label, what};
-    return {&inside.back()->label_, inside.back()->what_};
+    if (inside.empty()) return {&label, call_name};
+    return {&inside.back()->label_, inside.back()->call_name_};
 }
 
 void claim_code(const CrashLabel& label, const void* inside) {

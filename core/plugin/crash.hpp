@@ -32,24 +32,24 @@ private:
     bool bundled_;
 };
 
-/// Marks the current thread as running the given plugin. Scopes may nest. `what` is the name of the call and
-/// must be a string literal.
+/// Marks the current thread as running the given plugin. Scopes may nest. `call_name` is the name of the call
+/// and must be a string literal.
 class CrashScope {
 public:
-    CrashScope(const CrashLabel& label, const char* what) noexcept;
+    CrashScope(const CrashLabel& label, const char* call_name) noexcept;
     ~CrashScope();
     CrashScope(const CrashScope&) = delete;
     CrashScope& operator=(const CrashScope&) = delete;
 
     /// The plugin and call to blame for damage that was found after a call of `label`. If `label` is bundled
     /// and a third-party plugin is running on any thread, that plugin is blamed instead.
-    static std::pair<const CrashLabel*, const char*> suspect(const CrashLabel& label, const char* what);
+    static std::pair<const CrashLabel*, const char*> suspect(const CrashLabel& label, const char* call_name);
 
 private:
     const CrashLabel& label_;
-    const char* what_;
+    const char* call_name_;
     const CrashLabel* label_before_;
-    const char* what_before_;
+    const char* call_before_;
 };
 
 /// Attributes faults in the code of the library that contains the address `inside` to `label`. This covers

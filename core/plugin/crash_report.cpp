@@ -59,12 +59,12 @@ void write_last_line(std::string_view text) noexcept {
     write_line(line_fd, {text});
 }
 
-void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view what,
-                        std::string_view how) noexcept {
+void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view call_name,
+                        std::string_view cause) noexcept {
     char digits[20];
     const std::string_view now{digits, std::to_chars(digits, digits + sizeof digits, ::time(nullptr)).ptr};
     if (mark_path[0] != '\0') write_line(open_mark_file(), {now, " ", label.id(), "\n"});
-    write_line(line_fd, {label.line(), verb, " in ", what, ": ", how, "\n"});
+    write_line(line_fd, {label.line(), verb, " in ", call_name, ": ", cause, "\n"});
 }
 
 }  // namespace conductor::plugin

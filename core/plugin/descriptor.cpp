@@ -69,8 +69,8 @@ const MetricSpec* Descriptor::metric(std::string_view wanted) const noexcept {
     return found == metrics.end() ? nullptr : &*found;
 }
 
-std::string Descriptor::reason_or_other(std::string_view word) const {
-    return std::ranges::find(reasons, word) == reasons.end() ? std::string{"other"} : std::string{word};
+std::string Descriptor::reason_or_other(std::string_view reported) const {
+    return std::ranges::find(reasons, reported) == reasons.end() ? std::string{"other"} : std::string{reported};
 }
 
 Result<Descriptor, ErrorText> read_descriptor(const conductor_descriptor& table) {

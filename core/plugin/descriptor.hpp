@@ -65,8 +65,8 @@ struct Descriptor {
     [[nodiscard]] std::chrono::nanoseconds timeout_or(std::chrono::nanoseconds fallback) const noexcept;
     [[nodiscard]] const OptionSpec* option(std::string_view key) const noexcept;
     [[nodiscard]] const MetricSpec* metric(std::string_view name) const noexcept;
-    /// `word` if it is a declared reason, otherwise `other`. This limits the values of the metric label.
-    [[nodiscard]] std::string reason_or_other(std::string_view word) const;
+    /// `reported` if it is a declared reason, otherwise `other`. This limits the values of the metric label.
+    [[nodiscard]] std::string reason_or_other(std::string_view reported) const;
 };
 
 /// Fails if the table is smaller than in ABI 0.1, lacks a name, or has an unknown option type or an unknown

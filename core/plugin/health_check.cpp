@@ -5,12 +5,12 @@
 namespace conductor::plugin {
 namespace {
 
-struct Answer {
+struct FindingBuffer {
     BoundedText reason{reason_bound};
     BoundedText detail{detail_bound};
     conductor_finding finding{};
 
-    Answer() {
+    FindingBuffer() {
         finding.size = sizeof finding;
         finding.verdict = CONDUCTOR_UNKNOWN;
         finding.fault_class = CONDUCTOR_HARD;
@@ -30,7 +30,7 @@ control::Finding failed_probe(std::string detail) {
     return out;
 }
 
-control::Finding finding_of(const Answer& answer, const Descriptor& descriptor,
+control::Finding finding_of(const FindingBuffer& answer, const Descriptor& descriptor,
                             const std::vector<std::string>& secrets) {
     const auto& raw = answer.finding;
     if (raw.verdict > CONDUCTOR_DEGRADED)
@@ -54,11 +54,11 @@ void HealthCheck::judge(Duration limit, std::function<void(std::optional<control
     const auto& descriptor = instance_.descriptor();
     const auto& secrets = instance_.secrets();
     instance_.call<conductor_health_check>(
-        "judge", limit, std::make_shared<Answer>(),
-        [](const conductor_health_check& table, void* self, const conductor_call& call, Answer& answer) {
+        "judge", limit, std::make_shared<FindingBuffer>(),
+        [](const conductor_health_check& table, void* self, const conductor_call& call, FindingBuffer& answer) {
             return table.judge(self, &call, &answer.finding);
         },
-        [&](const Answer& answer, conductor_status) { return finding_of(answer, descriptor, secrets); },
+        [&](const FindingBuffer& answer, conductor_status) { return finding_of(answer, descriptor, secrets); },
         [done = std::move(done)](Result<control::Finding, CallError> finding) {
             if (finding) return done(std::move(*finding));
             if (finding.error().outcome == CallOutcome::busy) return done(std::nullopt);

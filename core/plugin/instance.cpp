@@ -36,9 +36,9 @@ bool is_complete(std::string_view kind, const void* table) {
     return false;
 }
 
-void destroy(Instance::Life& life) {
-    life.table = nullptr;
-    const auto* instance = std::exchange(life.instance, nullptr);
+void destroy(Instance::State& state) {
+    state.table = nullptr;
+    const auto* instance = std::exchange(state.instance, nullptr);
     if (instance != nullptr) instance->destroy(instance->self);
 }
 
@@ -54,31 +54,32 @@ void leave_behind(const conductor_plugin* instance, const HostServices* services
     }
 }
 
-conductor_status create_and_start(Instance::Life& life, const conductor_call& call) {
-    const auto& descriptor = *life.plugin.descriptor;
-    const conductor_plugin* made = nullptr;
+conductor_status create_and_start(Instance::State& state, const conductor_call& call) {
+    const auto& descriptor = *state.plugin.descriptor;
+    const conductor_plugin* created = nullptr;
     const auto status =
-        life.plugin.library->entry->create(descriptor.id.c_str(), life.services.get(), &call, &made);
+        state.plugin.library->entry->create(descriptor.id.c_str(), state.services.get(), &call, &created);
     if (status < 0) return status;
-    if (made == nullptr || !CONDUCTOR_HAS(conductor_plugin, made, extension) || made->destroy == nullptr ||
-        made->start == nullptr || made->stop == nullptr || made->extension == nullptr) {
+    if (created == nullptr || !CONDUCTOR_HAS(conductor_plugin, created, extension) ||
+        created->destroy == nullptr || created->start == nullptr || created->stop == nullptr ||
+        created->extension == nullptr) {
         write_to(call.error, "create returned a table that is empty or too short");
         return CONDUCTOR_INTERNAL;  // such a table cannot be used to destroy the instance either
     }
-    life.instance = made;
-    const auto* table = made->extension(made->self, descriptor.kind.c_str());
+    state.instance = created;
+    const auto* table = created->extension(created->self, descriptor.kind.c_str());
     if (!is_complete(descriptor.kind, table)) {
         write_to(call.error, "its table of " + descriptor.kind + " is missing, too short or has empty members");
-        destroy(life);
+        destroy(state);
         return CONDUCTOR_INTERNAL;
     }
-    const auto started = made->start(made->self, &call);
+    const auto started = created->start(created->self, &call);
     if (started < 0) {
-        made->stop(made->self, &call);  // a failed start may have started a part of the plugin
-        destroy(life);
+        created->stop(created->self, &call);  // a failed start may have started a part of the plugin
+        destroy(state);
         return started;
     }
-    life.table = table;
+    state.table = table;
     return CONDUCTOR_OK;
 }
 
@@ -118,22 +119,22 @@ const char* status_name(conductor_status status) noexcept {
     }
 }
 
-Instance::Life::~Life() {
+Instance::State::~State() {
     // If the plugin was not destroyed, its threads may still be running and using the services.
     if (instance != nullptr) leave_behind(instance, services.release());
 }
 
 Instance::Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
                    WorkerLimits limits)
-    : life_{std::make_shared<Life>()},
+    : state_{std::make_shared<State>()},
       worker_{
           std::make_unique<PluginWorker>(std::move(timer), std::move(post),
                                          CrashLabel{spec.name, spec.plugin.descriptor->id,
                                                     spec.plugin.library->path.string(), spec.plugin.bundled},
                                          limits)} {
-    life_->services = std::make_unique<HostServices>(std::move(spec.name), *spec.plugin.descriptor,
-                                                     std::move(spec.options), std::move(ports));
-    life_->plugin = spec.plugin;
+    state_->services = std::make_unique<HostServices>(std::move(spec.name), *spec.plugin.descriptor,
+                                                      std::move(spec.options), std::move(ports));
+    state_->plugin = spec.plugin;
 }
 
 void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> done) {
@@ -145,11 +146,11 @@ void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> do
 }
 
 void Instance::close(Limit limit, std::function<void(bool)> done) {
-    life_->services->begin_stop();
-    auto stop = [](Life& life, const conductor_call& call) -> conductor_status {
-        if (life.instance == nullptr) return CONDUCTOR_OK;
-        life.instance->stop(life.instance->self, &call);
-        destroy(life);
+    state_->services->begin_stop();
+    auto stop = [](State& state, const conductor_call& call) -> conductor_status {
+        if (state.instance == nullptr) return CONDUCTOR_OK;
+        state.instance->stop(state.instance->self, &call);
+        destroy(state);
         return CONDUCTOR_OK;
     };
     auto stopped = [done = std::move(done)](conductor_status, const CallError* error) {
@@ -160,7 +161,7 @@ void Instance::close(Limit limit, std::function<void(bool)> done) {
 
 void Instance::swap(Instance& other) noexcept {
     CONDUCTOR_CHECK(name() == other.name());
-    std::swap(life_, other.life_);
+    std::swap(state_, other.state_);
     std::swap(worker_, other.worker_);
 }
 

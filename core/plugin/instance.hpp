@@ -61,63 +61,64 @@ public:
     /// reach the other plugin from the next call on.
     void swap(Instance& other) noexcept;
 
-    [[nodiscard]] const std::string& name() const noexcept { return life_->services->name(); }
-    [[nodiscard]] const Descriptor& descriptor() const noexcept { return life_->services->descriptor(); }
-    [[nodiscard]] const Library* library() const noexcept { return life_->plugin.library; }
+    [[nodiscard]] const std::string& name() const noexcept { return state_->services->name(); }
+    [[nodiscard]] const Descriptor& descriptor() const noexcept { return state_->services->descriptor(); }
+    [[nodiscard]] const Library* library() const noexcept { return state_->plugin.library; }
     [[nodiscard]] const std::vector<std::string>& secrets() const noexcept {
-        return life_->services->secrets();
+        return state_->services->secrets();
     }
     [[nodiscard]] bool busy() const { return worker_->busy(); }
     [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
     [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }
 
     /// The state that is shared with the worker thread.
-    struct Life {
+    struct State {
         std::unique_ptr<HostServices> services;
         Admitted plugin;
         const conductor_plugin* instance{nullptr};  ///< null before create and after destroy
         const void* table{nullptr};                 ///< function table of the plugin's kind
-        ~Life();
+        ~State();
     };
 
     /// Runs `work(table, self, call, *value)` on the worker thread. If it succeeds in time, `done` gets
     /// `read(*value, status)`, otherwise a CallError. `read` and `done` run on the core thread.
     template <class Table, class Value, class Work, class Read, class Done>
-    void call(const char* what, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
+    void call(const char* call_name, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
               Done done) {
-        auto run = [value, work = std::move(work)](Life& life,
+        auto run = [value, work = std::move(work)](State& state,
                                                    const conductor_call& frame) -> conductor_status {
-            if (life.table == nullptr) return CONDUCTOR_INTERNAL;
-            return work(*static_cast<const Table*>(life.table), life.instance->self, frame, *value);
+            if (state.table == nullptr) return CONDUCTOR_INTERNAL;
+            return work(*static_cast<const Table*>(state.table), state.instance->self, frame, *value);
         };
         auto deliver = [value, read, done = std::move(done)](conductor_status status, const CallError* error) {
             if (error != nullptr) return done(*error);
             done(read(*value, status));
         };
-        worker_->submit(job(what, limit, std::move(run), std::move(deliver)));
+        worker_->submit(job(call_name, limit, std::move(run), std::move(deliver)));
     }
 
 private:
     template <class Work, class Done>
     class CallJob;
     template <class Work, class Done>
-    [[nodiscard]] std::shared_ptr<Job> job(const char* what, Limit limit, Work work, Done done) const {
-        return std::make_shared<CallJob<Work, Done>>(what, limit, life_, std::move(work), std::move(done));
+    [[nodiscard]] std::shared_ptr<Job> job(const char* call_name, Limit limit, Work work, Done done) const {
+        return std::make_shared<CallJob<Work, Done>>(call_name, limit, state_, std::move(work),
+                                                     std::move(done));
     }
 
-    std::shared_ptr<Life> life_;
+    std::shared_ptr<State> state_;
     std::unique_ptr<PluginWorker> worker_;
 };
 
 template <class Work, class Done>
 class Instance::CallJob final : public Job {
 public:
-    CallJob(const char* name, Limit limit, std::shared_ptr<Life> life, Work work, Done done)
-        : Job{limit, name}, life_{std::move(life)}, work_{std::move(work)}, done_{std::move(done)} {}
+    CallJob(const char* name, Limit limit, std::shared_ptr<State> state, Work work, Done done)
+        : Job{limit, name}, state_{std::move(state)}, work_{std::move(work)}, done_{std::move(done)} {}
 
     void run() override {
         try {
-            status_ = known_status(work_(*life_, static_cast<const conductor_call&>(frame)));
+            status_ = known_status(work_(*state_, static_cast<const conductor_call&>(frame)));
         } catch (...) {
             // The contract forbids exceptions, but a third-party plugin may still throw.
             status_ = CONDUCTOR_INTERNAL;
@@ -130,14 +131,14 @@ public:
         if (outcome == CallOutcome::finished) {
             error.status = status_;
             error.text = threw_ ? "an exception left the plugin"
-                                : sanitize_text(frame.error_text(), life_->services->secrets());
+                                : sanitize_text(frame.error_text(), state_->services->secrets());
             if (error.text.empty()) error.text = std::string{"failed: "} + status_name(status_);
         }
         done_(error.status, &error);
     }
 
 private:
-    std::shared_ptr<Life> life_;
+    std::shared_ptr<State> state_;
     Work work_;
     Done done_;
     conductor_status status_{CONDUCTOR_INTERNAL};

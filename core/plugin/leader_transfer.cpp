@@ -28,7 +28,7 @@ std::uint64_t age_ns(const std::optional<std::chrono::nanoseconds>& age) {
 
 // Input and output of one `rank` call. The job owns it, so it stays valid if the call is abandoned.
 struct Ranking {
-    explicit Ranking(TransferRequest asked) : request{std::move(asked)} {
+    explicit Ranking(TransferRequest unsorted) : request{std::move(unsorted)} {
         std::ranges::sort(request.members, {}, [](const TransferMember& member) { return member.id.text(); });
         for (const auto& member : request.members) {
             conductor_member row{};
@@ -62,10 +62,11 @@ struct Ranking {
     Ranking& operator=(const Ranking&) = delete;
 
     static std::int32_t emit(void* list, std::uint32_t index) noexcept try {
-        auto& mine = *static_cast<Ranking*>(list);
-        if (index >= mine.rows.size() || index == mine.table.own || mine.rows[index].voter == 0) return 0;
-        if (std::ranges::find(mine.order, index) != mine.order.end()) return 0;
-        mine.order.push_back(index);
+        auto& ranking = *static_cast<Ranking*>(list);
+        if (index >= ranking.rows.size() || index == ranking.table.own || ranking.rows[index].voter == 0)
+            return 0;
+        if (std::ranges::find(ranking.order, index) != ranking.order.end()) return 0;
+        ranking.order.push_back(index);
         return 1;
     } catch (...) {
         return 0;

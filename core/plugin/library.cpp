@@ -22,9 +22,9 @@ struct Mapped {
     Library library{};                    // empty if the library was rejected
 };
 
-void guard_process(const CrashLabel& label, const char* what) {
-    verify_descriptors(label, what);
-    restore_handlers(label, what);
+void guard_process(const CrashLabel& label, const char* call_name) {
+    verify_descriptors(label, call_name);
+    restore_handlers(label, call_name);
 }
 
 Result<void, ErrorText> check_entry(const conductor_entry& entry) {

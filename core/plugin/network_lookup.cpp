@@ -57,10 +57,10 @@ public:
 
 private:
     // The wait is bounded, because each call of an instance completes within its time limit.
-    template <class Answer, class Ask>
-    Answer wait(Ask ask) {
+    template <class Answer, class Call>
+    Answer wait(Call call) {
         std::optional<Answer> answer;
-        ask([&answer](Answer got) { answer = std::move(got); });
+        call([&answer](Answer got) { answer = std::move(got); });
         const auto work = boost::asio::make_work_guard(core_);
         core_.restart();
         while (!answer) core_.run_one();
@@ -78,7 +78,7 @@ ErrorText provider_error(const std::string& id, const std::string& why) {
 
 Result<std::unique_ptr<Provider>, ErrorText> open_provider(const NetworkProvider& wanted) {
     const Registry registry{RegistrySettings{.executable = own_executable()}};
-    const auto admitted = registry.admit({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
+    const auto admitted = registry.find_and_load({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
     if (!admitted) return provider_error(wanted.id, admitted.error().text);
     auto options = check_options("network", {}, *admitted->descriptor, wanted.options, {});
     if (!options) return provider_error(wanted.id, options.error().front());
@@ -127,12 +127,12 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
 Result<std::vector<ProfileText>, ErrorText> profile_texts(const std::string& name,
                                                           const std::vector<NetworkProvider>& providers) {
     std::vector<ProfileText> texts;
-    for (const auto& one : providers) {
-        const auto provider = open_provider(one);
+    for (const auto& source : providers) {
+        const auto provider = open_provider(source);
         if (!provider) return provider.error();
         const auto text = (*provider)->resolve(name);
-        if (!text) return provider_error(one.id, text.error().text);
-        if (*text) texts.push_back({one.id, **text});
+        if (!text) return provider_error(source.id, text.error().text);
+        if (*text) texts.push_back({source.id, **text});
     }
     return texts;
 }
@@ -148,12 +148,12 @@ Result<config::Profile, ErrorText> network_facts(const std::string& name,
 
 Result<NetworkNames, ErrorText> network_names(const std::vector<NetworkProvider>& providers) {
     NetworkNames known;
-    for (const auto& one : providers) {
-        const auto provider = open_provider(one);
+    for (const auto& source : providers) {
+        const auto provider = open_provider(source);
         if (!provider) return provider.error();
         const auto names = (*provider)->names();
-        if (!names) return provider_error(one.id, names.error().text);
-        for (const auto& name : *names) known.try_emplace(name, one.id);
+        if (!names) return provider_error(source.id, names.error().text);
+        for (const auto& name : *names) known.try_emplace(name, source.id);
     }
     return known;
 }

@@ -39,28 +39,29 @@ std::string name_of_signal(int number) {
 }  // namespace
 
 void arm_process_guard(std::function<void(const std::string&)> warn) {
-    auto* made = new Guard;
-    for (std::size_t i = 0; i < watched.size(); ++i) (void)::sigaction(watched[i], nullptr, &made->handlers[i]);
+    auto* created = new Guard;
+    for (std::size_t i = 0; i < watched.size(); ++i)
+        (void)::sigaction(watched[i], nullptr, &created->handlers[i]);
     const auto* before = guard.load();
-    made->sentinel = before != nullptr ? before->sentinel : ::memfd_create("conductord-guard", MFD_CLOEXEC);
-    made->sentinel_inode = inode_of(made->sentinel);
-    made->warn = std::move(warn);
-    guard = made;
+    created->sentinel = before != nullptr ? before->sentinel : ::memfd_create("conductord-guard", MFD_CLOEXEC);
+    created->sentinel_inode = inode_of(created->sentinel);
+    created->warn = std::move(warn);
+    guard = created;
 }
 
-void verify_descriptors(const CrashLabel& label, const char* what) {
+void verify_descriptors(const CrashLabel& label, const char* call_name) {
     const auto* kept = guard.load();
     if (kept == nullptr) return;
     if (kept->sentinel >= 0 && inode_of(kept->sentinel) != kept->sentinel_inode) {
         // Every worker notices the damage, so the plugin of this thread may not be the cause.
-        const auto [suspect, doing] = CrashScope::suspect(label, what);
+        const auto [suspect, doing] = CrashScope::suspect(label, call_name);
         write_crash_report(*suspect, "closed descriptors of the daemon", doing, "exiting");
         ::signal(SIGABRT, SIG_DFL);  // the report is already written
         std::abort();
     }
 }
 
-void restore_handlers(const CrashLabel& label, const char* what) {
+void restore_handlers(const CrashLabel& label, const char* call_name) {
     const auto* kept = guard.load();
     if (kept == nullptr) return;
     for (std::size_t i = 0; i < watched.size(); ++i) {
@@ -68,7 +69,7 @@ void restore_handlers(const CrashLabel& label, const char* what) {
         if (::sigaction(watched[i], nullptr, &now) != 0) continue;
         if (now.sa_sigaction == kept->handlers[i].sa_sigaction) continue;
         ::sigaction(watched[i], &kept->handlers[i], nullptr);
-        kept->warn(label.line() + "replaced the handler of " + name_of_signal(watched[i]) + " in " + what +
+        kept->warn(label.line() + "replaced the handler of " + name_of_signal(watched[i]) + " in " + call_name +
                    ", which is now restored");
     }
 }

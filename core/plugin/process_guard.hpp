@@ -16,8 +16,8 @@ void arm_process_guard(std::function<void(const std::string& line)> warn);
 
 /// Call on the worker after a plugin call and before delivering its result. Does nothing before
 /// arm_process_guard().
-void verify_descriptors(const CrashLabel& label, const char* what);
+void verify_descriptors(const CrashLabel& label, const char* call_name);
 /// The same for signal handlers. It may run after the result was delivered.
-void restore_handlers(const CrashLabel& label, const char* what);
+void restore_handlers(const CrashLabel& label, const char* call_name);
 
 }  // namespace conductor::plugin

@@ -22,8 +22,8 @@ constexpr std::array number_facts{
     "genesis_l2_number", "genesis_l1_number", "seq_window_l1_blocks", "max_sequencer_drift_s"};
 constexpr std::array text_facts{"name", "display_name", "superchain", "data_availability", "genesis_l2_hash"};
 
-ErrorText at(const config::Place& place, const std::string& what) {
-    return {config::to_string(place) + ": " + what};
+ErrorText at(const config::Place& place, const std::string& problem) {
+    return {config::to_string(place) + ": " + problem};
 }
 
 std::optional<std::string> text_of(const config::TomlNode& node) {
@@ -53,7 +53,7 @@ Result<void, ErrorText> check_policy(const std::string& name, const config::Toml
     const auto* option = config::find_option(name);
     if (option == nullptr) {
         Names names;
-        for (const auto& one : config::options()) names.emplace_back(one.name);
+        for (const auto& known : config::options()) names.emplace_back(known.name);
         return at(entry.key_place, "there is no option \"" + name + "\"" + config::suggestion(name, names));
     }
     const auto value = config::parse_value(*option, *text_of(entry.node));

@@ -40,7 +40,7 @@ std::string quote(std::string_view text) {
     return '"' + sanitize_text(text) + '"';
 }
 
-ErrorText refused(const Request& request, const std::string& why) {
+ErrorText refused(const LibraryRequest& request, const std::string& why) {
     return {to_prefix(request.place) + "plugin " + quote(request.id) + " " + why};
 }
 
@@ -73,19 +73,20 @@ std::vector<Installed> Registry::installed(std::vector<std::string>* skipped) co
     return all;
 }
 
-Result<Admitted, ErrorText> Registry::admit(const Request& request) const {
-    const auto found = vet(request);
+Result<Admitted, ErrorText> Registry::find_and_load(const LibraryRequest& request) const {
+    const auto found = find(request);
     if (!found) return found.error();
-    return map(request, *found);
+    return load(request, *found);
 }
 
-Result<Installed, ErrorText> Registry::vet(const Request& request) const {
+Result<Installed, ErrorText> Registry::find(const LibraryRequest& request) const {
     std::vector<std::string> skipped;
     std::vector<std::string> same_kind;
     for (const auto& found : installed(&skipped)) {
         if (found.note.kind == request.kind) same_kind.push_back(found.note.id);
         if (found.note.id != request.id) continue;
-        if (const auto good = vet_file(request, found); !good) return refused(request, good.error().text);
+        if (const auto good = check_installed(request, found); !good)
+            return refused(request, good.error().text);
         return found;
     }
     std::vector<std::string> searched;
@@ -95,7 +96,7 @@ Result<Installed, ErrorText> Registry::vet(const Request& request) const {
                      " searched: " + text::join(searched) + skipped_files(skipped)};
 }
 
-Result<void, ErrorText> Registry::vet_file(const Request& request, const Installed& found) const {
+Result<void, ErrorText> Registry::check_installed(const LibraryRequest& request, const Installed& found) const {
     const auto& note = found.note;
     if (!speaks_abi(note.abi_major, note.abi_minor))
         return ErrorText{"is installed as " + sanitize_text(note.version) + " for ABI " + abi_of(note) +
@@ -116,7 +117,7 @@ Result<void, ErrorText> Registry::vet_file(const Request& request, const Install
     return {};
 }
 
-Result<Admitted, ErrorText> Registry::map(const Request& request, const Installed& found) {
+Result<Admitted, ErrorText> Registry::load(const LibraryRequest& request, const Installed& found) {
     const auto notes = read_notes(found.file);
     if (!notes) return ErrorText{to_prefix(request.place) + notes.error().text};
     const auto library = map_library(found.file, *notes, found.note.id);

@@ -27,7 +27,7 @@ struct RegistrySettings {
 /// The executable this process runs.
 [[nodiscard]] std::filesystem::path own_executable();
 
-struct Request {
+struct LibraryRequest {
     std::string id;
     std::string kind;
     std::string subject;  ///< the instance in messages: `health "data-disk"`
@@ -56,19 +56,21 @@ public:
     /// All plugins in search order. Files without a valid note are skipped; `skipped` gets the reasons.
     [[nodiscard]] std::vector<Installed> installed(std::vector<std::string>* skipped = nullptr) const;
 
-    /// vet() followed by map(). An error begins with the position of the request in the configuration.
-    [[nodiscard]] Result<Admitted, ErrorText> admit(const Request& request) const;
+    /// find() followed by load(). An error begins with the position of the request in the configuration.
+    [[nodiscard]] Result<Admitted, ErrorText> find_and_load(const LibraryRequest& request) const;
     /// Finds the library and runs all checks that do not require loading it.
-    [[nodiscard]] Result<Installed, ErrorText> vet(const Request& request) const;
-    /// Loads a library that vet() has accepted.
-    [[nodiscard]] static Result<Admitted, ErrorText> map(const Request& request, const Installed& found);
+    [[nodiscard]] Result<Installed, ErrorText> find(const LibraryRequest& request) const;
+    /// Loads a library that find() has accepted.
+    [[nodiscard]] static Result<Admitted, ErrorText> load(const LibraryRequest& request,
+                                                          const Installed& found);
 
 private:
     struct Directory {
         std::filesystem::path path;
         bool bundled{false};
     };
-    [[nodiscard]] Result<void, ErrorText> vet_file(const Request& request, const Installed& found) const;
+    [[nodiscard]] Result<void, ErrorText> check_installed(const LibraryRequest& request,
+                                                          const Installed& found) const;
     [[nodiscard]] bool allowed(std::string_view id) const;
 
     RegistrySettings settings_;

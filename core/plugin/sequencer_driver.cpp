@@ -10,8 +10,8 @@ namespace {
 
 using DriverTable = conductor_sequencer_driver;
 
-CallError malformed(const std::string& what) {
-    return {CallOutcome::finished, CONDUCTOR_INTERNAL, "malformed: " + what};
+CallError malformed(const std::string& problem) {
+    return {CallOutcome::finished, CONDUCTOR_INTERNAL, "malformed: " + problem};
 }
 
 // A block that the driver left zeroed is an error. Otherwise it would look like the head of another chain.

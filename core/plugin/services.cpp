@@ -27,7 +27,7 @@ struct ServiceTables {
     }
 
     static const void* service(const conductor_host* host, const char* id) {
-        const auto& mine = of(host);
+        const auto& services = of(host);
         if (id == nullptr) return nullptr;
         const std::string_view wanted{id};
         if (wanted == CONDUCTOR_LOG) return &log;
@@ -35,27 +35,27 @@ struct ServiceTables {
         if (wanted == CONDUCTOR_CONFIG) return &config;
         if (wanted == CONDUCTOR_METRICS) return &metrics;
         // A transfer strategy gets no network access. The host polls the other members for it.
-        const bool may_ask = mine.descriptor_.kind != CONDUCTOR_LEADER_TRANSFER;
-        if (wanted == CONDUCTOR_RPC && may_ask) return &rpc;
-        if (wanted == CONDUCTOR_RPC_BATCH && may_ask) return &rpc_batch;
+        const bool has_network = services.descriptor_.kind != CONDUCTOR_LEADER_TRANSFER;
+        if (wanted == CONDUCTOR_RPC && has_network) return &rpc;
+        if (wanted == CONDUCTOR_RPC_BATCH && has_network) return &rpc_batch;
         return nullptr;
     }
 
     static void write(const conductor_host* host, std::int32_t level, conductor_text message,
                       const conductor_pair* pairs, std::uint32_t count) noexcept try {
-        auto& mine = of(host);
+        auto& services = of(host);
         std::uint64_t dropped_before = 0;
-        if (!mine.may_log(dropped_before)) return;
-        const auto cleaned = [&mine](conductor_text text, std::size_t bound) {
-            return sanitize_text(as_view(text).substr(0, bound), mine.secrets());
+        if (!services.may_log(dropped_before)) return;
+        const auto cleaned = [&services](conductor_text text, std::size_t bound) {
+            return sanitize_text(as_view(text).substr(0, bound), services.secrets());
         };
         std::vector<LogPair> flat;
         for (std::uint32_t i = 0; i < std::min(count, pairs_limit); ++i)
             flat.emplace_back(cleaned(pairs[i].key, reason_bound), cleaned(pairs[i].value, detail_bound));
         if (dropped_before > 0) flat.emplace_back("dropped_lines", std::to_string(dropped_before));
         const auto bounded = std::clamp<std::int32_t>(level, CONDUCTOR_LOG_DEBUG, CONDUCTOR_LOG_ERROR);
-        mine.ports_.log->write(static_cast<LogLevel>(bounded), mine.name_, mine.descriptor_.id,
-                               cleaned(message, detail_bound), flat);
+        services.ports_.log->write(static_cast<LogLevel>(bounded), services.name_, services.descriptor_.id,
+                                   cleaned(message, detail_bound), flat);
     } catch (...) {
     }
 
@@ -85,16 +85,16 @@ struct ServiceTables {
 
     static void gauge(const conductor_host* host, const char* name, conductor_text label, double value) noexcept
         try {
-        auto& mine = of(host);
-        if (const auto* spec = mine.declared(name, false))
-            mine.ports_.metrics->gauge(mine.series(*spec, as_view(label)), value);
+        auto& services = of(host);
+        if (const auto* spec = services.declared(name, false))
+            services.ports_.metrics->gauge(services.series(*spec, as_view(label)), value);
     } catch (...) {
     }
     static void count(const conductor_host* host, const char* name, conductor_text label,
                       std::uint64_t delta) noexcept try {
-        auto& mine = of(host);
-        if (const auto* spec = mine.declared(name, true))
-            mine.ports_.metrics->count(mine.series(*spec, as_view(label)), delta);
+        auto& services = of(host);
+        if (const auto* spec = services.declared(name, true))
+            services.ports_.metrics->count(services.series(*spec, as_view(label)), delta);
     } catch (...) {
     }
 
@@ -104,19 +104,19 @@ struct ServiceTables {
     template <class Send>
     static conductor_status request(const conductor_host* host, const conductor_call* call,
                                     conductor_text endpoint, const conductor_sink& to, Send send) noexcept try {
-        auto& mine = of(host);
-        if (!mine.options_.names_endpoint(mine.descriptor_, as_view(endpoint))) {
+        auto& services = of(host);
+        if (!services.options_.names_endpoint(services.descriptor_, as_view(endpoint))) {
             write_to(to, R"({"code":0,"message":"no option of this instance names that endpoint","http":0})");
             return CONDUCTOR_BAD_CONFIG;
         }
         HttpCall target{.endpoint = as_view(endpoint),
-                        .cancel_fd = call == nullptr ? mine.stop_fd_ : call->cancel_fd};
+                        .cancel_fd = call == nullptr ? services.stop_fd_ : call->cancel_fd};
         target.limit =
-            mine.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound;
+            services.descriptor_.kind == CONDUCTOR_SEQUENCER_DRIVER ? driver_answer_bound : rpc_answer_bound;
         if (call != nullptr && call->deadline_ns < INT64_MAX)
             target.deadline = exchange_deadline(SteadyTime{std::chrono::nanoseconds{call->deadline_ns}},
                                                 SteadyTime::clock::now());
-        const RpcReply reply = send(mine.rpc_, target);
+        const RpcReply reply = send(services.rpc_, target);
         return write_to(to, reply.text) || reply.status < 0 ? reply.status : CONDUCTOR_TRUNCATED;
     } catch (...) {
         return CONDUCTOR_INTERNAL;

@@ -40,20 +40,20 @@ conductor_sink BoundedText::sink() noexcept {
 }
 
 std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
-    auto& mine = *static_cast<BoundedText*>(self);
+    auto& buffer = *static_cast<BoundedText*>(self);
     const auto text = as_view(piece);
-    if (mine.cut_) return 0;
-    auto count = std::min(text.size(), mine.bound_ - mine.text_.size());
+    if (buffer.cut_) return 0;
+    auto count = std::min(text.size(), buffer.bound_ - buffer.text_.size());
     if (count < text.size()) {
-        mine.cut_ = true;
+        buffer.cut_ = true;
         while (count > 0 && continues(text, count)) --count;
     }
     try {
-        mine.text_.append(text.substr(0, count));
+        buffer.text_.append(text.substr(0, count));
     } catch (...) {
-        mine.cut_ = true;
+        buffer.cut_ = true;
     }
-    return mine.cut_ ? 0 : 1;
+    return buffer.cut_ ? 0 : 1;
 }
 
 std::string sanitize_text(std::string_view text, std::span<const std::string> secrets) {
@@ -63,7 +63,7 @@ std::string sanitize_text(std::string_view text, std::span<const std::string> se
         // secret may be a prefix of another.
         std::vector<std::string_view> longest_first{secrets.begin(), secrets.end()};
         std::ranges::sort(longest_first, std::ranges::greater{},
-                          [](std::string_view one) { return one.size(); });
+                          [](std::string_view secret) { return secret.size(); });
         clear = text;
         for (const auto secret : longest_first)
             if (!secret.empty()) mask_secret(clear, secret);

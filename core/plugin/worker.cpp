@@ -118,10 +118,10 @@ struct WorkerState {
             lock.unlock();
             // On an overloaded machine a call may time out before it starts. It is then skipped.
             const bool wanted = !job->settled_;
-            const CrashScope scope{label, job->what};
+            const CrashScope scope{label, job->call_name};
             if (wanted) {
                 job->run();
-                verify_descriptors(label, job->what);
+                verify_descriptors(label, job->call_name);
             }
             lock.lock();
             running = nullptr;
@@ -131,7 +131,7 @@ struct WorkerState {
             if (settle(job, CallOutcome::finished)) abandoned_in_row = 0;
             changed.notify_all();
             lock.unlock();
-            if (wanted) restore_handlers(label, job->what);  // does not delay the result
+            if (wanted) restore_handlers(label, job->call_name);  // does not delay the result
             lock.lock();
         }
     }

@@ -57,7 +57,7 @@ enum class CallOutcome : std::uint8_t {
 /// One call. It stays alive until the worker thread has finished with it.
 class Job {
 public:
-    Job(std::chrono::nanoseconds limit, const char* name) : frame{limit}, what{name} {}
+    Job(std::chrono::nanoseconds limit, const char* name) : frame{limit}, call_name{name} {}
     virtual ~Job() = default;
     Job(const Job&) = delete;
     Job& operator=(const Job&) = delete;
@@ -66,7 +66,7 @@ public:
     virtual void deliver(CallOutcome outcome) = 0;  ///< exactly once, through Post
 
     CallFrame frame;
-    const char* what;  ///< name of the call, a constant
+    const char* call_name;  ///< name of the call, a constant
 
 private:
     friend struct WorkerState;

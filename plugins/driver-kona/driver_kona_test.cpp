@@ -12,9 +12,9 @@ struct Kona : Driving {
         nodes.result("eth_getBlockByNumber", R"({"hash":")" + hex_of(hash) + R"(","parentHash":")" +
                                                  hex_of(filled(1)) + R"(","number":"0x7","timestamp":"0x65"})");
     }
-    [[nodiscard]] bool was_asked(const std::string& what) const {
-        for (const auto& one : nodes.asked())
-            if (one == what) return true;
+    [[nodiscard]] bool was_called(const std::string& method) const {
+        for (const auto& request : nodes.asked())
+            if (request == method) return true;
         return false;
     }
 };
@@ -51,7 +51,7 @@ TEST_CASE("a start on another head fails with an error that can be retried", "[p
     REQUIRE_FALSE(started.has_value());
     CHECK(started.error().status == CONDUCTOR_REMOTE_ERROR);
     CHECK(started.error().text.find("block hash does not match") == 0);
-    CHECK_FALSE(kona.was_asked(start_call));
+    CHECK_FALSE(kona.was_called(start_call));
 }
 
 TEST_CASE("a running kona is not started again, regardless of its head", "[plugins][driver-kona]") {
@@ -63,7 +63,7 @@ TEST_CASE("a running kona is not started again, regardless of its head", "[plugi
     const auto without = kona.start(std::nullopt);
     REQUIRE(without.has_value());
     CHECK(without->already);
-    CHECK_FALSE(kona.was_asked(start_call));
+    CHECK_FALSE(kona.was_called(start_call));
 }
 
 TEST_CASE("without a requested head kona starts on its own head", "[plugins][driver-kona]") {
@@ -73,7 +73,7 @@ TEST_CASE("without a requested head kona starts on its own head", "[plugins][dri
     const auto started = kona.start(std::nullopt);
     REQUIRE(started.has_value());
     CHECK_FALSE(started->already);
-    CHECK(kona.was_asked(start_call));
+    CHECK(kona.was_called(start_call));
 }
 
 TEST_CASE("a stop returns the head that kona reports", "[plugins][driver-kona]") {

@@ -26,9 +26,9 @@ struct Full : Driven {
     explicit Full(std::size_t count) {
         auto block = recorded("okx", "eth_getBlockByNumber [\"0x1\", false]").reply;
         const auto hashes = json_slice(block.body, "/result/transactions");
-        const std::string one{*json_slice(block.body, "/result/transactions/0")};
-        std::string list{one};
-        for (std::size_t i = 1; i < count; ++i) list += "," + one;
+        const std::string transaction{*json_slice(block.body, "/result/transactions/0")};
+        std::string list{transaction};
+        for (std::size_t i = 1; i < count; ++i) list += "," + transaction;
         const auto at = block.body.find(*hashes);
         block.body.replace(at, hashes->size(), "[" + list + "]");
         nodes.says("eth_getBlockByNumber", block);
@@ -255,11 +255,11 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
     driven.nodes.says("eth_getBlockByNumber", block);
     driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex",
                         std::string{*json_slice(envelope, "/executionPayload/transactions/0")});
-    const auto made = driven.payload_at(1);
-    if (!made) FAIL(made.error().text);
+    const auto fetched = driven.payload_at(1);
+    if (!fetched) FAIL(fetched.error().text);
     CHECK(driven.nodes.asked().back() == "execution eth_getRawTransactionByBlockHashAndIndex [\"" +
                                              string_at(block.reply.body, "/result/hash") + "\",\"0x0\"]");
-    CHECK(json_slice(*made, "/parentBeaconBlockRoot") == json_slice(envelope, "/parentBeaconBlockRoot"));
+    CHECK(json_slice(*fetched, "/parentBeaconBlockRoot") == json_slice(envelope, "/parentBeaconBlockRoot"));
     for (const std::string name :
          {"parentHash", "feeRecipient", "stateRoot", "receiptsRoot", "logsBloom", "prevRandao", "blockNumber",
           "gasLimit", "gasUsed", "timestamp", "extraData", "baseFeePerGas", "blockHash", "transactions",
@@ -267,16 +267,16 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
         CAPTURE(name);
         const auto wanted = json_slice(envelope, "/executionPayload/" + name);
         REQUIRE(wanted);
-        CHECK(json_slice(*made, "/executionPayload/" + name) == wanted);
+        CHECK(json_slice(*fetched, "/executionPayload/" + name) == wanted);
     }
 }
 
 TEST_CASE("the transactions of a block are asked for in batches of at most a hundred",
           "[plugins][driver-op-node]") {
     Full driven{250};
-    const auto made = driven.payload_at(1);
-    if (!made) FAIL(made.error().text);
-    CHECK(Full::holds(*made, 250));
+    const auto fetched = driven.payload_at(1);
+    if (!fetched) FAIL(fetched.error().text);
+    CHECK(Full::holds(*fetched, 250));
     CHECK(driven.nodes.asked() == std::vector<std::string>{"execution eth_getBlockByNumber [\"0x1\",false]",
                                                            "execution batch of 100", "execution batch of 100",
                                                            "execution batch of 50"});
@@ -296,9 +296,9 @@ TEST_CASE("after a failed batch all transactions are requested one by one", "[pl
     SECTION("the response is not JSON") {
         driven.nodes.batch_says({200, "[{\"id\":"});
     }
-    const auto made = driven.payload_at(1);
-    if (!made) FAIL(made.error().text);
-    CHECK(Full::holds(*made, 101));
+    const auto fetched = driven.payload_at(1);
+    if (!fetched) FAIL(fetched.error().text);
+    CHECK(Full::holds(*fetched, 101));
     CHECK(driven.nodes.asked().size() == 2 + 101);
     CHECK(driven.nodes.asked()[1] == "execution batch of 100");
     CHECK(driven.nodes.asked()[2].starts_with("execution eth_getRawTransactionByBlockHashAndIndex [\"0x"));
@@ -313,10 +313,10 @@ TEST_CASE("transactions that are missing from a batch response are requested one
         {200, R"([{"id":5,"result":"0x7e1003"},{"id":3,"result":"0x7e1001"},{"id":3,"result":"0xdead"},)"
               R"({"id":4,"error":{"code":-32003,"message":"response too large"}},{"id":99,"result":"0xdead"},)"
               R"({"id":"2","result":"0xdead"},{"id":null,"result":"0xdead"},7,{"id":2}])"});
-    Full::Got<std::string> made = driven.payload_at(1);
-    if (!made) FAIL(made.error().text);
+    Full::Got<std::string> fetched = driven.payload_at(1);
+    if (!fetched) FAIL(fetched.error().text);
     // The single requests for the first and third get the first two queued responses.
-    CHECK(json_slice(*made, "/executionPayload/transactions") ==
+    CHECK(json_slice(*fetched, "/executionPayload/transactions") ==
           R"(["0x7e1000","0x7e1001","0x7e1001","0x7e1003"])");
     REQUIRE(driven.nodes.asked().size() == 4);
     CHECK(driven.nodes.asked()[2].ends_with(",\"0x0\"]"));

@@ -46,13 +46,13 @@ std::string envelope_of(const conductor::Json& block, const std::vector<std::str
     for (const auto& member : before_transactions) payload.member(member);
 
     std::size_t size = 2;
-    for (const auto& one : transactions) size += one.size() + 3;
+    for (const auto& transaction : transactions) size += transaction.size() + 3;
     std::string list;
     list.reserve(size);
     list += '[';
-    for (const auto& one : transactions) {
+    for (const auto& transaction : transactions) {
         if (list.size() > 1) list += ',';
-        list.append("\"").append(one).append("\"");
+        list.append("\"").append(transaction).append("\"");
     }
     list += ']';
     payload.raw("transactions", list);

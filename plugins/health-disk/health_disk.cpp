@@ -35,7 +35,7 @@ public:
     Finding judge(const conductor_call&) override {
         auto worst = Finding::healthy();
         for (const auto& path : paths_) {
-            auto found = look(path);
+            auto found = check_path(path);
             if (weight(found) > weight(worst)) worst = std::move(found);
         }
         return worst;
@@ -55,7 +55,7 @@ private:
         }
     }
 
-    [[nodiscard]] Finding look(const std::string& path) const {
+    [[nodiscard]] Finding check_path(const std::string& path) const {
         struct statvfs now{};
         if (::statvfs(path.c_str(), &now) != 0)
             return Finding::unknown("disk.unreadable", path + ": " + std::strerror(errno));

@@ -31,9 +31,9 @@ private:
     int fd_;
 };
 
-std::vector<char*> pointers(const std::vector<std::string>& words) {
+std::vector<char*> pointers(const std::vector<std::string>& strings) {
     std::vector<char*> out;
-    for (const auto& word : words) out.push_back(const_cast<char*>(word.c_str()));
+    for (const auto& item : strings) out.push_back(const_cast<char*>(item.c_str()));
     out.push_back(nullptr);
     return out;
 }

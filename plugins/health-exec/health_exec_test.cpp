@@ -10,7 +10,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-TomlEntry words(const std::string& key, const std::vector<std::string>& all) {
+TomlEntry string_list(const std::string& key, const std::vector<std::string>& all) {
     return raw_list(key, all);
 }
 
@@ -25,7 +25,7 @@ struct Program {
         : file{directory.write("check", "#!/bin/sh\n" + script)} {
         ::chmod(file.c_str(), 0755);
         words_after.insert(words_after.begin(), file.string());
-        more.push_back(words("command", words_after));
+        more.push_back(string_list("command", words_after));
         instance = world.make("health-exec", "io.conductord.exec", std::move(more));
         REQUIRE(world.open(*instance));
     }
@@ -74,11 +74,11 @@ TEST_CASE("other exit codes, a signal and a missing program give an unknown resu
     CHECK(finding.detail == gone.file.string() + ": No such file or directory");
 }
 
-TEST_CASE("no shell reads the arguments, and nothing of our environment is inherited",
+TEST_CASE("no shell reads the arguments, and no variable of the daemon is inherited",
           "[plugins][health-exec]") {
     ::setenv("CONDUCTOR_TEST_SECRET", "leaked", 1);
     Program program{"echo \"$1|$2|$CONDUCTOR_INSTANCE|$MINE|$CONDUCTOR_TEST_SECRET|$PWD\"; exit 2",
-                    {words("environment", {"MINE=yes"})},
+                    {string_list("environment", {"MINE=yes"})},
                     {"two words", "$(id)"}};
     CHECK(program.judge().detail == "two words|$(id)|test|yes||/");
     ::unsetenv("CONDUCTOR_TEST_SECRET");
@@ -133,7 +133,7 @@ TEST_CASE("a program that other users can modify is not run", "[plugins][health-
 
 TEST_CASE("a program without an absolute path is refused at start", "[plugins][health-exec]") {
     World world;
-    auto instance = world.make("health-exec", "io.conductord.exec", {words("command", {"check"})});
+    auto instance = world.make("health-exec", "io.conductord.exec", {string_list("command", {"check"})});
     const auto opened = world.open(*instance);
     REQUIRE_FALSE(opened.has_value());
     CHECK(opened.error().text == "command: the program must be an absolute path");

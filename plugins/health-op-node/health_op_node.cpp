@@ -46,7 +46,7 @@ bool too_old(std::uint64_t age, std::int64_t interval_ns) {
 class OpNodeSync final : public conductor::HealthCheck {
 public:
     static constexpr conductor::About about{"io.conductord.op-node-sync", "op-node sync status", "0.1.0",
-                                            "op-node answers, and its unsafe and safe heads are young enough"};
+                                            "op-node answers, and its unsafe and safe heads are recent"};
     static constexpr std::array options{
         conductor::consensus_node,
         conductor::live(conductor::required(conductor::option_duration(
@@ -124,11 +124,11 @@ private:
         return Finding::unhealthy("head.empty", which + " of optimism_syncStatus is empty", CONDUCTOR_STALE);
     }
 
-    static Finding stale(const char* reason, const std::string& what, const Head& head, std::uint64_t age,
+    static Finding stale(const char* reason, const std::string& head_name, const Head& head, std::uint64_t age,
                          std::int64_t interval_ns) {
         auto finding =
             Finding::unhealthy(reason,
-                               what + " " + std::to_string(head.number) + " is " + std::to_string(age) +
+                               head_name + " " + std::to_string(head.number) + " is " + std::to_string(age) +
                                    " s old, at most " + std::to_string(interval_ns / second_ns) + " s",
                                CONDUCTOR_STALE);
         // A timestamp of 0 would be shown as "unhealthy since 1970".

@@ -47,7 +47,7 @@ TomlEntry flag(const std::string& key) {
 
 }  // namespace
 
-TEST_CASE("a young unsafe head is healthy, up to the interval and in the future too",
+TEST_CASE("a recent unsafe head is healthy, up to the interval and in the future too",
           "[plugins][health-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Sync sync{flavour};
@@ -88,15 +88,16 @@ TEST_CASE("the safe head is checked only with safe_enabled", "[plugins][health-o
 }
 
 TEST_CASE("an empty head keeps the last result for 5 s and is stale afterwards", "[plugins][health-op-node]") {
-    const std::string young = R"({"number":7,"timestamp":1700000000})";
+    const std::string recent = R"({"number":7,"timestamp":1700000000})";
     const std::string empty = GENERATE(R"({"number":0,"timestamp":0,"hash":"0x)" + std::string(64, '0') + "\"}",
                                        R"({"number":0,"timestamp":0})");
     const bool only_safe = GENERATE(false, true);
     Check check{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s"), raw("safe_enabled", only_safe)}};
-    for (const auto* head : {&empty, &young, &empty, &empty, &young, &empty})
-        check.nodes.result(
-            "optimism_syncStatus",
-            conductor::json::Object{}.raw("unsafe_l2", only_safe ? young : *head).raw("safe_l2", *head).text());
+    for (const auto* head : {&empty, &recent, &empty, &empty, &recent, &empty})
+        check.nodes.result("optimism_syncStatus", conductor::json::Object{}
+                                                      .raw("unsafe_l2", only_safe ? recent : *head)
+                                                      .raw("safe_l2", *head)
+                                                      .text());
 
     CHECK(check.judge().status == CheckStatus::unknown);
     for (int i = 0; i < 6; ++i) {  // each valid head restarts the 5 s

@@ -98,11 +98,11 @@ private:
         if (page.http_status != 200)
             throw Failure(CONDUCTOR_REMOTE_ERROR,
                           "unexpected status code: " + std::to_string(page.http_status));
-        const auto word = health_of(page.body);
-        if (word == "Healthy") return Boost::healthy;
-        if (word == "PartialContent") return Boost::partial;
-        if (word == "ServiceUnavailable") return Boost::down;
-        throw Failure(CONDUCTOR_REMOTE_ERROR, "unexpected rollup_boost_health: \"" + word + "\"");
+        const auto reported = health_of(page.body);
+        if (reported == "Healthy") return Boost::healthy;
+        if (reported == "PartialContent") return Boost::partial;
+        if (reported == "ServiceUnavailable") return Boost::down;
+        throw Failure(CONDUCTOR_REMOTE_ERROR, "unexpected rollup_boost_health: \"" + reported + "\"");
     }
 
     [[nodiscard]] std::string health_of(const std::string& body) const {

@@ -25,10 +25,10 @@ struct Boost {
         world.clock->monotonic = seconds * 1'000'000'000;
         return judge();
     }
-    [[nodiscard]] const std::string& said() const { return world.log->lines.back().message; }
+    [[nodiscard]] const std::string& last_logged() const { return world.log->lines.back().message; }
 };
 
-std::string word(const std::string& health) {
+std::string health_body(const std::string& health) {
     return R"({"version":"0.7","rollup_boost_health":")" + health + R"("})";
 }
 
@@ -38,7 +38,7 @@ void check_unreachable(Boost& boost, const std::string& why) {
     CHECK(finding.fault == FaultClass::builder_unreachable);
     CHECK(finding.reason == "boost.unreachable");
     CHECK(finding.detail == why);
-    CHECK(boost.said() == "health monitor failed to get rollup-boost status");
+    CHECK(boost.last_logged() == "health monitor failed to get rollup-boost status");
 }
 
 }  // namespace
@@ -54,12 +54,13 @@ TEST_CASE("the standard variant reads the status code of /healthz", "[plugins][h
     CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.fault == FaultClass::builder_partial);
     CHECK(finding.reason == "boost.partial");
-    CHECK(boost.said() ==
+    CHECK(boost.last_logged() ==
           "Rollup boost is partial failure, builder is down but fallback execution client is up");
     finding = boost.judge();
     CHECK(finding.fault == FaultClass::builder_down);
     CHECK(finding.reason == "boost.down");
-    CHECK(boost.said() == "Rollup boost total failure, both builder and fallback execution client are down");
+    CHECK(boost.last_logged() ==
+          "Rollup boost total failure, both builder and fallback execution client are down");
     check_unreachable(boost, "unexpected status code: 404");
     CHECK(boost.nodes.asked().front() == "execution GET /healthz");
 }
@@ -68,7 +69,7 @@ TEST_CASE("the next variant reads rollup_boost_health from the JSON response",
           "[plugins][health-rollup-boost]") {
     Boost boost{"next"};
     for (const auto* health : {"Healthy", "PartialContent", "ServiceUnavailable"})
-        boost.nodes.page("", {200, word(health)});
+        boost.nodes.page("", {200, health_body(health)});
     CHECK(boost.judge().status == CheckStatus::healthy);
     CHECK(boost.judge().fault == FaultClass::builder_partial);
     CHECK(boost.judge().fault == FaultClass::builder_down);
@@ -79,13 +80,13 @@ TEST_CASE("an unreadable response of the next variant counts as unreachable, as 
           "[plugins][health-rollup-boost]") {
     Boost boost{"next"};
     const std::vector<std::pair<HttpReply, std::string>> cases{
-        {{200, word("Fine")}, "unexpected rollup_boost_health: \"Fine\""},
+        {{200, health_body("Fine")}, "unexpected rollup_boost_health: \"Fine\""},
         {{200, "{}"}, "unexpected rollup_boost_health: \"\""},
-        {{503, word("ServiceUnavailable")}, "unexpected status code: 503"},
+        {{503, health_body("ServiceUnavailable")}, "unexpected status code: 503"},
         {{200, "<html>"}, "failed to decode response: cannot read \"/rollup_boost_health\" of the answer"},
         {{200, R"({"rollup_boost_health":7})"},
          "failed to decode response: \"/rollup_boost_health\" of the answer is missing or has another type"},
-        {{200, word(std::string(1 << 20, 'x'))}, "failed to decode response: longer than 1 MiB"}};
+        {{200, health_body(std::string(1 << 20, 'x'))}, "failed to decode response: longer than 1 MiB"}};
     for (const auto& [reply, why] : cases) boost.nodes.page("", reply);
     for (const auto& [reply, why] : cases) check_unreachable(boost, why);
 }
@@ -102,7 +103,7 @@ TEST_CASE("partial answers within the tolerance are degraded and no error, one m
     auto finding = boost.at(100);
     CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "boost.partial");
-    CHECK(boost.said() == "Rollup boost partial unhealthiness failure tolerated");
+    CHECK(boost.last_logged() == "Rollup boost partial unhealthiness failure tolerated");
     CHECK(boost.world.log->lines.back().level == LogLevel::debug);
     CHECK(boost.world.log->lines.back().pairs == std::vector<LogPair>{{"currentValue", "1"}, {"limit", "2"}});
     CHECK(boost.at(109).status == CheckStatus::degraded);

@@ -107,8 +107,8 @@ std::vector<std::string> Catalogue::names() const {
     return all;
 }
 
-std::optional<std::string> Catalogue::profile(std::string_view asked) const {
-    std::string name = lower(asked);
+std::optional<std::string> Catalogue::profile(std::string_view requested) const {
+    std::string name = lower(requested);
     if (const auto alias = aliases_.find(name); alias != aliases_.end()) name = alias->second;
     const auto found = networks_.find(name);
     if (found == networks_.end()) return std::nullopt;

@@ -13,24 +13,24 @@ typedef struct load {
     double max;
 } load;
 
-static void say(const conductor_sink* to, const char* what) {
-    const conductor_text text = {what, strlen(what)};
+static void put_text(const conductor_sink* to, const char* message) {
+    const conductor_text text = {message, strlen(message)};
     if (to->append) (void)to->append(to->self, text);
 }
 
 static conductor_status judge(void* self, const conductor_call* call, conductor_finding* finding) {
-    const load* mine = self;
+    const load* state = self;
     char detail[80];
     double now;
-    if (getloadavg(&now, 1) != 1) return say(&call->error, "the load cannot be read"), CONDUCTOR_INTERNAL;
-    if (now <= mine->max) {
+    if (getloadavg(&now, 1) != 1) return put_text(&call->error, "the load cannot be read"), CONDUCTOR_INTERNAL;
+    if (now <= state->max) {
         finding->verdict = CONDUCTOR_HEALTHY;
         return CONDUCTOR_OK;
     }
     finding->verdict = CONDUCTOR_UNHEALTHY; /* the class keeps its default, HARD */
-    (void)snprintf(detail, sizeof detail, "load is %.2f, at most %.2f", now, mine->max);
-    say(&finding->reason, "load.high");
-    say(&finding->detail, detail);
+    (void)snprintf(detail, sizeof detail, "load is %.2f, at most %.2f", now, state->max);
+    put_text(&finding->reason, "load.high");
+    put_text(&finding->detail, detail);
     return CONDUCTOR_OK;
 }
 
@@ -73,21 +73,21 @@ static const conductor_descriptor* describe(uint32_t index) {
 static conductor_status create(const char* id, const conductor_host* host, const conductor_call* call,
                                const conductor_plugin** out) {
     const conductor_config* config = host->service(host, CONDUCTOR_CONFIG);
-    load* made;
-    if (!id || strcmp(id, ID) != 0) return say(&call->error, "another id"), CONDUCTOR_UNSUPPORTED;
+    load* created;
+    if (!id || strcmp(id, ID) != 0) return put_text(&call->error, "another id"), CONDUCTOR_UNSUPPORTED;
     if (!config || !CONDUCTOR_HAS(conductor_config, config, real))
-        return say(&call->error, "this host has no options"), CONDUCTOR_UNSUPPORTED;
-    made = calloc(1, sizeof *made);
-    if (!made) return CONDUCTOR_INTERNAL;
-    if (config->real(host, "max", 0, &made->max) != CONDUCTOR_OK)
-        return free(made), say(&call->error, "no value for option max"), CONDUCTOR_BAD_CONFIG;
-    made->table.size = sizeof made->table;
-    made->table.self = made;
-    made->table.start = start;
-    made->table.stop = stop;
-    made->table.destroy = free; /* `self` is the pointer from calloc */
-    made->table.extension = extension;
-    *out = &made->table;
+        return put_text(&call->error, "this host has no options"), CONDUCTOR_UNSUPPORTED;
+    created = calloc(1, sizeof *created);
+    if (!created) return CONDUCTOR_INTERNAL;
+    if (config->real(host, "max", 0, &created->max) != CONDUCTOR_OK)
+        return free(created), put_text(&call->error, "no value for option max"), CONDUCTOR_BAD_CONFIG;
+    created->table.size = sizeof created->table;
+    created->table.self = created;
+    created->table.start = start;
+    created->table.stop = stop;
+    created->table.destroy = free; /* `self` is the pointer from calloc */
+    created->table.extension = extension;
+    *out = &created->table;
     return CONDUCTOR_OK;
 }
 

@@ -8,7 +8,7 @@ bare=$work/root
 pids=()
 
 die() { printf 'FAILED: %s\n' "$*" >&2; [ ! -f "$work/daemon.log" ] || tail -40 "$work/daemon.log" >&2; exit 1; }
-say() { printf '   %s\n' "$*"; }
+progress() { printf '   %s\n' "$*"; }
 
 finish() {
   local pid

@@ -37,8 +37,8 @@ void run_conformance_suite(const plugin::Library& library, const plugin::Descrip
 
     const testing::Library mapped{library.path.string()};
     const auto all = mapped.plugins();
-    const auto plugin = std::ranges::find(all, descriptor.id,
-                                          [](const conductor_descriptor* one) { return std::string{one->id}; });
+    const auto plugin = std::ranges::find(
+        all, descriptor.id, [](const conductor_descriptor* declared) { return std::string{declared->id}; });
     if (plugin == all.end()) return;  // it had that id when it was mapped
     const auto give = [&options](const std::string&, testing::Host& host) {
         for (const auto& [key, values] : options->values)

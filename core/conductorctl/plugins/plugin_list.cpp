@@ -20,20 +20,21 @@ std::string short_kind(const std::string& kind) {
 }
 
 /// The daemon may know the file by a relative path or through a link.
-bool same_file(const std::string& theirs, const std::filesystem::path& ours) {
+bool same_file(const std::string& reported, const std::filesystem::path& installed) {
     std::error_code error;
-    return theirs == ours.string() || std::filesystem::equivalent(theirs, ours, error);
+    return reported == installed.string() || std::filesystem::equivalent(reported, installed, error);
 }
 
 /// With several instances, each state is preceded by the instance's name.
 std::string state_of(const plugin::Installed& found, const json::View& instances) {
     std::string state;
     std::vector<std::string> named;
-    for (const auto& one : instances.elements()) {
-        const auto path = one["path"].string().value_or("");
-        if (one["id"].string() != found.note.id || (!path.empty() && !same_file(path, found.file))) continue;
-        state = one["state"].string().value_or("");
-        named.push_back(one["instance"].string().value_or("") + ": " + state);
+    for (const auto& instance : instances.elements()) {
+        const auto path = instance["path"].string().value_or("");
+        if (instance["id"].string() != found.note.id || (!path.empty() && !same_file(path, found.file)))
+            continue;
+        state = instance["state"].string().value_or("");
+        named.push_back(instance["instance"].string().value_or("") + ": " + state);
     }
     if (!named.empty()) return named.size() == 1 ? state : text::join(named, "; ");
     if (!plugin::speaks_abi(found.note.abi_major, found.note.abi_minor))

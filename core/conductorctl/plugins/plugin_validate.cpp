@@ -55,14 +55,14 @@ ValidationResult decoded(const std::string& written) {
 std::vector<config::TomlEntry> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
                                           const std::vector<std::string>& values) {
     std::vector<config::TomlEntry> out;
-    for (const auto& one : values) {
-        const auto equals = one.find('=');
-        const auto key = one.substr(0, equals);
-        const auto text = equals == std::string::npos ? std::string{} : one.substr(equals + 1);
+    for (const auto& assignment : values) {
+        const auto equals = assignment.find('=');
+        const auto key = assignment.substr(0, equals);
+        const auto text = equals == std::string::npos ? std::string{} : assignment.substr(equals + 1);
         const auto* spec = descriptor.option(key);
-        const bool foreign = std::ranges::any_of(
+        const bool of_other_plugin = std::ranges::any_of(
             library.plugins, [&](const auto& other) { return other.option(key) != nullptr; });
-        if (spec == nullptr && foreign) continue;
+        if (spec == nullptr && of_other_plugin) continue;
         const plugin::OptionSpec unknown;
         const auto& like = spec == nullptr ? unknown : *spec;
         const auto value = plugin::option_from_text(like, text);

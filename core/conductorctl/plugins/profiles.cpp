@@ -59,9 +59,9 @@ int profile_show(const Context& context) {
 }
 
 int profile_diff(const Context& context) {
-    const auto one = context.value("NETWORK");
+    const auto network = context.value("NETWORK");
     const auto other = context.value("OTHER");
-    const auto left = facts_of(one);
+    const auto left = facts_of(network);
     const bool with_defaults = other.empty();
     const auto right = with_defaults ? defaults() : facts_of(other);
 
@@ -74,7 +74,7 @@ int profile_diff(const Context& context) {
         const auto found = facts.find(key);
         return found == facts.end() ? std::string{} : found->second;
     };
-    Table table{{"key", one, with_defaults ? "default" : other}};
+    Table table{{"key", network, with_defaults ? "default" : other}};
     for (const auto& key : keys)
         if (at(left, key) != at(right, key)) table.add({key, at(left, key), at(right, key)});
     context.out << table.in(context.format);

@@ -9,9 +9,9 @@ namespace {
 
 constexpr int default_hold_intervals = 3;
 
-control::OnUnknown on_unknown_of(const std::optional<std::string>& word) {
-    if (word == "healthy") return control::OnUnknown::healthy;
-    if (word == "unhealthy") return control::OnUnknown::unhealthy;
+control::OnUnknown on_unknown_of(const std::optional<std::string>& choice) {
+    if (choice == "healthy") return control::OnUnknown::healthy;
+    if (choice == "unhealthy") return control::OnUnknown::unhealthy;
     return control::OnUnknown::hold;
 }
 

@@ -98,15 +98,15 @@ void PluginManager::open(std::function<void(Problems)> done) {
     const auto opened =
         after(slots_.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
     for (const auto& slot : slots_) {
-        auto* one = slot.instance.get();
-        one->open(open_limit, [problems, opened, one](const Result<void, plugin::CallError>& result) {
+        auto* instance = slot.instance.get();
+        instance->open(open_limit, [problems, opened, instance](const Result<void, plugin::CallError>& result) {
             if (!result)
-                problems->push_back("plugin \"" + one->name() + "\" (" + one->descriptor().id +
+                problems->push_back("plugin \"" + instance->name() + "\" (" + instance->descriptor().id +
                                     "): " + result.error().text);
             if (result)
-                logging::debug("plugin opened", {{"plugin", one->name()},
-                                                 {"id", one->descriptor().id},
-                                                 {"version", one->descriptor().version}});
+                logging::debug("plugin opened", {{"plugin", instance->name()},
+                                                 {"id", instance->descriptor().id},
+                                                 {"version", instance->descriptor().version}});
             opened(result.has_value());
         });
     }
@@ -114,16 +114,17 @@ void PluginManager::open(std::function<void(Problems)> done) {
 
 void PluginManager::close(std::function<void(bool)> done) {
     closing_ = true;
-    const auto close_one = [](plugin::Instance& one, std::function<void(bool)> closed) {
-        one.close(close_limit, [&one, closed = std::move(closed)](bool ended) {
+    const auto close_instance = [](plugin::Instance& instance, std::function<void(bool)> closed) {
+        instance.close(close_limit, [&instance, closed = std::move(closed)](bool ended) {
             if (!ended)
-                logging::warn("plugin did not stop, exiting anyway",
-                              {{"plugin", one.name()}, {"id", one.descriptor().id}, {"event", "plugin_left"}});
+                logging::warn(
+                    "plugin did not stop, exiting anyway",
+                    {{"plugin", instance.name()}, {"id", instance.descriptor().id}, {"event", "plugin_left"}});
             closed(ended);
         });
     };
-    const auto driver = [this, close_one, done = std::move(done)](bool others) {
-        close_one(*driver_, [others, done](bool ended) { done(others && ended); });
+    const auto driver = [this, close_instance, done = std::move(done)](bool others) {
+        close_instance(*driver_, [others, done](bool ended) { done(others && ended); });
     };
     std::vector<plugin::Instance*> first;
     for (const auto& slot : slots_)
@@ -131,66 +132,70 @@ void PluginManager::close(std::function<void(bool)> done) {
     for (const auto& replacement : replacements_) first.push_back(replacement.get());
     if (first.empty()) return driver(true);
     const auto closed = after(first.size(), driver);
-    for (auto* one : first) close_one(*one, closed);
+    for (auto* instance : first) close_instance(*instance, closed);
 }
 
 // ---- reload ------------------------------------------------------------------------------------------------
 
-struct PluginManager::Round {
+struct PluginManager::Reload {
     void ended() {
-        if (--waited_for == 0) done(std::move(report));
+        if (--pending == 0) done(std::move(report));
     }
 
-    std::size_t waited_for{1};   ///< running rebuilds, plus one for take_over() itself
+    std::size_t pending{1};      ///< running rebuilds, plus one for apply_reload() itself
     std::size_t left_behind{0};  ///< instances of earlier reloads that have not stopped
     control::ReloadReport report{};
     std::function<void(control::ReloadReport)> done;
 };
 
-void PluginManager::take_over(PluginPlan plan, std::function<void(control::ReloadReport)> done) {
-    auto round = std::make_shared<Round>(Round{.left_behind = replacements_.size(), .done = std::move(done)});
-    auto& report = round->report;
+void PluginManager::apply_reload(PluginPlan plan, std::function<void(control::ReloadReport)> done) {
+    auto reload =
+        std::make_shared<Reload>(Reload{.left_behind = replacements_.size(), .done = std::move(done)});
+    auto& report = reload->report;
     if (const auto renewed = http_->renew(plan.endpoints); !renewed) {
         report.problems.push_back(renewed.error().text);
-        return round->ended();
+        return reload->ended();
     }
     plan_.endpoints.insert(plan.endpoints.begin(), plan.endpoints.end());  // adds only new endpoints
-    report.needs_restart = moved(plan_, plan);
+    report.needs_restart = instances_needing_restart(plan_, plan);
     for (auto& slot : slots_) {
         slot.note = "its change waits for a restart";
         if (std::ranges::count(report.needs_restart, slot.resolved->name()) != 0) continue;
-        const auto& is = *plan.find(*slot.resolved);
-        const auto difference = difference_of(*slot.resolved, is);
+        const auto& updated = *plan.find(*slot.resolved);
+        const auto difference = difference_of(*slot.resolved, updated);
         if (difference == Difference::restart)
-            report.needs_restart.push_back(is.name());
+            report.needs_restart.push_back(updated.name());
         else
             slot.note.clear();
-        if (difference == Difference::live) rebuild(slot, is, round);
+        if (difference == Difference::live) rebuild(slot, updated, reload);
     }
-    round->ended();
+    reload->ended();
 }
 
-void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& is, const std::shared_ptr<Round>& round) {
-    ++round->waited_for;
-    const auto ended = [&slot, is, round](const std::string& why) {
-        const auto& name = is.name();
+void PluginManager::rebuild(PluginSlot& slot, const ResolvedPlugin& updated,
+                            const std::shared_ptr<Reload>& reload) {
+    ++reload->pending;
+    const auto ended = [&slot, updated, reload](const std::string& why) {
+        const auto& name = updated.name();
         if (why.empty()) {
-            slot.resolved->options = is.options;
-            round->report.reloaded.push_back(name);
+            slot.resolved->options = updated.options;
+            reload->report.reloaded.push_back(name);
         } else {
-            logging::error(
-                "plugin keeps its old options",
-                {{"plugin", name}, {"id", is.request.instance.plugin}, {"err", why}, {"event", "reload_kept"}});
+            logging::error("plugin keeps its old options", {{"plugin", name},
+                                                            {"id", updated.request.instance.plugin},
+                                                            {"err", why},
+                                                            {"event", "reload_kept"}});
             slot.note = "it keeps its old options: " + why;
-            round->report.kept.push_back(name);
+            reload->report.kept.push_back(name);
         }
-        round->ended();
+        reload->ended();
     };
-    if (round->left_behind >= left_behind_limit)
-        return ended(std::to_string(round->left_behind) + " instances have failed to stop: restart conductord");
+    if (reload->left_behind >= left_behind_limit)
+        return ended(std::to_string(reload->left_behind) +
+                     " instances have failed to stop: restart conductord");
     const auto create = [this, &slot](const auto& options) { return make(*slot.resolved, options); };
     begin_rebuild(core_, {*slot.instance, slot.check.get(), replacements_, closing_, create,
-                          slot.resolved->options, is.options, ended});
+                          slot.resolved->options, updated.options, ended});
 }
 
 // ---- status ------------------------------------------------------------------------------------------------

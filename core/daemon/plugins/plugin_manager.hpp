@@ -45,7 +45,7 @@ public:
     /// Applies a reloaded plan: replaces instances whose live options changed, updates the tokens of endpoints,
     /// and notes changes that need a restart. Call after open(), one at a time. `done` is called once, unless
     /// close() comes first.
-    void take_over(PluginPlan plan, std::function<void(control::ReloadReport)> done);
+    void apply_reload(PluginPlan plan, std::function<void(control::ReloadReport)> done);
 
     [[nodiscard]] plugin::Instance& driver() { return *driver_; }
     [[nodiscard]] plugin::LeaderTransfer* transfer() { return transfer_ ? &*transfer_ : nullptr; }
@@ -70,12 +70,12 @@ private:
         std::unique_ptr<plugin::HealthCheck> check{};  ///< null for other kinds
         std::string note{};                            ///< shown after the state in `conductor_plugins`
     };
-    struct Round;  ///< one take_over()
+    struct Reload;  ///< one apply_reload()
 
     void add_slot(ResolvedPlugin& resolved, const config::Settings& settings);
     [[nodiscard]] std::unique_ptr<plugin::Instance> make(const ResolvedPlugin& resolved,
                                                          const plugin::OptionValues& options) const;
-    void rebuild(PluginSlot& slot, const ResolvedPlugin& is, const std::shared_ptr<Round>& round);
+    void rebuild(PluginSlot& slot, const ResolvedPlugin& updated, const std::shared_ptr<Reload>& reload);
 
     boost::asio::io_context& core_;
     plugin::Ports ports_;

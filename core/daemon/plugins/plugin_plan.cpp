@@ -13,7 +13,7 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr auto map_limit = std::chrono::seconds{5};
+constexpr auto load_limit = std::chrono::seconds{5};
 
 plugin::RegistrySettings registry_settings(const config::Resolved& values) {
     plugin::RegistrySettings out;
@@ -25,7 +25,7 @@ plugin::RegistrySettings registry_settings(const config::Resolved& values) {
     return out;
 }
 
-plugin::Request lookup_of(const PluginRequest& request) {
+plugin::LibraryRequest lookup_of(const PluginRequest& request) {
     const auto& wanted = request.instance;
     return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
             wanted.sha256.value_or(std::string{})};
@@ -77,7 +77,7 @@ private:
                     loaded.request.kind == request.kind)
                     return add_loaded(request, loaded.admitted);
         const auto lookup = lookup_of(request);
-        const auto found = registry_.vet(lookup);
+        const auto found = registry_.find(lookup);
         if (!found) return problems_.push_back(found.error().text);
         if (!found->bundled) {
             // A reload loads only bundled libraries.
@@ -85,7 +85,7 @@ private:
             // Checked before loading, because the library's constructors may cause the crash.
             if (crashes_->excluded(request.instance.plugin)) return leave_out(request);
         }
-        const auto admitted = map(lookup, *found);
+        const auto admitted = load(lookup, *found);
         if (!admitted) return problems_.push_back(admitted.error().text);
         add_loaded(request, *admitted);
     }
@@ -101,18 +101,19 @@ private:
     void load_bundled(const std::vector<PluginRequest>& requests) {
         for (const auto& request : requests) {
             const auto lookup = lookup_of(request);
-            const auto found = registry_.vet(lookup);
-            if (found && found->bundled) (void)map(lookup, *found);  // add() reports errors later
+            const auto found = registry_.find(lookup);
+            if (found && found->bundled) (void)load(lookup, *found);  // add() reports errors later
         }
     }
 
     // Constructors and describe() may hang, so they run on a separate thread. A hanging library holds the
     // loader's lock, and no other library can be loaded afterwards.
-    Result<plugin::Admitted, ErrorText> map(const plugin::Request& request, const plugin::Installed& found) {
-        std::packaged_task work{&plugin::Registry::map};
+    Result<plugin::Admitted, ErrorText> load(const plugin::LibraryRequest& request,
+                                             const plugin::Installed& found) {
+        std::packaged_task work{&plugin::Registry::load};
         auto admitted = work.get_future();
         std::thread thread{std::move(work), request, found};
-        if (admitted.wait_for(map_limit) == std::future_status::ready) {
+        if (admitted.wait_for(load_limit) == std::future_status::ready) {
             thread.join();
             return admitted.get();
         }
@@ -163,34 +164,35 @@ Result<PluginPlan, Problems> resolve_plugins(const config::Settings& settings,
     return PlanBuilder{settings, &crashes, nullptr}.plan(settings);
 }
 
-Result<PluginPlan, Problems> resolve_again(const config::Settings& settings, const PluginPlan& running) {
+Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings, const PluginPlan& running) {
     return PlanBuilder{settings, nullptr, &running}.plan(settings);
 }
 
-Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is) {
-    if (!same_instance(was.request.instance, is.request.instance) || is.admitted.descriptor == nullptr)
+Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated) {
+    if (!same_instance(previous.request.instance, updated.request.instance) ||
+        updated.admitted.descriptor == nullptr)
         return Difference::restart;
     auto out = Difference::none;
-    for (const auto& spec : is.admitted.descriptor->options) {
-        if (std::ranges::equal(was.options.of(spec.key), is.options.of(spec.key))) continue;
+    for (const auto& spec : updated.admitted.descriptor->options) {
+        if (std::ranges::equal(previous.options.of(spec.key), updated.options.of(spec.key))) continue;
         if (!spec.live && !spec.secret) return Difference::restart;
         out = Difference::live;
     }
     return out;
 }
 
-std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is) {
+std::vector<std::string> instances_needing_restart(const PluginPlan& previous, const PluginPlan& updated) {
     std::set<std::string> out;
     std::vector<std::string> old_order;
     std::vector<std::string> new_order;
-    for (const auto& resolved : was.plugins) {
-        if (is.find(resolved) == nullptr)
+    for (const auto& resolved : previous.plugins) {
+        if (updated.find(resolved) == nullptr)
             out.insert(resolved.name());
         else
             old_order.push_back(resolved.name());
     }
-    for (const auto& resolved : is.plugins) {
-        if (was.find(resolved) == nullptr)
+    for (const auto& resolved : updated.plugins) {
+        if (previous.find(resolved) == nullptr)
             out.insert(resolved.name());
         else
             new_order.push_back(resolved.name());
@@ -198,10 +200,10 @@ std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is) {
     for (std::size_t i = 0; i < old_order.size(); ++i)
         if (old_order[i] != new_order[i]) out.insert(old_order[i]);
 
-    for (const auto& [name, after] : is.endpoints) {
-        const auto& before = was.endpoints.contains(name) ? was.endpoints.at(name) : after;
+    for (const auto& [name, after] : updated.endpoints) {
+        const auto& before = previous.endpoints.contains(name) ? previous.endpoints.at(name) : after;
         if (before.url == after.url && before.timeout == after.timeout && before.ca == after.ca) continue;
-        for (const auto& [request, admitted, options] : is.plugins)
+        for (const auto& [request, admitted, options] : updated.plugins)
             if (admitted.descriptor != nullptr && options.names_endpoint(*admitted.descriptor, name))
                 out.insert(request.instance.name);
     }

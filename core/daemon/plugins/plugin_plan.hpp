@@ -35,8 +35,8 @@ struct PluginPlan {
                                                            const plugin::CrashMarks& crashes);
 /// For a reload: reuses the libraries of `running` and loads no third-party library. A new third-party library
 /// is checked on disk, but its options can only be validated at the next start.
-[[nodiscard]] Result<PluginPlan, Problems> resolve_again(const config::Settings& settings,
-                                                         const PluginPlan& running);
+[[nodiscard]] Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings,
+                                                              const PluginPlan& running);
 
 /// How the configuration of one instance has changed.
 enum class Difference : std::uint8_t {
@@ -44,9 +44,10 @@ enum class Difference : std::uint8_t {
     live,     ///< only in secrets or in options marked LIVE
     restart,  ///< anything else
 };
-[[nodiscard]] Difference difference_of(const ResolvedPlugin& was, const ResolvedPlugin& is);
+[[nodiscard]] Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated);
 
 /// The instances that were added, removed or reordered, or that use a changed endpoint.
-[[nodiscard]] std::vector<std::string> moved(const PluginPlan& was, const PluginPlan& is);
+[[nodiscard]] std::vector<std::string> instances_needing_restart(const PluginPlan& previous,
+                                                                 const PluginPlan& updated);
 
 }  // namespace conductor::daemon

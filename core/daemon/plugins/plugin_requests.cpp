@@ -81,7 +81,7 @@ void apply_flags(config::PluginInstance& instance, const config::Resolved& value
             set(id, "execution_fallback", config::TomlArray{config::TomlNode{{}, el_peers_endpoint}});
 }
 
-config::PluginInstance standard(const char* name, const char* id) {
+config::PluginInstance bundled_instance(const char* name, const char* id) {
     config::PluginInstance instance;
     instance.name = name;
     instance.plugin = id;
@@ -92,11 +92,12 @@ config::PluginInstance standard(const char* name, const char* id) {
 /// default one with the same name or plugin.
 std::vector<config::PluginInstance> all_checks(const config::Settings& settings) {
     const auto& values = settings.values;
-    std::vector<config::PluginInstance> checks{standard("op-node-sync", sync_id),
-                                               standard("op-node-peers", peers_id)};
-    if (values.flag("healthcheck.execution-p2p-enabled")) checks.push_back(standard("el-peers", el_peers_id));
+    std::vector<config::PluginInstance> checks{bundled_instance("op-node-sync", sync_id),
+                                               bundled_instance("op-node-peers", peers_id)};
+    if (values.flag("healthcheck.execution-p2p-enabled"))
+        checks.push_back(bundled_instance("el-peers", el_peers_id));
     if (values.flag("rollup-boost.enabled") || values.flag("rollup-boost.next-enabled")) {
-        auto& boost = checks.emplace_back(standard("rollup-boost", builder_id));
+        auto& boost = checks.emplace_back(bundled_instance("rollup-boost", builder_id));
         boost.timeout = values.duration("rollup-boost.healthcheck-timeout") + answer_margin;
     }
     std::erase_if(checks, [&](const config::PluginInstance& check) {
@@ -122,7 +123,8 @@ plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
 }
 
 bool is_live_plugin_flag(std::string_view name) {
-    return std::ranges::any_of(flag_bindings, [name](const auto& one) { return one.live && one.flag == name; });
+    return std::ranges::any_of(flag_bindings,
+                               [name](const auto& binding) { return binding.live && binding.flag == name; });
 }
 
 Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings) {
@@ -139,13 +141,14 @@ Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Setti
         out.push_back({instance, kind, table + " \"" + instance.name + '"'});
     };
     for (const auto& check : checks) add(CONDUCTOR_HEALTH_CHECK, "health", check);
-    add(CONDUCTOR_SEQUENCER_DRIVER, "driver", settings.plugins.driver.value_or(standard("op-node", driver_id)));
+    add(CONDUCTOR_SEQUENCER_DRIVER, "driver",
+        settings.plugins.driver.value_or(bundled_instance("op-node", driver_id)));
     if (settings.plugins.transfer)
         add(CONDUCTOR_LEADER_TRANSFER, "transfer", *settings.plugins.transfer);
     else if (settings.values.flag("raft.round-robin-leader-transfer"))
-        add(CONDUCTOR_LEADER_TRANSFER, "transfer", standard("round-robin", round_robin_id));
+        add(CONDUCTOR_LEADER_TRANSFER, "transfer", bundled_instance("round-robin", round_robin_id));
     else if (!settings.compat_go)  // without a strategy Raft chooses the target, as in op-conductor
-        add(CONDUCTOR_LEADER_TRANSFER, "transfer", standard("health-aware", health_aware_id));
+        add(CONDUCTOR_LEADER_TRANSFER, "transfer", bundled_instance("health-aware", health_aware_id));
     return out;
 }
 

@@ -50,7 +50,7 @@ DaemonReloader::~DaemonReloader() {
 
 void DaemonReloader::reload(Done done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)]() mutable {
-        asked_.push_back(std::move(done));
+        queued_.push_back(std::move(done));
         begin();
     });
 }
@@ -61,24 +61,24 @@ void DaemonReloader::allow() {
 }
 
 void DaemonReloader::begin() {
-    if (!allowed_ || stopped_ || asked_.empty() || !waiting_.empty()) return;
-    waiting_ = std::exchange(asked_, {});
+    if (!allowed_ || stopped_ || queued_.empty() || !waiting_.empty()) return;
+    waiting_ = std::exchange(queued_, {});
     deps_.began();
     if (thread_.joinable()) thread_.join();  // it has already posted its result
     read_ = std::make_shared<Read>();
     read_->core = &deps_.core;
 
-    thread_ = plugin::start_thread(
-        [read = read_, ask = deps_.read, was = deps_.effective, running = deps_.plugins.plan(), self = this] {
-            auto now = ask();
-            if (now) {
-                read->options = changed_options(was, now->effective);
-                read->plan.emplace(resolve_again(now->settings, running));
-            } else {
-                read->plan.emplace(now.error());
-            }
-            read->post([self, read] { self->apply(read); });
-        });
+    thread_ = plugin::start_thread([read = read_, read_again = deps_.read, previous = deps_.effective,
+                                    running = deps_.plugins.plan(), self = this] {
+        auto now = read_again();
+        if (now) {
+            read->options = changed_options(previous, now->effective);
+            read->plan.emplace(resolve_for_reload(now->settings, running));
+        } else {
+            read->plan.emplace(now.error());
+        }
+        read->post([self, read] { self->apply(read); });
+    });
 }
 
 void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
@@ -89,7 +89,7 @@ void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
         refused.problems = plan.error();
         return end(std::move(refused));
     }
-    deps_.plugins.take_over(std::move(*plan), [this, read](control::ReloadReport report) {
+    deps_.plugins.apply_reload(std::move(*plan), [this, read](control::ReloadReport report) {
         report.options = read->options;
         end(std::move(report));
     });
@@ -103,10 +103,10 @@ void DaemonReloader::end(control::ReloadReport report) {
     begin();
 }
 
-std::vector<std::string> changed_options(std::string_view was, std::string_view is) {
-    const auto before = json::View::parse(was)["options"];
+std::vector<std::string> changed_options(std::string_view previous, std::string_view updated) {
+    const auto before = json::View::parse(previous)["options"];
     std::vector<std::string> out;
-    for (const auto& [name, option] : json::View::parse(is)["options"].members())
+    for (const auto& [name, option] : json::View::parse(updated)["options"].members())
         if (option["value"].raw() != before[name]["value"].raw() && !is_live_plugin_flag(name))
             out.push_back(name);
     std::ranges::sort(out);

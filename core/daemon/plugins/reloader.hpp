@@ -55,13 +55,13 @@ private:
     Dependencies deps_;
     bool allowed_{false};
     bool stopped_{false};
-    std::vector<Done> asked_;    ///< requests for the next reload
+    std::vector<Done> queued_;   ///< requests for the next reload
     std::vector<Done> waiting_;  ///< requests of the running reload; empty if none is running
     std::shared_ptr<Read> read_;
     std::thread thread_;
 };
 
 /// The changed options that need a restart. Both arguments are config::Loaded::effective. Pure.
-[[nodiscard]] std::vector<std::string> changed_options(std::string_view was, std::string_view is);
+[[nodiscard]] std::vector<std::string> changed_options(std::string_view previous, std::string_view updated);
 
 }  // namespace conductor::daemon

@@ -9,12 +9,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-Flags parsed(std::vector<std::string> words) {
-    return parse_flags(words);
+Flags parsed(std::vector<std::string> arguments) {
+    return parse_flags(arguments);
 }
 
-std::string problem_of(std::vector<std::string> words) {
-    return parsed(std::move(words)).problem.value_or("none");
+std::string problem_of(std::vector<std::string> arguments) {
+    return parsed(std::move(arguments)).problem.value_or("none");
 }
 
 Value value(const Flags& flags, std::string_view name) {
@@ -27,11 +27,11 @@ Value value(const Flags& flags, std::string_view name) {
 }  // namespace
 
 TEST_CASE("a flag has one or two dashes, and its value follows an equals sign or a space", "[config][flags]") {
-    for (const auto& words : std::vector<std::vector<std::string>>{{"-raft.server.id=a"},
-                                                                   {"--raft.server.id=a"},
-                                                                   {"-raft.server.id", "a"},
-                                                                   {"--raft.server.id", "a"}}) {
-        const auto flags = parsed(words);
+    for (const auto& arguments : std::vector<std::vector<std::string>>{{"-raft.server.id=a"},
+                                                                       {"--raft.server.id=a"},
+                                                                       {"-raft.server.id", "a"},
+                                                                       {"--raft.server.id", "a"}}) {
+        const auto flags = parsed(arguments);
         CHECK_FALSE(flags.problem);
         CHECK(value(flags, "raft.server.id") == Value{std::string{"a"}});
     }
@@ -56,7 +56,7 @@ TEST_CASE("the last of two equal flags counts, lists are joined", "[config][flag
           Value{std::vector<std::string>{"a=http://a", "b=http://b", "c=http://c"}});
 }
 
-TEST_CASE("flags end at two dashes and at the first other word", "[config][flags]") {
+TEST_CASE("flags end at two dashes and at the first other argument", "[config][flags]") {
     CHECK_FALSE(parsed({"--", "--no.such"}).problem);
     CHECK_FALSE(parsed({"extra", "--no.such"}).problem);
     CHECK_FALSE(parsed({"-", "--no.such"}).problem);
@@ -78,8 +78,8 @@ TEST_CASE("a bad flag is refused with op-conductor's text", "[config][flags]") {
 }
 
 TEST_CASE("help and version have short names, and help is a command too", "[config][flags]") {
-    for (const auto* word : {"-h", "--h", "-help", "--help", "help", "h"}) CHECK(parsed({word}).help);
-    for (const auto* word : {"-v", "--version"}) CHECK(parsed({word}).version);
+    for (const auto* argument : {"-h", "--h", "-help", "--help", "help", "h"}) CHECK(parsed({argument}).help);
+    for (const auto* argument : {"-v", "--version"}) CHECK(parsed({argument}).version);
     CHECK_FALSE(parsed({"version"}).version);
 }
 
@@ -112,7 +112,8 @@ TEST_CASE("every bad variable is reported, with its flag", "[config][environment
         "consensus.port: strconv.ParseInt: parsing \"x\": invalid syntax");
 }
 
-TEST_CASE("unknown variables with our prefix are named without their value", "[config][environment]") {
+TEST_CASE("unknown variables with the prefix OP_CONDUCTOR are named without their value",
+          "[config][environment]") {
     const auto read =
         read_environment({{"OP_CONDUCTOR_FOO", "secret"}, {"OP_CONDUCTORS", "x"}, {"PATH", "/bin"}});
     CHECK(read.unknown == std::vector<std::string>{"OP_CONDUCTORS", "OP_CONDUCTOR_FOO"});

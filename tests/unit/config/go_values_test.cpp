@@ -58,7 +58,7 @@ TEST_CASE("an unsigned integer has no sign", "[config][go]") {
     CHECK(parse_uint("18446744073709551616").error().brief == "value out of range");
 }
 
-TEST_CASE("booleans are Go's twelve words", "[config][go]") {
+TEST_CASE("booleans are Go's twelve spellings", "[config][go]") {
     for (const auto* yes : {"1", "t", "T", "TRUE", "true", "True"}) CHECK(parse_bool(yes).value());
     for (const auto* no : {"0", "f", "F", "FALSE", "false", "False"}) CHECK_FALSE(parse_bool(no).value());
     for (const auto* bad : {"", "yes", "tRUE", "on", "2"}) CHECK(parse_bool(bad).has_error());

@@ -52,13 +52,13 @@ std::string without_last_line(const std::string& block) {
 
 TEST_CASE("each option that op-conductor has is shown line by line as there", "[config][help][recordings]") {
     const auto recorded = file(GENERATE("upstream-help.txt", "okx-help.txt", "base-help.txt"));
-    const auto ours = blocks(help_text("v", recorded_networks(recorded)));
+    const auto actual = blocks(help_text("v", recorded_networks(recorded)));
     std::size_t compared = 0;
     for (const auto& [name, block] : blocks(recorded)) {
         CAPTURE(name);
-        REQUIRE(ours.contains(name));
+        REQUIRE(actual.contains(name));
         if (name == "--rpc.http-body-limit-mb") continue;  // another default, see docs/divergence.md
-        auto shown = ours.at(name);
+        auto shown = actual.at(name);
         if (shown.find("No effect: ") != std::string::npos) shown = without_last_line(shown);
         CHECK(shown == block);
         ++compared;
@@ -68,7 +68,7 @@ TEST_CASE("each option that op-conductor has is shown line by line as there", "[
 
 TEST_CASE("help has the sections of op-conductor's in their order", "[config][help][recordings]") {
     const auto recorded = file("okx-help.txt");
-    const auto ours = help_text("v", {});
+    const auto actual = help_text("v", {});
     std::size_t at = 0;
     for (const std::string heading :
          {"NAME:\n   ", "\n\nUSAGE:\n   ", "\n\nVERSION:\n   ", "\n\nDESCRIPTION:\n   ",
@@ -76,19 +76,19 @@ TEST_CASE("help has the sections of op-conductor's in their order", "[config][he
           "\n\n   7. MISC\n\n   \n    --help, -h"}) {
         CAPTURE(heading);
         REQUIRE(recorded.find(heading) != std::string::npos);
-        at = ours.find(heading, at);
+        at = actual.find(heading, at);
         REQUIRE(at != std::string::npos);
     }
-    CHECK(ours.ends_with("          print the version\n\n"));
+    CHECK(actual.ends_with("          print the version\n\n"));
     CHECK(recorded.ends_with("          print the version\n\n"));
 }
 
 TEST_CASE("every option is in the help, with its variable and a text", "[config][help]") {
-    const auto ours = blocks(help_text("v", {}));
+    const auto actual = blocks(help_text("v", {}));
     for (const auto& option : options()) {
         CAPTURE(option.name);
-        const auto found = ours.find("--" + std::string{option.name});
-        REQUIRE(found != ours.end());
+        const auto found = actual.find("--" + std::string{option.name});
+        REQUIRE(found != actual.end());
         CHECK_FALSE(option.help.empty());
         const bool shown = found->second.find("($" + variable_of(option) + ")") != std::string::npos;
         CHECK(shown == option.has_variable);

@@ -168,7 +168,7 @@ TEST_CASE("a heartbeat above one second raises the election timeout, except unde
                    "ElectionTimeout (1s) must be equal or greater than Heartbeat Timeout (1.5s)"));
 }
 
-TEST_CASE("compat=go turns our defaults off, and an explicit option still wins", "[config][load]") {
+TEST_CASE("compat=go selects op-conductor's defaults, and an explicit option still wins", "[config][load]") {
     Start start;
     start.required().variable("COMPAT", "go").variable("COMMIT_STRICT", "true");
     start.file(main_file, "unsafe-repair-depth = 7\n");

@@ -136,25 +136,26 @@ test::Start as_recorded(const Recorded& recorded) {
     return start;
 }
 
-// How our result differs from the recording; empty if it does not.
+// How the result differs from the recording; empty if it does not.
 std::string difference(const Recorded& recorded, test::Start start) {
     const auto loaded = start.load();
     const auto* exit = std::get_if<Exit>(&loaded.outcome);
     if (recorded.ran || fails_later.contains(recorded.name))
         return exit == nullptr
                    ? ""
-                   : "ours refuses: " + (exit->crit ? exit->crit->fields.at(0).second : exit->output);
-    if (exit == nullptr) return "ours starts";
-    if (exit->code != recorded.exit) return "ours exits with " + std::to_string(exit->code);
-    if (!exit->crit || exit->crit->message != "Application failed") return "ours has no CRIT line";
-    const auto& ours = exit->crit->fields.at(0).second;
-    if (ours.find(crit_message(recorded.out)) == std::string::npos) return "ours says: " + ours;
+                   : "conductord refuses: " + (exit->crit ? exit->crit->fields.at(0).second : exit->output);
+    if (exit == nullptr) return "conductord starts";
+    if (exit->code != recorded.exit) return "conductord exits with " + std::to_string(exit->code);
+    if (!exit->crit || exit->crit->message != "Application failed") return "conductord has no CRIT line";
+    const auto& actual = exit->crit->fields.at(0).second;
+    if (actual.find(crit_message(recorded.out)) == std::string::npos) return "conductord logs: " + actual;
     if (recorded.out.starts_with("Incorrect Usage: ")) {
         const auto first = recorded.out.substr(0, recorded.out.find('\n'));
-        if (exit->output.substr(0, exit->output.find('\n')) != first) return "ours prints: " + exit->output;
-        if (exit->output.find("\n\nNAME:\n") == std::string::npos) return "ours prints no help";
+        if (exit->output.substr(0, exit->output.find('\n')) != first)
+            return "conductord prints: " + exit->output;
+        if (exit->output.find("\n\nNAME:\n") == std::string::npos) return "conductord prints no help";
     } else if (!exit->output.empty()) {
-        return "ours prints: " + exit->output;
+        return "conductord prints: " + exit->output;
     }
     return {};
 }

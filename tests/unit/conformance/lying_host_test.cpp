@@ -26,8 +26,8 @@ public:
         auto* at = base_ + page_ - size;
         std::memset(at, 0xee, size);
         std::memcpy(at, &table, std::min(size, sizeof table));
-        const auto said = static_cast<std::uint32_t>(size);
-        std::memcpy(at, &said, sizeof said);  // each begins with its size
+        const auto stated = static_cast<std::uint32_t>(size);
+        std::memcpy(at, &stated, sizeof stated);  // each begins with its size
         table_ = reinterpret_cast<T*>(at);
     }
     ~AtEdge() { ::munmap(base_, 2 * page_); }
@@ -78,13 +78,13 @@ private:
         return std::make_unique<AtEdge<T>>(*static_cast<const T*>(service(this, id)), of(which, sizeof(T)));
     }
     static const void* table_of(const conductor_host* host, const char* id) {
-        const auto& mine = static_cast<const LyingHost&>(*host);
+        const auto& lying = static_cast<const LyingHost&>(*host);
         const std::string_view wanted{id};
-        if (wanted == CONDUCTOR_LOG) return mine.log_->get();
-        if (wanted == CONDUCTOR_CLOCK) return mine.clock_->get();
-        if (wanted == CONDUCTOR_CONFIG) return mine.config_->get();
-        if (wanted == CONDUCTOR_METRICS) return mine.metrics_->get();
-        return mine.rpc_->get();
+        if (wanted == CONDUCTOR_LOG) return lying.log_->get();
+        if (wanted == CONDUCTOR_CLOCK) return lying.clock_->get();
+        if (wanted == CONDUCTOR_CONFIG) return lying.config_->get();
+        if (wanted == CONDUCTOR_METRICS) return lying.metrics_->get();
+        return lying.rpc_->get();
     }
 
     Which which_;
@@ -117,7 +117,7 @@ void work(const LyingHost& host, std::string_view kind, const void* table, void*
         const AtEdge<conductor_transfer> edge{transfer, host.of(Which::transfer, sizeof transfer)};
         (void)static_cast<const conductor_leader_transfer*>(table)->rank(self, call, edge.get());
     } else {
-        for (const auto& one : testing::work_calls(kind, table)) (void)one.run(self, *call);
+        for (const auto& work : testing::work_calls(kind, table)) (void)work.run(self, *call);
     }
 }
 
@@ -135,13 +135,13 @@ bool lives(const testing::Library& library, const conductor_descriptor& plugin, 
         return 0;
     };  // the kit's function would read beyond the table
     const AtEdge<conductor_call> call{honest, host.of(Which::call, sizeof(conductor_call))};
-    const conductor_plugin* made = nullptr;
-    if (library.entry().create(plugin.id, host.table(), call.get(), &made) < 0) return false;
-    REQUIRE(made != nullptr);
-    (void)made->start(made->self, call.get());
-    work(host, plugin.kind, made->extension(made->self, plugin.kind), made->self, call.get());
-    made->stop(made->self, call.get());
-    made->destroy(made->self);
+    const conductor_plugin* created = nullptr;
+    if (library.entry().create(plugin.id, host.table(), call.get(), &created) < 0) return false;
+    REQUIRE(created != nullptr);
+    (void)created->start(created->self, call.get());
+    work(host, plugin.kind, created->extension(created->self, plugin.kind), created->self, call.get());
+    created->stop(created->self, call.get());
+    created->destroy(created->self);
     return true;
 }
 
@@ -158,11 +158,11 @@ TEST_CASE("a plugin never accesses memory beyond the stated size of a table", "[
                 for (std::size_t bytes = 8; bytes <= whole + beyond; bytes += 8) {
                     CAPTURE(plugin->id, static_cast<int>(which), bytes);
                     LyingHost host{which, bytes};
-                    const bool made = lives(library, *plugin, host);
+                    const bool created = lives(library, *plugin, host);
                     // Complete and longer tables must work. A short host or call table must be refused.
-                    if (bytes >= whole) CHECK(made);
-                    if (bytes < whole && (which == Which::host || which == Which::call)) CHECK_FALSE(made);
-                    refused += made ? 0 : 1;
+                    if (bytes >= whole) CHECK(created);
+                    if (bytes < whole && (which == Which::host || which == Which::call)) CHECK_FALSE(created);
+                    refused += created ? 0 : 1;
                 }
             }
         }

@@ -27,7 +27,7 @@ target_include_directories(memory-frozen BEFORE PRIVATE ${PROJECT_SOURCE_DIR}/sd
 test_library(hangs SOURCES libraries/hangs.cpp)
 test_library(crash-in-constructor SOURCES libraries/crash_in_constructor.cpp)
 foreach(variant IN ITEMS other_abi other_minor bad_magic short_entry unlike_note short_table no_table no_symbol
-        throws_in_judge throws_in_create short_descriptor young_option draft_kind needs_younger empty_instance
+        throws_in_judge throws_in_create short_descriptor newer_option draft_kind needs_newer empty_instance
         hangs_in_describe misses_symbol needs_absent closes_in_constructor takes_in_describe)
   string(REPLACE "_" "-" name ${variant})
   test_library(${name} SOURCES libraries/raw.cpp VARIANT ${variant})

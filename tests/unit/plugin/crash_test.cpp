@@ -36,16 +36,16 @@ Ended in_child(const std::function<void()>& body) {
         ::_exit(0);
     }
     ::close(pipe_fds[1]);
-    std::string said;
+    std::string output;
     char chunk[4096];
     for (ssize_t got = 0; (got = ::read(pipe_fds[0], chunk, sizeof chunk)) > 0;)
-        said.append(chunk, static_cast<std::size_t>(got));
+        output.append(chunk, static_cast<std::size_t>(got));
     ::close(pipe_fds[0]);
     int status = 0;
     ::waitpid(child, &status, 0);
-    while (!said.empty() && said.back() == '\n') said.pop_back();
-    const auto newline = said.rfind('\n');
-    return {newline == std::string::npos ? said : said.substr(newline + 1),
+    while (!output.empty() && output.back() == '\n') output.pop_back();
+    const auto newline = output.rfind('\n');
+    return {newline == std::string::npos ? output : output.substr(newline + 1),
             WIFSIGNALED(status) ? WTERMSIG(status) : 0, WIFEXITED(status) ? WEXITSTATUS(status) : 0};
 }
 
@@ -95,7 +95,7 @@ TEST_CASE("a crash in a call names the instance and the call, and leaves a mark"
     CHECK(content(mark).ends_with(" org.example.sample\n"));
 }
 
-TEST_CASE("a crash in a thread that a plugin has made names its library", "[plugin][crash]") {
+TEST_CASE("a crash in a thread that a plugin has created names its library", "[plugin][crash]") {
     if (sanitized) return;  // sanitizers handle SIGSEGV themselves
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
@@ -173,7 +173,7 @@ TEST_CASE("closed descriptors are blamed on a running third-party plugin before 
         (void)install_crash_handler(mark);
         arm_process_guard([](const std::string&) {});
         const CrashLabel other{"extra", "org.example.sample", "/sample.so"};
-        const CrashLabel ours{"sync", "io.conductord.op-node-sync", "/sync.so", true};
+        const CrashLabel bundled{"sync", "io.conductord.op-node-sync", "/sync.so", true};
         std::promise<void> entered;
         std::thread calls{[&] {
             std::optional<CrashScope> scope;
@@ -183,13 +183,13 @@ TEST_CASE("closed descriptors are blamed on a running third-party plugin before 
         }};
         entered.get_future().wait();
         for (int fd = 0; fd <= 100; ++fd) (void)::close(fd);
-        const CrashScope scope{ours, "probe"};
-        verify_descriptors(ours, "probe");
+        const CrashScope scope{bundled, "probe"};
+        verify_descriptors(bundled, "probe");
     });
     CHECK(ended.signal == SIGABRT);
-    const std::string who =
+    const std::string blamed =
         inside ? "plugin \"extra\" (org.example.sample, /sample.so) closed" : "plugin \"sync\"";
-    CHECK(ended.last_line.find(who) != std::string::npos);
+    CHECK(ended.last_line.find(blamed) != std::string::npos);
     CHECK(ended.last_line.find(inside ? " in judge: exiting" : " in probe: exiting") != std::string::npos);
 }
 

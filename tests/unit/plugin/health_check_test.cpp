@@ -55,7 +55,7 @@ TEST_CASE("a secret in the detail is masked", "[plugin][health]") {
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2").string();
     const auto token = raw("token", secret_from("file", file));
-    CHECK(found("tell-secret", {token}).detail == "token is ***");
+    CHECK(found("leak-secret", {token}).detail == "token is ***");
 }
 
 TEST_CASE("an invalid verdict becomes unknown, and an invalid class becomes hard", "[plugin][health]") {

@@ -108,7 +108,7 @@ TEST_CASE("a posted payload can be read back", "[plugin][driver]") {
     CHECK(chain.ask<Block>(&SequencerDriver::block_at, BlockNumber{11})->hash == hash_of(11));
 }
 
-TEST_CASE("a strategy sees members sorted by id and ranks those it thinks fit", "[plugin][transfer]") {
+TEST_CASE("a strategy sees members sorted by id and ranks the eligible ones", "[plugin][transfer]") {
     World world;
     const auto instance = world.make("memory", "org.example.next-fit", {});
     REQUIRE(world.open(*instance));
@@ -128,12 +128,12 @@ TEST_CASE("a strategy sees members sorted by id and ranks those it thinks fit", 
 
 TEST_CASE("each hanging function of a driver, strategy or provider times out", "[plugin][driver][transfer]") {
     using Report = std::function<void(const CallError*)>;
-    struct Asked {
+    struct HangingCall {
         const char* id;
         std::function<void(Instance&, Report)> ask;
     };
     constexpr auto limit = 200ms;
-    const auto tell = [](Report report) {
+    const auto reporter = [](Report report) {
         return [report = std::move(report)](const auto& result) {
             if (result) return report(nullptr);
             const CallError error = result.error();
@@ -141,21 +141,21 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
         };
     };
     const auto driver = [&](auto ask) {
-        return Asked{"org.example.hanging-driver", [ask, tell](Instance& instance, Report report) {
-                         SequencerDriver driver_of{instance};
-                         ask(driver_of, tell(std::move(report)));
-                     }};
+        return HangingCall{"org.example.hanging-driver", [ask, reporter](Instance& instance, Report report) {
+                               SequencerDriver driver_of{instance};
+                               ask(driver_of, reporter(std::move(report)));
+                           }};
     };
     const auto provider = [&](auto ask) {
-        return Asked{"org.example.hanging-profiles", [ask, tell](Instance& instance, Report report) {
-                         NetworkProfile profiles{instance};
-                         ask(profiles, tell(std::move(report)));
-                     }};
+        return HangingCall{"org.example.hanging-profiles", [ask, reporter](Instance& instance, Report report) {
+                               NetworkProfile profiles{instance};
+                               ask(profiles, reporter(std::move(report)));
+                           }};
     };
     TransferRequest request;
     request.own = ServerId{"a"};
     request.members = {member("a"), member("b")};
-    const std::vector<Asked> all{
+    const std::vector<HangingCall> all{
         driver([&](auto& d, auto done) { d.start(hash_of(1), limit, done); }),
         driver([&](auto& d, auto done) { d.stop(limit, done); }),
         driver([&](auto& d, auto done) { d.active(limit, done); }),
@@ -166,7 +166,7 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
         driver([&](auto& d, auto done) { d.payload_at(BlockNumber{1}, limit, done); }),
         {"org.example.hanging-strategy",
          [&](Instance& instance, Report report) {
-             LeaderTransfer{instance}.rank(request, limit, tell(std::move(report)));
+             LeaderTransfer{instance}.rank(request, limit, reporter(std::move(report)));
          }},
         provider([&](auto& p, auto done) { p.list(limit, done); }),
         provider([&](auto& p, auto done) { p.resolve("x", limit, done); }),
@@ -177,14 +177,14 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
         const auto release = (directory.path() / "release").string();
         const auto instance = world.make("hangs", id, {raw("release", release)}, {.grace = 5ms});
         REQUIRE(world.open(*instance));
-        std::vector<std::string> said;
+        std::vector<std::string> errors;
         for (int i = 0; i < 2; ++i) {
             std::optional<std::string> text;
             ask(*instance, [&](const CallError* error) { text = error == nullptr ? "answered" : error->text; });
             REQUIRE(world.core.run_until([&] { return text.has_value(); }));
-            said.push_back(*text);
+            errors.push_back(*text);
         }
-        CHECK(said == std::vector<std::string>{"no answer in time", "its previous call is still running"});
+        CHECK(errors == std::vector<std::string>{"no answer in time", "its previous call is still running"});
         std::ofstream{release} << "";
         while (instance->busy()) std::this_thread::sleep_for(1ms);
         world.close(*instance);

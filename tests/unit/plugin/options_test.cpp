@@ -161,9 +161,9 @@ TEST_CASE("bounds also apply to reals and secrets, and reals must be finite", "[
 
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2\n").string();
-    const auto said = why(option("token", secret_from("file", file)));
-    CHECK(said.ends_with("token: " + file + " has 7 bytes; it must have 8 to 64"));
-    CHECK(said.find("hunter2") == std::string::npos);
+    const auto message = why(option("token", secret_from("file", file)));
+    CHECK(message.ends_with("token: " + file + " has 7 bytes; it must have 8 to 64"));
+    CHECK(message.find("hunter2") == std::string::npos);
 }
 
 TEST_CASE("a secret comes from a file or a variable, never from the configuration itself",

@@ -14,13 +14,13 @@ class Installation {
 public:
     Installation() {
         fs::create_directories(bundled());
-        fs::create_directories(foreign());
+        fs::create_directories(third_party());
         fs::create_directories(root_.path() / "bin");
         root_.write("bin/conductord", "program");
         ::chmod(executable().c_str(), 0755);
     }
     [[nodiscard]] fs::path bundled() const { return root_.path() / "lib/conductord/plugins"; }
-    [[nodiscard]] fs::path foreign() const { return root_.path() / "foreign"; }
+    [[nodiscard]] fs::path third_party() const { return root_.path() / "foreign"; }
     [[nodiscard]] fs::path executable() const { return root_.path() / "bin/conductord"; }
     fs::path install(const fs::path& directory, const std::string& name) const {
         const auto file = directory / (name + ".so");
@@ -29,7 +29,7 @@ public:
         return file;
     }
     [[nodiscard]] Registry registry(std::vector<std::string> allow = {}, bool drafts = false) const {
-        return Registry{{{foreign()}, executable(), std::move(allow), Trust::user, drafts}};
+        return Registry{{{third_party()}, executable(), std::move(allow), Trust::user, drafts}};
     }
 
 private:
@@ -44,11 +44,11 @@ std::string own_machine() {
 #endif
 }
 
-Request request(const std::string& id) {
+LibraryRequest request(const std::string& id) {
     return {id, CONDUCTOR_HEALTH_CHECK, "health \"data-disk\"", {"conductord.toml", 9, 10}, ""};
 }
-std::string refusal(const Registry& registry, const Request& asked) {
-    const auto admitted = registry.admit(asked);
+std::string refusal(const Registry& registry, const LibraryRequest& lookup) {
+    const auto admitted = registry.find_and_load(lookup);
     REQUIRE_FALSE(admitted);
     return admitted.error().text;
 }
@@ -56,7 +56,7 @@ std::string refusal(const Registry& registry, const Request& asked) {
 /// The error for that variant of raw.cpp.
 std::string refused_variant(const std::string& file, const std::string& variant) {
     const Installation installation;
-    (void)installation.install(installation.foreign(), file);
+    (void)installation.install(installation.third_party(), file);
     return refusal(installation.registry(), request(raw_id(variant)));
 }
 
@@ -65,7 +65,7 @@ std::string refused_variant(const std::string& file, const std::string& variant)
 TEST_CASE("bundled plugins are found relative to the executable", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.bundled(), "sample");
-    const auto admitted = installation.registry().admit(request("org.example.second"));
+    const auto admitted = installation.registry().find_and_load(request("org.example.second"));
     REQUIRE(admitted);
     CHECK(admitted->bundled);
     CHECK(admitted->library->path == file);
@@ -75,8 +75,8 @@ TEST_CASE("bundled plugins are found relative to the executable", "[plugin][regi
 TEST_CASE("a configured directory comes before the bundled ones", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.bundled(), "sample");
-    const auto file = installation.install(installation.foreign(), "sample");
-    const auto admitted = installation.registry().admit(request("org.example.sample"));
+    const auto file = installation.install(installation.third_party(), "sample");
+    const auto admitted = installation.registry().find_and_load(request("org.example.sample"));
     REQUIRE(admitted);
     CHECK_FALSE(admitted->bundled);
     CHECK(admitted->library->path == file);
@@ -84,15 +84,15 @@ TEST_CASE("a configured directory comes before the bundled ones", "[plugin][regi
 
 TEST_CASE("the id in the note decides, never the name of the file", "[plugin][registry]") {
     const Installation installation;
-    fs::copy_file(library("sample"), installation.foreign() / "health-something.so");
-    CHECK(installation.registry().admit(request("org.example.sample")));
+    fs::copy_file(library("sample"), installation.third_party() / "health-something.so");
+    CHECK(installation.registry().find_and_load(request("org.example.sample")));
 }
 
 TEST_CASE("a listing reads notes and maps nothing", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.bundled(), "sample");
-    (void)installation.install(installation.foreign(), "crash-in-constructor");
-    std::ofstream{installation.foreign() / "noise.so"} << "no library";
+    (void)installation.install(installation.third_party(), "crash-in-constructor");
+    std::ofstream{installation.third_party() / "noise.so"} << "no library";
     const auto all = installation.registry().installed();
     REQUIRE(all.size() == 4);
     CHECK(all[0].note.id == "org.example.unborn");
@@ -103,7 +103,7 @@ TEST_CASE("a listing reads notes and maps nothing", "[plugin][registry]") {
 
 TEST_CASE("the error for a missing plugin suggests an id and lists the directories", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "sample");
+    (void)installation.install(installation.third_party(), "sample");
     const auto why = refusal(installation.registry(), request("org.example.smaple"));
     CHECK(why.starts_with(
         "conductord.toml:9:10: health \"data-disk\": plugin \"org.example.smaple\" is not installed; "
@@ -113,17 +113,17 @@ TEST_CASE("the error for a missing plugin suggests an id and lists the directori
 
 TEST_CASE("the error for a missing plugin lists the skipped files", "[plugin][registry]") {
     const Installation installation;
-    const auto foreign = installation.install(installation.foreign(), "sample");
+    const auto third_party = installation.install(installation.third_party(), "sample");
     {
-        std::fstream file{foreign, std::ios::in | std::ios::out | std::ios::binary};
+        std::fstream file{third_party, std::ios::in | std::ios::out | std::ios::binary};
         file.seekp(18);                            // e_machine
         file.put(static_cast<char>(0xf3)).put(0);  // RISC-V
     }
-    CHECK(
-        refusal(installation.registry(), request("org.example.sample"))
-            .ends_with("; skipped: " + foreign.string() + ": built for another machine, not " + own_machine()));
+    CHECK(refusal(installation.registry(), request("org.example.sample"))
+              .ends_with("; skipped: " + third_party.string() + ": built for another machine, not " +
+                         own_machine()));
     for (const auto* name : {"t", "u", "v", "w", "x", "y"})
-        std::ofstream{installation.foreign() / (std::string{name} + "\n.so")} << "no library";
+        std::ofstream{installation.third_party() / (std::string{name} + "\n.so")} << "no library";
     const auto why = refusal(installation.registry(), request("org.example.sample"));
     CHECK(why.find("/w .so: not a shared library, and 2 more") != std::string::npos);
     CHECK(why.find('\n') == std::string::npos);
@@ -131,17 +131,17 @@ TEST_CASE("the error for a missing plugin lists the skipped files", "[plugin][re
 
 TEST_CASE("a rejected library stays loaded and gives the same error each time", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "unlike-note");
+    (void)installation.install(installation.third_party(), "unlike-note");
     const auto registry = installation.registry();
-    const auto asked = request(raw_id("unlike_note"));
-    CHECK(refusal(registry, asked) == refusal(registry, asked));
+    const auto lookup = request(raw_id("unlike_note"));
+    CHECK(refusal(registry, lookup) == refusal(registry, lookup));
     const auto maps = content("/proc/self/maps");
-    CHECK(maps.find(installation.foreign().string() + "/unlike-note.so") != std::string::npos);
+    CHECK(maps.find(installation.third_party().string() + "/unlike-note.so") != std::string::npos);
 }
 
 TEST_CASE("a plugin of another kind is not suggested", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "sample");
+    (void)installation.install(installation.third_party(), "sample");
     auto wanted = request("org.example.smaple");
     wanted.kind = "conductor.sequencer-driver/1";
     const auto why = refusal(installation.registry(), wanted);
@@ -163,9 +163,9 @@ TEST_CASE("a library with invalid tables is rejected", "[plugin][registry]") {
     CHECK(refused_variant("unlike-note", "unlike_note").find("differs from its note") != std::string::npos);
     CHECK(refused_variant("short-descriptor", "short_descriptor").find("descriptor has 16 bytes") !=
           std::string::npos);
-    CHECK(refused_variant("young-option", "young_option").find("has type 99, which needs a newer ABI") !=
+    CHECK(refused_variant("newer-option", "newer_option").find("has type 99, which needs a newer ABI") !=
           std::string::npos);
-    CHECK(refused_variant("needs-younger", "needs_younger").find("it needs ABI 0.7") != std::string::npos);
+    CHECK(refused_variant("needs-newer", "needs_newer").find("it needs ABI 0.7") != std::string::npos);
     CHECK(refused_variant("no-symbol", "no_symbol").find("has no symbol conductor_plugin_v1") !=
           std::string::npos);
 }
@@ -180,9 +180,9 @@ TEST_CASE("a missing symbol or dependency is reported with the linker's message"
 
 TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][registry]") {
     const Installation installation;
-    const auto file = installation.install(installation.foreign(), "sample");
+    const auto file = installation.install(installation.third_party(), "sample");
     const auto registry = installation.registry();
-    const auto before = registry.admit(request("org.example.second"));
+    const auto before = registry.find_and_load(request("org.example.second"));
     REQUIRE(before);
     World world;
     Instance instance{{"test", *before, {}}, world.ports(), world.watch, world.core.post()};
@@ -190,9 +190,9 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
 
     fs::rename(installation.install(installation.bundled(), "memory"), file);  // quite another library
     CHECK(world.judge(instance).status == CheckStatus::healthy);
-    CHECK_FALSE(registry.admit(request("org.example.second")));
+    CHECK_FALSE(registry.find_and_load(request("org.example.second")));
     fs::rename(installation.install(installation.bundled(), "sample"), file);
-    const auto after = registry.admit(request("org.example.second"));
+    const auto after = registry.find_and_load(request("org.example.second"));
     REQUIRE(after);
     CHECK(after->library == before->library);
     world.close(instance);
@@ -200,16 +200,17 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
 
 TEST_CASE("a draft kind needs plugins.drafts", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "draft-kind");
-    auto asked = request(raw_id("draft_kind"));
-    asked.kind = "conductor.draft.thing/1";
-    CHECK(refusal(installation.registry(), asked).find("plugins.drafts = true allows it") != std::string::npos);
-    CHECK(installation.registry({}, true).admit(asked));
+    (void)installation.install(installation.third_party(), "draft-kind");
+    auto lookup = request(raw_id("draft_kind"));
+    lookup.kind = "conductor.draft.thing/1";
+    CHECK(refusal(installation.registry(), lookup).find("plugins.drafts = true allows it") !=
+          std::string::npos);
+    CHECK(installation.registry({}, true).find_and_load(lookup));
 }
 
 TEST_CASE("a plugin of the wrong kind is rejected", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "memory");
+    (void)installation.install(installation.third_party(), "memory");
     CHECK(refusal(installation.registry(), request("org.example.memory-driver"))
               .ends_with("is a \"conductor.sequencer-driver/1\"; health \"data-disk\" needs a "
                          "\"conductor.health-check/1\""));
@@ -217,20 +218,20 @@ TEST_CASE("a plugin of the wrong kind is rejected", "[plugin][registry]") {
 
 TEST_CASE("plugins.allow restricts only third-party plugins", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "sample");
+    (void)installation.install(installation.third_party(), "sample");
     CHECK(refusal(installation.registry({"com.other.*"}), request("org.example.sample"))
               .ends_with("plugins.allow"));
-    CHECK(installation.registry({"org.example.*"}).admit(request("org.example.sample")));
-    CHECK(installation.registry({"org.example.sample"}).admit(request("org.example.sample")));
+    CHECK(installation.registry({"org.example.*"}).find_and_load(request("org.example.sample")));
+    CHECK(installation.registry({"org.example.sample"}).find_and_load(request("org.example.sample")));
 
     const Installation bundled;
     (void)bundled.install(bundled.bundled(), "sample");
-    CHECK(bundled.registry({"com.other.*"}).admit(request("org.example.sample")));
+    CHECK(bundled.registry({"com.other.*"}).find_and_load(request("org.example.sample")));
 }
 
 TEST_CASE("a library that other users can modify is never loaded", "[plugin][registry]") {
     const Installation installation;
-    const auto file = installation.install(installation.foreign(), "crash-in-constructor");
+    const auto file = installation.install(installation.third_party(), "crash-in-constructor");
     ::chmod(file.c_str(), 0777);
     ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
     const auto why = refusal(installation.registry(), request("org.example.unborn"));
@@ -241,23 +242,23 @@ TEST_CASE("a library that other users can modify is never loaded", "[plugin][reg
 
 TEST_CASE("a sha256 of the configuration must be the file's", "[plugin][registry]") {
     const Installation installation;
-    (void)installation.install(installation.foreign(), "sample");
-    auto asked = request("org.example.sample");
-    asked.sha256 = std::string(64, '0');
-    CHECK(refusal(installation.registry(), asked).find("has a wrong checksum: ") != std::string::npos);
+    (void)installation.install(installation.third_party(), "sample");
+    auto lookup = request("org.example.sample");
+    lookup.sha256 = std::string(64, '0');
+    CHECK(refusal(installation.registry(), lookup).find("has a wrong checksum: ") != std::string::npos);
 }
 
-TEST_CASE("vet checks a library without loading it", "[plugin][registry]") {
+TEST_CASE("find checks a library without loading it", "[plugin][registry]") {
     const Installation installation;
-    const auto file = installation.install(installation.foreign(), "crash-in-constructor");
+    const auto file = installation.install(installation.third_party(), "crash-in-constructor");
     ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
-    CHECK(installation.registry().vet(request("org.example.unborn")));
+    CHECK(installation.registry().find(request("org.example.unborn")));
     ::chmod(file.c_str(), 0777);
-    const auto vetted = installation.registry().vet(request("org.example.unborn"));
+    const auto checked = installation.registry().find(request("org.example.unborn"));
     ::unsetenv("CONDUCTOR_TEST_CRASH");
-    REQUIRE_FALSE(vetted);
+    REQUIRE_FALSE(checked);
     CHECK(
-        vetted.error().text.starts_with("conductord.toml:9:10: plugin \"org.example.unborn\" is not trusted"));
+        checked.error().text.starts_with("conductord.toml:9:10: plugin \"org.example.unborn\" is not trusted"));
 }
 
 TEST_CASE("the executable this test runs is known", "[plugin][registry]") {

@@ -78,7 +78,7 @@ TEST_CASE("a slug has small letters, digits, dots, dashes and underscores", "[pl
     CHECK_FALSE(is_slug(std::string(65, 'a')));
 }
 
-TEST_CASE("a near name is offered as a question", "[plugin][text]") {
+TEST_CASE("a similar name is suggested", "[plugin][text]") {
     const std::vector<std::string> names{"path", "min_free"};
     CHECK(conductor::config::suggestion("minfree", names) == "; did you mean \"min_free\"?");
     CHECK(conductor::config::suggestion("colour", names).empty());

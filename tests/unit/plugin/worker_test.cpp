@@ -148,7 +148,7 @@ TEST_CASE("a worker with a running call reports busy immediately", "[plugin][wor
     CHECK(bench.outcome(first) == CallOutcome::finished);
 }
 
-TEST_CASE("at the deadline the descriptor becomes readable and cancelled() says so", "[plugin][worker]") {
+TEST_CASE("at the deadline the descriptor becomes readable and cancelled() returns true", "[plugin][worker]") {
     Bench bench;
     const auto worker = bench.worker();
     std::atomic<int> polled{0};
@@ -164,7 +164,7 @@ TEST_CASE("at the deadline the descriptor becomes readable and cancelled() says 
     CHECK(cancelled == 1);
 }
 
-TEST_CASE("a call that heeds its cancellation does not count as abandoned", "[plugin][worker]") {
+TEST_CASE("a call that honours its cancellation does not count as abandoned", "[plugin][worker]") {
     Bench bench;
     const auto worker = bench.worker({.grace = 200ms, .abandoned_in_row = 1});
     const auto job = bench.begin(*worker, 10ms, [](TestJob& self) {
@@ -333,18 +333,18 @@ TEST_CASE("when_free calls back immediately, or before the result of the running
     Bench bench;
     Gate gate;
     const auto worker = bench.worker();
-    int told = 0;
-    worker->when_free([&] { ++told; });
-    CHECK(bench.core.run_until([&] { return told == 1; }));
+    int callbacks = 0;
+    worker->when_free([&] { ++callbacks; });
+    CHECK(bench.core.run_until([&] { return callbacks == 1; }));
 
     const auto job = bench.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
     bool first = false;
     worker->when_free([&] {
-        ++told;
+        ++callbacks;
         first = job->delivered == 0;
     });
     gate.open = true;
     CHECK(bench.outcome(job) == CallOutcome::finished);
-    CHECK(told == 2);
+    CHECK(callbacks == 2);
     CHECK(first);
 }

@@ -24,16 +24,16 @@ using conductor::plugin::test::raw;
 using conductor::plugin::test::string_at;
 using conductor::rpc::test::recorded_lines;
 
-struct Asked {
+struct RecordedCall {
     double seconds{0};
     std::string method;
     std::string text;  ///< as Nodes::asked() writes it
     std::string params;
     HttpReply reply;
-    bool met{false};
+    bool matched{false};
 };
 /// The requests of one conductor in one flow.
-using Story = std::vector<Asked>;
+using Story = std::vector<RecordedCall>;
 
 std::map<std::string, Story> recorded_stories() {
     std::map<std::string, Story> stories;
@@ -42,7 +42,7 @@ std::map<std::string, Story> recorded_stories() {
         if (link.starts_with("conductor-")) continue;
         const auto body = line.object("request")->need("body");
         const auto response = line.object("response");
-        Asked asked;
+        RecordedCall asked;
         asked.seconds = std::stod(std::string{line.raw("t")->raw});
         asked.method = string_at(body, "/method");
         asked.params = json_slice(body, "/params").value_or("-");
@@ -50,8 +50,8 @@ std::map<std::string, Story> recorded_stories() {
         asked.reply = {static_cast<int>(response->number("status")), response->bytes("body")};
         stories[line.need("flow") + ", node " + link.substr(3)].push_back(std::move(asked));
     }
-    for (auto& [name, story] : stories)
-        std::ranges::stable_sort(story, {}, [](const Asked& asked) { return asked.seconds; });
+    for (auto& [name, recording] : stories)
+        std::ranges::stable_sort(recording, {}, [](const RecordedCall& asked) { return asked.seconds; });
     return stories;
 }
 
@@ -70,17 +70,17 @@ std::uint64_t number_in(const std::string& quantity) {
 /// A conductor with the real plugins, whose nodes return the recorded responses.
 class Conducted {
 public:
-    explicit Conducted(Story& story)
-        : story_{story},
+    explicit Conducted(Story& recording)
+        : recording_{recording},
           driving_{"driver-op-node", "io.conductord.op-node", {}},
           sync_{health("io.conductord.op-node-sync", {raw("unsafe_interval", "12s")})},
           peers_{health("io.conductord.op-node-peers", {})},
-          loop_{begins(story), {}} {
+          loop_{begins(recording), {}} {
         driving_.world.http->answer = [this](const HttpCall& call) { return answer(call); };
-        if (story.front().method == "admin_conductorEnabled") return;
+        if (recording.front().method == "admin_conductorEnabled") return;
         // If the first recorded action is a stop, the conductor was the active leader before.
-        const auto deed = std::ranges::find_if(story, is_action);
-        produces_ = deed != story.end() && deed->method == "admin_stopSequencer";
+        const auto action = std::ranges::find_if(recording, is_action);
+        produces_ = action != recording.end() && action->method == "admin_stopSequencer";
         if (produces_) loop_.sequence();
     }
     ~Conducted() {
@@ -91,9 +91,9 @@ public:
     Conducted& operator=(const Conducted&) = delete;
 
     void live() {
-        for (auto& next : story_) {
-            if (!next.met) trigger(next);
-            while (!next.met && act()) {
+        for (auto& next : recording_) {
+            if (!next.matched) trigger(next);
+            while (!next.matched && act()) {
             }
         }
         loop_.judge(ctl_test::well());  // every round checks health, recorded or not
@@ -103,13 +103,13 @@ public:
     [[nodiscard]] const std::vector<std::string>& asked() const { return asked_; }
 
 private:
-    static bool is_action(const Asked& asked) {
+    static bool is_action(const RecordedCall& asked) {
         return asked.method == "admin_startSequencer" || asked.method == "admin_stopSequencer" ||
                asked.method == "admin_postUnsafePayload";
     }
-    static ctl::PolicySettings begins(const Story& story) {
+    static ctl::PolicySettings begins(const Story& recording) {
         auto settings = ctl_test::settings();
-        if (story.front().method == "admin_conductorEnabled") settings.active = ctl::Active::unknown;
+        if (recording.front().method == "admin_conductorEnabled") settings.active = ctl::Active::unknown;
         return settings;
     }
     std::unique_ptr<Instance> health(const std::string& id, std::vector<conductor::config::TomlEntry> options) {
@@ -122,21 +122,22 @@ private:
         const auto method = string_at(call.body, "/method");
         asked_.push_back(std::string{call.endpoint} + " " + method + " " +
                          std::string{json_slice(call.body, "/params").value_or("-")});
-        const auto found = std::ranges::find_if(
-            story_, [&](const Asked& asked) { return !asked.met && asked.text == asked_.back(); });
+        const auto found = std::ranges::find_if(recording_, [&](const RecordedCall& asked) {
+            return !asked.matched && asked.text == asked_.back();
+        });
         // conductord sends this request more often, so the recorded response is used only in its turn.
-        if (found != story_.end() && (method != "admin_sequencerActive" || &*found == next_)) {
-            found->met = true;
+        if (found != recording_.end() && (method != "admin_sequencerActive" || &*found == next_)) {
+            found->matched = true;
             return found->reply;
         }
         if (method != "admin_sequencerActive")
-            return HttpError{HttpError::Kind::unreachable, "nobody was recorded to ask this here"};
+            return HttpError{HttpError::Kind::unreachable, "the recording has no such request here"};
         return HttpReply{
             200, std::string{R"({"jsonrpc":"2.0","id":1,"result":)"} + (produces_ ? "true}" : "false}")};
     }
 
     /// Triggers the event that caused the next recorded request.
-    void trigger(const Asked& next) {
+    void trigger(const RecordedCall& next) {
         next_ = &next;
         if (next.method == "optimism_syncStatus") {
             (void)driving_.world.judge(*sync_);
@@ -159,18 +160,19 @@ private:
 
     /// The replicated head in this term: the block that the recording starts on or posts.
     ctl::Head replicated() const {
-        const auto deed = std::ranges::find_if(story_, [](const Asked& asked) {
-            return !asked.met && is_action(asked) && asked.method != "admin_stopSequencer";
+        const auto action = std::ranges::find_if(recording_, [](const RecordedCall& asked) {
+            return !asked.matched && is_action(asked) && asked.method != "admin_stopSequencer";
         });
-        REQUIRE(deed != story_.end());
-        if (deed->method == "admin_postUnsafePayload")
-            return {BlockNumber{number_in(string_at(deed->params, "/0/executionPayload/blockNumber"))},
-                    hash_in(string_at(deed->params, "/0/executionPayload/blockHash"))};
-        const auto look = std::ranges::find_if(
-            story_, [](const Asked& asked) { return !asked.met && asked.text.starts_with("execution "); });
-        REQUIRE(look != story_.end());
-        return {BlockNumber{number_in(string_at(look->reply.body, "/result/number"))},
-                hash_in(string_at(deed->params, "/0"))};
+        REQUIRE(action != recording_.end());
+        if (action->method == "admin_postUnsafePayload")
+            return {BlockNumber{number_in(string_at(action->params, "/0/executionPayload/blockNumber"))},
+                    hash_in(string_at(action->params, "/0/executionPayload/blockHash"))};
+        const auto query = std::ranges::find_if(recording_, [](const RecordedCall& asked) {
+            return !asked.matched && asked.text.starts_with("execution ");
+        });
+        REQUIRE(query != recording_.end());
+        return {BlockNumber{number_in(string_at(query->reply.body, "/result/number"))},
+                hash_in(string_at(action->params, "/0"))};
     }
 
     /// Makes one of the calls that are in flight; false: there is none.
@@ -199,45 +201,46 @@ private:
             produces_ = true;
             loop_.answer(name, ctl::Done{});
         } else if (name == "post") {
-            const auto deed = std::ranges::find(story_, "admin_postUnsafePayload", &Asked::method);
-            REQUIRE(deed != story_.end());
-            REQUIRE(driving_.post(std::string{*json_slice(deed->params, "/0")}));
+            const auto action = std::ranges::find(recording_, "admin_postUnsafePayload", &RecordedCall::method);
+            REQUIRE(action != recording_.end());
+            REQUIRE(driving_.post(std::string{*json_slice(action->params, "/0")}));
             loop_.answer(name, ctl::Done{});
         } else {
-            FAIL("nobody was recorded to ask for this: " << name);
+            FAIL("the recording has no such request: " << name);
         }
         return true;
     }
 
-    Story& story_;
+    Story& recording_;
     Driving driving_;
     std::unique_ptr<Instance> sync_, peers_;
     ctl_test::Loop loop_;
     std::vector<std::string> asked_;
-    const Asked* next_{nullptr};  ///< the next recorded request
+    const RecordedCall* next_{nullptr};  ///< the next recorded request
     std::uint64_t orders_{0};
     bool produces_{false};
 };
 
 /// `+ request` if only conductord sends it, `- request` if only the recording has it.
-std::vector<std::string> difference(const std::vector<std::string>& ours,
-                                    const std::vector<std::string>& theirs) {
-    std::vector<std::vector<std::size_t>> common(ours.size() + 1, std::vector<std::size_t>(theirs.size() + 1));
-    for (std::size_t i = ours.size(); i-- > 0;)
-        for (std::size_t j = theirs.size(); j-- > 0;)
-            common[i][j] =
-                ours[i] == theirs[j] ? common[i + 1][j + 1] + 1 : std::max(common[i + 1][j], common[i][j + 1]);
+std::vector<std::string> difference(const std::vector<std::string>& actual,
+                                    const std::vector<std::string>& expected) {
+    std::vector<std::vector<std::size_t>> common(actual.size() + 1,
+                                                 std::vector<std::size_t>(expected.size() + 1));
+    for (std::size_t i = actual.size(); i-- > 0;)
+        for (std::size_t j = expected.size(); j-- > 0;)
+            common[i][j] = actual[i] == expected[j] ? common[i + 1][j + 1] + 1
+                                                    : std::max(common[i + 1][j], common[i][j + 1]);
     std::vector<std::string> out;
     std::size_t i = 0;
     std::size_t j = 0;
-    while (i < ours.size() || j < theirs.size()) {
-        const bool both = i < ours.size() && j < theirs.size();
-        if (both && ours[i] == theirs[j]) {
+    while (i < actual.size() || j < expected.size()) {
+        const bool both = i < actual.size() && j < expected.size();
+        if (both && actual[i] == expected[j]) {
             ++i, ++j;
-        } else if (j == theirs.size() || (both && common[i + 1][j] >= common[i][j + 1])) {
-            out.push_back("+ " + ours[i++]);
+        } else if (j == expected.size() || (both && common[i + 1][j] >= common[i][j + 1])) {
+            out.push_back("+ " + actual[i++]);
         } else {
-            out.push_back("- " + theirs[j++]);
+            out.push_back("- " + expected[j++]);
         }
     }
     return out;
@@ -250,19 +253,19 @@ TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the
     const auto admitted =
         conductor::rpc::test::admitted_differences("plugins: recorded flows in which ours ask more or less");
     std::size_t deeds = 0;
-    std::size_t questions = 0;
+    std::size_t request_count = 0;
     auto stories = recorded_stories();
-    for (auto& [name, story] : stories) {
+    for (auto& [name, recording] : stories) {
         CAPTURE(name);
-        Conducted conducted{story};
+        Conducted conducted{recording};
         conducted.live();
-        std::vector<std::string> theirs;
-        for (const auto& asked : story) {
-            theirs.push_back(asked.text);
-            if (asked.met && asked.text.find("admin_st") != std::string::npos) ++deeds;
+        std::vector<std::string> expected;
+        for (const auto& asked : recording) {
+            expected.push_back(asked.text);
+            if (asked.matched && asked.text.find("admin_st") != std::string::npos) ++deeds;
         }
-        questions += theirs.size();
-        for (const auto& differs : difference(conducted.asked(), theirs)) {
+        request_count += expected.size();
+        for (const auto& differs : difference(conducted.asked(), expected)) {
             const auto row = std::ranges::find_if(
                 admitted, [&](const auto& one) { return one.covers(std::string_view{differs}.substr(2)); });
             INFO(differs);
@@ -279,6 +282,6 @@ TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the
         CHECK(row.used);
     }
     CHECK(stories.size() > 40);
-    CHECK(questions > 500);
+    CHECK(request_count > 500);
     CHECK(deeds > 25);
 }

@@ -83,17 +83,17 @@ namespace detail {
 template <class F>
 conductor_status guarded(const conductor_call* call, F&& f) noexcept {
     if (call == nullptr || !CONDUCTOR_HAS(conductor_call, call, error)) return CONDUCTOR_INTERNAL;
-    const auto say = [call](const char* why) noexcept { (void)write(call->error, why); };
+    const auto report = [call](const char* why) noexcept { (void)write(call->error, why); };
     try {
         return f();
     } catch (const Failure& e) {
-        say(e.what());
+        report(e.what());
         return e.status;
     } catch (const std::exception& e) {
-        say(e.what());
+        report(e.what());
         return CONDUCTOR_INTERNAL;
     } catch (...) {
-        say("unknown exception");
+        report("unknown exception");
         return CONDUCTOR_INTERNAL;
     }
 }

@@ -76,9 +76,9 @@ public:
     [[nodiscard]] std::vector<const conductor_descriptor*> plugins() const {
         std::vector<const conductor_descriptor*> all;
         for (std::uint32_t i = 0; i < 64; ++i) {
-            const auto* one = entry_->describe(i);
-            if (one == nullptr) break;
-            all.push_back(one);
+            const auto* declared = entry_->describe(i);
+            if (declared == nullptr) break;
+            all.push_back(declared);
         }
         return all;
     }
@@ -90,14 +90,14 @@ private:
 
 /// The default of an option, converted as the daemon would.
 inline Host::Value fallback_of(const conductor_option& option) {
-    const std::string said = option.fallback;
-    const auto measured = [&said](const std::map<std::string, double>& units) {
+    const std::string written = option.fallback;
+    const auto measured = [&written](const std::map<std::string, double>& units) {
         std::int64_t sum = 0;
-        const char* at = said.c_str();
+        const char* at = written.c_str();
         while (*at != '\0') {
             char* end = nullptr;
             const double number = std::strtod(at, &end);
-            if (end == at) throw std::runtime_error("\"" + said + "\" has no unit");
+            if (end == at) throw std::runtime_error("\"" + written + "\" has no unit");
             std::string unit;
             for (at = end; *at != '\0' && (*at < '0' || *at > '9'); ++at) unit += *at;
             sum += static_cast<std::int64_t>(number * units.at(unit));
@@ -106,18 +106,18 @@ inline Host::Value fallback_of(const conductor_option& option) {
     };
     switch (option.type) {
         case CONDUCTOR_BOOL:
-            return std::int64_t{said == "true"};
+            return std::int64_t{written == "true"};
         case CONDUCTOR_INT:
-            return static_cast<std::int64_t>(std::strtoll(said.c_str(), nullptr, 10));
+            return static_cast<std::int64_t>(std::strtoll(written.c_str(), nullptr, 10));
         case CONDUCTOR_REAL:
-            return std::strtod(said.c_str(), nullptr);
+            return std::strtod(written.c_str(), nullptr);
         case CONDUCTOR_DURATION:
             return measured({{"ns", 1}, {"us", 1e3}, {"ms", 1e6}, {"s", 1e9}, {"m", 60e9}, {"h", 3600e9}});
         case CONDUCTOR_BYTES:
             return measured(
                 {{"B", 1}, {"KiB", 1024.}, {"MiB", 1048576.}, {"GiB", 1073741824.}, {"TiB", 1099511627776.}});
         default:
-            return said;
+            return written;
     }
 }
 
@@ -138,8 +138,8 @@ public:
     /// Options that `host` lacks get their fallbacks.
     Instance(const Library& library, const std::string& id, Host& host) {
         const conductor_descriptor* plugin = nullptr;
-        for (const auto* one : library.plugins())
-            if (id == one->id) plugin = one;
+        for (const auto* declared : library.plugins())
+            if (id == declared->id) plugin = declared;
         if (plugin == nullptr) throw std::runtime_error("no plugin " + id);
         fill_in(host, *plugin);
         Call call;

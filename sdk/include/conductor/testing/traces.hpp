@@ -55,7 +55,7 @@ struct Traces {
     /// Describes the differences in `later`; empty if there are none.
     [[nodiscard]] std::string left_by(const Traces& later) const {
         std::string out;
-        const auto add = [&out](const std::string& what) { out += (out.empty() ? "" : "; ") + what; };
+        const auto add = [&out](const std::string& change) { out += (out.empty() ? "" : "; ") + change; };
         if (later.threads > threads)
             add(std::to_string(later.threads - threads) + " threads are still running");
         for (const auto& descriptor : later.descriptors)
@@ -81,7 +81,8 @@ private:
     }
     static std::string environment() {
         std::string out;
-        for (char** one = environ; one != nullptr && *one != nullptr; ++one) out.append(*one).push_back('\n');
+        for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable)
+            out.append(*variable).push_back('\n');
         return out;
     }
 };

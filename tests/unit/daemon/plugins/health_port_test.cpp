@@ -100,14 +100,14 @@ TEST_CASE("a check's plan prefers the file, then the plugin's default, then the 
     instance.hold_for = 1s;
     instance.fault_cooldown = 9s;
     instance.failures_to_unhealthy = 9;
-    const auto told = plan_of(instance, admitted, health_settings());
-    CHECK(told.settings.role == control::CheckRole::advice);
-    CHECK(told.interval == 7s);
-    CHECK(told.limit == 3s);
-    CHECK(told.settings.on_unknown == control::OnUnknown::healthy);
-    CHECK(told.settings.hold_for == 1s);
-    CHECK(told.settings.fault_cooldown == 9s);
-    CHECK(told.settings.failures_to_unhealthy == 9);
+    const auto configured = plan_of(instance, admitted, health_settings());
+    CHECK(configured.settings.role == control::CheckRole::advice);
+    CHECK(configured.interval == 7s);
+    CHECK(configured.limit == 3s);
+    CHECK(configured.settings.on_unknown == control::OnUnknown::healthy);
+    CHECK(configured.settings.hold_for == 1s);
+    CHECK(configured.settings.fault_cooldown == 9s);
+    CHECK(configured.settings.failures_to_unhealthy == 9);
 }
 
 TEST_CASE("only a third-party check adds its reason to the error text", "[daemon][health]") {

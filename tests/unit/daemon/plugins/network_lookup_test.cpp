@@ -84,9 +84,9 @@ TEST_CASE("a file adds a network, and changes the policy of a shipped one key by
     files.write("ours.toml", "[facts]\nchain_id = 4242\n[policy]\nhealthcheck.interval = 2\n");
     files.write("op-mainnet.toml",
                 "[facts]\nchain_id = 10\nlab = true\n[policy]\nhealthcheck.unsafe-interval = 30\n");
-    const auto ours = look_up(files, "ours");
-    REQUIRE(ours.has_value());
-    CHECK(ours->policy == conductor::config::Profile{{"healthcheck.interval", "2"}});
+    const auto custom = look_up(files, "ours");
+    REQUIRE(custom.has_value());
+    CHECK(custom->policy == conductor::config::Profile{{"healthcheck.interval", "2"}});
 
     const auto shipped = look_up(files, "op-mainnet");
     REQUIRE(shipped.has_value());

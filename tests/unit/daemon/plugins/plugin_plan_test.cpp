@@ -47,7 +47,7 @@ const ResolvedPlugin& file_check(const PluginPlan& plan) {
 }
 
 PluginPlan reread(const PluginPlan& was, const std::string& tables) {
-    auto plan = resolve_again(settings_with(tables), was);
+    auto plan = resolve_for_reload(settings_with(tables), was);
     if (!plan) FAIL(plan.error().front());
     return std::move(*plan);
 }
@@ -84,7 +84,7 @@ TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
     std::ofstream{file} << "new";
     CHECK(difference_of(file_check(was), file_check(reread(was, tables))) == Difference::live);
     std::filesystem::remove(file);
-    const auto gone = resolve_again(settings_with(tables), was);
+    const auto gone = resolve_for_reload(settings_with(tables), was);
     REQUIRE_FALSE(gone.has_value());
     CHECK(gone.error().front().find("/c.toml:7:") != std::string::npos);
 }
@@ -92,25 +92,27 @@ TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
 TEST_CASE("added, removed and reordered instances need a restart", "[daemon][reload]") {
     const std::string second = "[[health]]\nname = \"second\"\nplugin = \"org.example.second\"\n";
     const auto was = started(extra("") + second);
-    CHECK(moved(was, reread(was, extra("") + second)).empty());
-    CHECK(moved(was, reread(was, extra(""))) == Names{"second"});
-    CHECK(moved(was, reread(was, second + extra(""))) == Names{"extra", "second"});
+    CHECK(instances_needing_restart(was, reread(was, extra("") + second)).empty());
+    CHECK(instances_needing_restart(was, reread(was, extra(""))) == Names{"second"});
+    CHECK(instances_needing_restart(was, reread(was, second + extra(""))) == Names{"extra", "second"});
     const std::string third = "[[health]]\nname = \"third\"\nplugin = \"org.example.second\"\n";
-    CHECK(moved(was, reread(was, extra("") + second + third)) == Names{"third"});
+    CHECK(instances_needing_restart(was, reread(was, extra("") + second + third)) == Names{"third"});
 }
 
 TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[daemon][reload]") {
     const auto endpoint = [](const std::string& url) { return "[endpoints.there]\nurl = \"" + url + "\"\n"; };
     const auto was = started(extra("node = \"there\"") + endpoint("http://127.0.0.1:1"));
-    CHECK(moved(was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1"))).empty());
-    CHECK(moved(was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:2"))) ==
-          Names{"extra"});
+    CHECK(
+        instances_needing_restart(was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1")))
+            .empty());
+    CHECK(instances_needing_restart(
+              was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:2"))) == Names{"extra"});
     const auto token =
         std::filesystem::temp_directory_path() / ("conductor-token-" + std::to_string(::getpid()));
     std::ofstream{token} << "t";
     const auto after = reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1") +
                                        "token_file = \"" + token.string() + "\"\n");
-    CHECK(moved(was, after).empty());
+    CHECK(instances_needing_restart(was, after).empty());
     CHECK(after.endpoints.at("there").fields.front().second == "Bearer t");
     std::filesystem::remove(token);
 }
@@ -118,17 +120,17 @@ TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[
 TEST_CASE("a reload reports all errors with positions and loads no third-party library", "[daemon][reload]") {
     const auto was = started(extra("mode = \"healthy\""));
     const auto bad =
-        resolve_again(settings_with(extra("mod = \"healthy\", min = 5000") +
-                                    "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n" +
-                                    "[[health]]\nname = \"falls\"\nplugin = \"org.example.unborn\"\n"),
-                      was);
+        resolve_for_reload(settings_with(extra("mod = \"healthy\", min = 5000") +
+                                         "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n" +
+                                         "[[health]]\nname = \"falls\"\nplugin = \"org.example.unborn\"\n"),
+                           was);
     REQUIRE_FALSE(bad.has_value());
-    const auto& said = bad.error();
-    REQUIRE(said.size() == 3);
-    CHECK(said[0].starts_with("/c.toml:7:"));
-    CHECK(said[0].find("did you mean \"mode\"?") != std::string::npos);
-    CHECK(said[1].find("is out of range") != std::string::npos);
-    CHECK(said[2].find("/c.toml:10:10: health \"new\": plugin \"org.example.smaple\" is not installed") !=
+    const auto& problems = bad.error();
+    REQUIRE(problems.size() == 3);
+    CHECK(problems[0].starts_with("/c.toml:7:"));
+    CHECK(problems[0].find("did you mean \"mode\"?") != std::string::npos);
+    CHECK(problems[1].find("is out of range") != std::string::npos);
+    CHECK(problems[2].find("/c.toml:10:10: health \"new\": plugin \"org.example.smaple\" is not installed") !=
           std::string::npos);
 }
 
@@ -138,15 +140,15 @@ TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][re
     REQUIRE(after.plugins.size() == was.plugins.size() + 1);
     CHECK(file_check(after).request.instance.plugin == sample_id);
     CHECK(file_check(after).admitted.library == nullptr);
-    CHECK(moved(was, after) == Names{"extra"});
+    CHECK(instances_needing_restart(was, after) == Names{"extra"});
 }
 
 TEST_CASE("a reload validates the options of a newly added bundled plugin", "[daemon][reload]") {
     const auto was = started("");
     const auto bad =
-        resolve_again(settings_with("[[health]]\nname = \"page\"\nplugin = \"io.conductord.http\"\n"
-                                    "options = { endpont = \"node\" }\n"),
-                      was);
+        resolve_for_reload(settings_with("[[health]]\nname = \"page\"\nplugin = \"io.conductord.http\"\n"
+                                         "options = { endpont = \"node\" }\n"),
+                           was);
     REQUIRE_FALSE(bad.has_value());
     CHECK(bad.error().front().find("unknown option \"endpont\"; did you mean \"endpoint\"?") !=
           std::string::npos);

@@ -24,23 +24,23 @@ plugin::Admitted of_samples(const std::string& id) {
 }
 
 /// One slot with its instance and pending replacements.
-class Table {
+class SlotFixture {
 public:
-    explicit Table(const std::string& id, const std::string& mode, plugin::WorkerLimits limits = {})
+    explicit SlotFixture(const std::string& id, const std::string& mode, plugin::WorkerLimits limits = {})
         : admitted_{of_samples(id)}, limits_{limits}, slot_{make(options(mode))} {
         bool open = false;
         slot_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
         REQUIRE(until([&] { return open; }));
         port_ = std::make_unique<plugin::HealthCheck>(*slot_);
     }
-    ~Table() {
+    ~SlotFixture() {
         std::size_t closed = 0;
         replacements_.push_back(std::move(slot_));
         for (const auto& one : replacements_) one->close(2s, [&](bool) { ++closed; });
         CHECK(until([&] { return closed == replacements_.size(); }));
     }
-    Table(const Table&) = delete;
-    Table& operator=(const Table&) = delete;
+    SlotFixture(const SlotFixture&) = delete;
+    SlotFixture& operator=(const SlotFixture&) = delete;
 
     plugin::OptionValues options(const std::string& mode) {
         std::vector raw{plugin::test::raw("mode", mode)};
@@ -108,66 +108,66 @@ constexpr const char* single = "org.example.single";
 
 TEST_CASE("a new instance takes the place of the old one, which is stopped and destroyed", "[daemon][reload]") {
     const std::string id = GENERATE(sample, single);
-    Table table{id, "healthy"};
-    CHECK(table.judge()->status == control::CheckStatus::healthy);
-    CHECK(table.rebuild("healthy", "unhealthy").empty());
-    CHECK(table.judge()->status == control::CheckStatus::unhealthy);
-    CHECK(table.until([&] { return table.pending() == 0; }));
+    SlotFixture fixture{id, "healthy"};
+    CHECK(fixture.judge()->status == control::CheckStatus::healthy);
+    CHECK(fixture.rebuild("healthy", "unhealthy").empty());
+    CHECK(fixture.judge()->status == control::CheckStatus::unhealthy);
+    CHECK(fixture.until([&] { return fixture.pending() == 0; }));
 }
 
 TEST_CASE("if the new instance fails, the old one stays and the error is reported", "[daemon][reload]") {
     const std::string id = GENERATE(sample, single);
-    Table table{id, "unhealthy"};
-    CHECK(table.rebuild("unhealthy", "throw-in-create") == "cannot be created");
-    const auto found = table.judge();
+    SlotFixture fixture{id, "unhealthy"};
+    CHECK(fixture.rebuild("unhealthy", "throw-in-create") == "cannot be created");
+    const auto found = fixture.judge();
     REQUIRE(found);
     CHECK(found->status == control::CheckStatus::unhealthy);
-    CHECK(table.until([&] { return table.pending() == 0; }));
+    CHECK(fixture.until([&] { return fixture.pending() == 0; }));
 }
 
 TEST_CASE("a single-instance check that cannot be recreated gives unknown results", "[daemon][reload]") {
-    Table table{single, "healthy"};
-    const auto why = table.rebuild("throw-in-create", "throw-in-create");
+    SlotFixture fixture{single, "healthy"};
+    const auto why = fixture.rebuild("throw-in-create", "throw-in-create");
     CHECK(why == "cannot be created; the old instance could not be restored: cannot be created");
-    const auto found = table.judge();
+    const auto found = fixture.judge();
     REQUIRE(found);  // unknown and not skipped, so that hold_for limits the last verdict
     CHECK(found->status == control::CheckStatus::unknown);
 }
 
 TEST_CASE("a running call completes on the old instance", "[daemon][reload]") {
-    Table table{sample, "late"};
+    SlotFixture fixture{sample, "late"};
     std::optional<control::Finding> slow;
-    plugin::HealthCheck port{table.slot()};
+    plugin::HealthCheck port{fixture.slot()};
     port.judge(5s, [&](std::optional<control::Finding> found) { slow = std::move(found); });
-    CHECK(table.rebuild("late", "unhealthy").empty());
-    REQUIRE(table.until([&] { return slow.has_value(); }));
+    CHECK(fixture.rebuild("late", "unhealthy").empty());
+    REQUIRE(fixture.until([&] { return slow.has_value(); }));
     CHECK(slow->status == control::CheckStatus::healthy);
-    CHECK(table.judge()->status == control::CheckStatus::unhealthy);
+    CHECK(fixture.judge()->status == control::CheckStatus::unhealthy);
 }
 
 TEST_CASE("an instance with a hanging call is not replaced", "[daemon][reload]") {
-    Table table{sample, "hang", {.grace = 5ms}};
-    CHECK(table.judge(200ms)->status == control::CheckStatus::unknown);
-    CHECK(table.rebuild("hang", "healthy", {.free = 50ms}) == "its previous call is still running");
-    CHECK(table.until([&] { return table.pending() == 0; }));
-    std::ofstream{table.release} << "";
-    CHECK(table.until([&] { return !table.slot().busy(); }));
-    std::filesystem::remove(table.release);
+    SlotFixture fixture{sample, "hang", {.grace = 5ms}};
+    CHECK(fixture.judge(200ms)->status == control::CheckStatus::unknown);
+    CHECK(fixture.rebuild("hang", "healthy", {.free = 50ms}) == "its previous call is still running");
+    CHECK(fixture.until([&] { return fixture.pending() == 0; }));
+    std::ofstream{fixture.release} << "";
+    CHECK(fixture.until([&] { return !fixture.slot().busy(); }));
+    std::filesystem::remove(fixture.release);
 }
 
 TEST_CASE("an instance out of service stays so until a restart", "[daemon][reload]") {
-    Table table{sample, "hang", {.grace = 1ms, .abandoned_in_row = 1}};
-    CHECK(table.judge(200ms)->status == control::CheckStatus::unknown);
-    CHECK(table.until([&] { return table.slot().out_of_service(); }));
-    CHECK(table.rebuild("hang", "healthy") == "it is out of service until a restart");
-    std::ofstream{table.release} << "";
-    CHECK(table.until([&] { return !table.slot().busy(); }));
-    std::filesystem::remove(table.release);
+    SlotFixture fixture{sample, "hang", {.grace = 1ms, .abandoned_in_row = 1}};
+    CHECK(fixture.judge(200ms)->status == control::CheckStatus::unknown);
+    CHECK(fixture.until([&] { return fixture.slot().out_of_service(); }));
+    CHECK(fixture.rebuild("hang", "healthy") == "it is out of service until a restart");
+    std::ofstream{fixture.release} << "";
+    CHECK(fixture.until([&] { return !fixture.slot().busy(); }));
+    std::filesystem::remove(fixture.release);
 }
 
 TEST_CASE("a held check is skipped", "[daemon][health][reload]") {
-    Table table{sample, "unhealthy"};
-    plugin::HealthCheck port{table.slot()};
+    SlotFixture fixture{sample, "unhealthy"};
+    plugin::HealthCheck port{fixture.slot()};
     port.hold(true);
     bool skipped = false;
     port.judge(5s, [&](const auto& found) { skipped = !found.has_value(); });

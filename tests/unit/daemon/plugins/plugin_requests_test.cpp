@@ -39,7 +39,7 @@ std::vector<std::string> check_ids(const std::vector<PluginRequest>& requests) {
 }
 
 /// The value of an option as text; empty if it is not set.
-std::string said(const PluginRequest& request, const std::string& key) {
+std::string option_of(const PluginRequest& request, const std::string& key) {
     for (const auto& option : request.instance.options.entries) {
         if (option.key != key) continue;
         const auto& value = option.node.content;
@@ -58,10 +58,10 @@ const std::vector<std::string> go_list{"io.conductord.op-node-sync", "io.conduct
 TEST_CASE("the default checks are op-conductor's two checks of the consensus node", "[daemon][requests]") {
     const auto requests = requests_of(plain());
     CHECK(check_ids(requests) == std::vector<std::string>{go_list.begin(), go_list.begin() + 2});
-    CHECK(said(requests[0], "unsafe_interval") == "12s");
-    CHECK(said(requests[1], "min") == "1");
+    CHECK(option_of(requests[0], "unsafe_interval") == "12s");
+    CHECK(option_of(requests[1], "min") == "1");
     CHECK(requests.at(2).instance.plugin == "io.conductord.op-node");
-    CHECK(said(requests[0], "empty_head_timeout") == "5s");
+    CHECK(option_of(requests[0], "empty_head_timeout") == "5s");
     CHECK(requests.at(2).instance.options.find("execution_fallback") == nullptr);
 }
 
@@ -78,13 +78,13 @@ TEST_CASE("flags append the execution peer and rollup-boost checks in op-conduct
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_INTERVAL_SECONDS", "60");
     const auto requests = requests_of(start);
     CHECK(check_ids(requests) == go_list);
-    CHECK(said(requests[2], "api") == "admin");
-    CHECK(said(requests[2], "min") == "3");
-    CHECK(said(requests[2], "execution") == "execution-p2p");
-    CHECK(said(requests[3], "boost") == "rollup-boost");
-    CHECK(said(requests[3], "variant") == "standard");
-    CHECK(said(requests[3], "tolerance_limit") == "4");
-    CHECK(said(requests[3], "tolerance_interval") == "1m0s");
+    CHECK(option_of(requests[2], "api") == "admin");
+    CHECK(option_of(requests[2], "min") == "3");
+    CHECK(option_of(requests[2], "execution") == "execution-p2p");
+    CHECK(option_of(requests[3], "boost") == "rollup-boost");
+    CHECK(option_of(requests[3], "variant") == "standard");
+    CHECK(option_of(requests[3], "tolerance_limit") == "4");
+    CHECK(option_of(requests[3], "tolerance_interval") == "1m0s");
     // The flag limits the HTTP request, and the check gets a margin.
     CHECK(requests[3].instance.timeout == Duration{7100ms});
 
@@ -104,8 +104,8 @@ TEST_CASE("the next variant asks its own URL, the peer check the URL that overri
                            .variable("ROLLUP_BOOST_NEXT_HEALTHCHECK_URL", "http://127.0.0.1:8081/health");
     const auto requests = requests_of(start);
     CHECK(check_ids(requests) == go_list);
-    CHECK(said(requests[2], "api") == "net");
-    CHECK(said(requests[3], "variant") == "next");
+    CHECK(option_of(requests[2], "api") == "net");
+    CHECK(option_of(requests[3], "variant") == "next");
     const auto* fallback = requests.at(4).instance.options.find("execution_fallback");
     REQUIRE(fallback != nullptr);
     CHECK(*fallback->node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
@@ -131,11 +131,11 @@ plugin = "io.conductord.el-peers"
 )"));
     CHECK(check_ids(requests) ==
           std::vector<std::string>{go_list[0], go_list[1], "io.conductord.disk", go_list[3], go_list[2]});
-    CHECK(said(requests[3], "tolerance_limit") == "9");
-    CHECK(said(requests[3], "variant") == "standard");
+    CHECK(option_of(requests[3], "tolerance_limit") == "9");
+    CHECK(option_of(requests[3], "variant") == "standard");
     CHECK_FALSE(requests[3].instance.timeout.has_value());
     // No flag sets the minimum, so the plugin's default applies.
-    CHECK(said(requests[4], "min").empty());
+    CHECK(option_of(requests[4], "min").empty());
 }
 
 TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") {

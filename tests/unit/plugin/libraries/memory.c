@@ -12,8 +12,8 @@ typedef struct memory {
     uint64_t head;
 } memory;
 
-static void say(const conductor_sink* to, const char* what) {
-    const conductor_text t = {what, strlen(what)};
+static void put_text(const conductor_sink* to, const char* message) {
+    const conductor_text t = {message, strlen(message)};
     if (to->append) (void)to->append(to->self, t);
 }
 static conductor_block block(uint64_t number) {
@@ -28,10 +28,10 @@ static conductor_block block(uint64_t number) {
 static conductor_status start_sequencer(void* self, const conductor_call* call, const uint8_t* head) {
     memory* m = self;
     const conductor_block own = block(m->head);
-    if (!head) return say(&call->error, "this driver needs the hash to build on"), CONDUCTOR_BAD_CONFIG;
+    if (!head) return put_text(&call->error, "this driver needs the hash to build on"), CONDUCTOR_BAD_CONFIG;
     if (m->running) return CONDUCTOR_ALREADY;
     if (memcmp(head, own.hash, sizeof own.hash) != 0)
-        return say(&call->error, "block hash does not match"), CONDUCTOR_REMOTE_ERROR;
+        return put_text(&call->error, "block hash does not match"), CONDUCTOR_REMOTE_ERROR;
     m->running = 1;
     return CONDUCTOR_OK;
 }
@@ -74,9 +74,9 @@ static conductor_status post_payload(void* self, const conductor_call* call, con
     if (!rpc || !CONDUCTOR_HAS(conductor_rpc, rpc, select)) return CONDUCTOR_UNSUPPORTED;
     if (rpc->select(m->host, envelope, pointer, &value) != CONDUCTOR_OK ||
         !(value.fits & CONDUCTOR_FITS_UINT64))
-        return say(&call->error, "envelope has no block number"), CONDUCTOR_REFUSED;
+        return put_text(&call->error, "envelope has no block number"), CONDUCTOR_REFUSED;
     if (value.as_uint64 <= m->head) return CONDUCTOR_ALREADY;
-    if (value.as_uint64 != m->head + 1) return say(&call->error, "parent is missing"), CONDUCTOR_REMOTE_ERROR;
+    if (value.as_uint64 != m->head + 1) return put_text(&call->error, "parent is missing"), CONDUCTOR_REMOTE_ERROR;
     m->head = value.as_uint64;
     return CONDUCTOR_OK;
 }

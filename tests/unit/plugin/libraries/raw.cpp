@@ -19,9 +19,9 @@ enum Variant {
     throws_in_judge,
     throws_in_create,
     short_descriptor,
-    young_option,
+    newer_option,
     draft_kind,
-    needs_younger,
+    needs_newer,
     empty_instance,
     hangs_in_describe,
     misses_symbol,
@@ -63,7 +63,7 @@ const void* extension(void*, const char* id) {
 conductor_plugin instance{sizeof(conductor_plugin), 0, &instance, &start, &stop, &destroy, &extension};
 
 constexpr conductor_option options[] = {
-    {"key", "an option", nullptr, nullptr, 1, 0, variant == young_option ? 99 : CONDUCTOR_STRING, 0}};
+    {"key", "an option", nullptr, nullptr, 1, 0, variant == newer_option ? 99 : CONDUCTOR_STRING, 0}};
 constexpr const char* reasons[] = {nullptr};
 constexpr conductor_descriptor descriptor{variant == short_descriptor ? 16 : sizeof(conductor_descriptor),
                                           0,
@@ -126,7 +126,7 @@ const conductor_entry ENTRY_NAME = {variant == short_entry ? 8 : sizeof(conducto
                                     variant == bad_magic ? 1 : CONDUCTOR_ABI_MAGIC,
                                     CONDUCTOR_ABI_MAJOR,
                                     CONDUCTOR_ABI_MINOR,
-                                    variant == needs_younger ? 7 : 0,
+                                    variant == needs_newer ? 7 : 0,
                                     0,
                                     &describe,
                                     &create};

@@ -83,7 +83,7 @@ public:
         if (mode_ == "take-handler") (void)::signal(SIGTERM, SIG_IGN);
         if (mode_ == "leak") leak();
         if (mode_ == "overflow") return Finding::unknown("", std::to_string(deeper(1)));
-        if (mode_ == "tell-secret")
+        if (mode_ == "leak-secret")
             return Finding::unhealthy("sample.bad", "token is " + host_.string("token"));
         if (mode_ == "hang") hang();
         if (mode_ == "late") std::this_thread::sleep_for(std::chrono::milliseconds{400});

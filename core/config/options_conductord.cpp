@@ -7,7 +7,7 @@ namespace {
 constexpr std::string_view one_store = "there is only one log store";
 
 // Name, type, default, help text, traits.
-constexpr Option our_table[]{
+constexpr Option conductord_table[]{
     Option("beta.extra-networks", Type::boolean, "false", "Deprecated: all networks are known.",
            {.inert = "all networks are known"}),
     Option("check-config", Type::boolean, "false",
@@ -187,8 +187,8 @@ constexpr Option our_table[]{
 
 }  // namespace
 
-std::span<const Option> our_options() noexcept {
-    return our_table;
+std::span<const Option> conductord_options() noexcept {
+    return conductord_table;
 }
 
 }  // namespace conductor::config
