@@ -1,5 +1,11 @@
 // The table of all options, with type, default and help text. Flags, variables, TOML keys, --help and the
 // reference pages are derived from it. Pure; any thread.
+//
+// To add an option:
+// 1. Add a row to options_conductord.cpp, or to options_go.cpp if op-conductor has the option too.
+// 2. Read it by name where it is needed: `settings.values.duration("raft.apply-timeout")`.
+// 3. If its valid values depend on another option, add the rule to validate.cpp.
+// 4. Run test_config with CONDUCTOR_REWRITE=1 to regenerate the example files, man page and docs/options.md.
 #pragma once
 
 #include <cstdint>

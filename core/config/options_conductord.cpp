@@ -1,6 +1,7 @@
 #include "core/config/options.hpp"
 
-// The options that op-conductor v1.19 does not have: our own, and those of later or forked versions.
+// The options that op-conductor v1.19 does not have: conductord's own, and those of later or forked
+// versions. options.hpp explains how to add one.
 namespace conductor::config {
 namespace {
 

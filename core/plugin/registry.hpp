@@ -1,6 +1,10 @@
 // Finds the library of a plugin id, checks its note and its trust, and loads it. The id in the note counts, not
 // the file name. Directories are searched in order, and only requested libraries are loaded. Used at the start
 // and at a reload; blocks on the disk.
+//
+// core/daemon/plugins decides which plugins are requested. docs/plugins.md#finding-and-trusting lists the
+// checks. A plugin that passes them is still not loaded in three cases: the configuration does not name it, it
+// has crashed twice (crash.hpp), or it is a third-party plugin that was added by a reload.
 #pragma once
 
 #include <filesystem>

@@ -16,7 +16,7 @@
 
 namespace conductor::daemon {
 
-/// The configuration as it stands now.
+/// The configuration that a reload has read.
 struct Reread {
     config::Settings settings;
     std::string effective;  ///< as config::Loaded
@@ -30,7 +30,7 @@ public:
         boost::asio::io_context& core;
         PluginManager& plugins;
         ReadAgain read;
-        std::string effective;        ///< of the configuration that we have started with
+        std::string effective;        ///< of the configuration at the start
         std::function<void()> began;  ///< notifies the service manager
         std::function<void()> ended;
     };
