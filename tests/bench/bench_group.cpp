@@ -73,8 +73,9 @@ int usage() {
         "usage: bench_group [CASE…] [OPTION…]\n\n"
         "  --repetitions N      number of failovers, transfers or commits in a round\n"
         "  --scale F            factor for durations, rounds and warm-up\n"
-        "  --against PROGRAM    commit, throughput: also measure this other build of conductord\n"
+        "  --against PROGRAM    commit, throughput: also measure this build of conductord; repeatable\n"
         "  --go PROGRAM|none    commit, throughput: op-conductor; default build/chain/op-conductor\n"
+        "  --samples            commit, young: print every latency, in the order of the commits\n"
         "  --back-to-back       commit, young: no pause between commits\n\n",
         stderr);
     for (const auto& one : cases) std::fprintf(stderr, "  %-12s %s\n", one.name, one.what);
@@ -95,10 +96,12 @@ int main(int argc, char** argv) {
         } else if (word == "--scale" && i + 1 < argc) {
             options.scale = std::atof(argv[++i]);
         } else if (word == "--against" && i + 1 < argc) {
-            options.against = argv[++i];
+            options.against.emplace_back(argv[++i]);
         } else if (word == "--go" && i + 1 < argc) {
             options.op_conductor = argv[++i];
             if (options.op_conductor == "none") options.op_conductor.clear();
+        } else if (word == "--samples") {
+            options.samples = true;
         } else if (word == "--back-to-back") {
             options.back_to_back = true;
         } else {

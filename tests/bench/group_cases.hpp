@@ -10,11 +10,12 @@
 namespace conductor::bench {
 
 struct GroupOptions {
-    int repetitions{0};        ///< 0: the default of the case
-    double scale{1};           ///< factor for durations and rounds
-    std::string against;       ///< path of another conductord, or empty
-    std::string op_conductor;  ///< path, or empty
+    int repetitions{0};                ///< 0: the default of the case
+    double scale{1};                   ///< factor for durations and rounds
+    std::vector<std::string> against;  ///< paths of other builds of conductord
+    std::string op_conductor;          ///< path, or empty
     bool back_to_back{false};
+    bool samples{false};  ///< print every latency
 };
 
 /// One figure against its goals; smaller is better unless `more` says otherwise.

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <cmath>
 #include <cstdio>
+#include <deque>
 #include <random>
 #include <thread>
 
@@ -44,11 +45,18 @@ int rounds_of(const GroupOptions& options, int usual) {
     return std::max(5, static_cast<int>(std::lround(usual * options.scale)));
 }
 
+std::string build_name(std::size_t index) {
+    return "build " + std::to_string(index + 1);
+}
+
 /// The cluster under test and the clusters that it is compared with.
 struct Contenders {
     Contenders(const GroupOptions& options, StagePlan plan) : ours{"commit", plan} {
-        plan.program = options.against;
-        if (!plan.program.empty()) other.emplace("against", plan);
+        for (const auto& program : options.against) {
+            std::printf("%s is %s\n", build_name(others.size()).c_str(), program.c_str());
+            plan.program = program;
+            others.emplace_back("against", plan);
+        }
         plan.program = options.op_conductor;
         plan.environment.clear();
         plan.rollup_config = true;
@@ -58,10 +66,10 @@ struct Contenders {
     void warm_up(double scale) {
         if (!go) std::puts("no rows for op-conductor; ./dev chain builds it");
         ours.warm_up(scale);
-        if (other) other->warm_up(scale);
+        for (auto& other : others) other.warm_up(scale);
     }
     Stage ours;
-    std::optional<Stage> other;
+    std::deque<Stage> others;
     std::optional<Stage> go;
 };
 
@@ -85,6 +93,12 @@ void run_round(std::vector<Route> routes, const RecordedBlock& block, int commit
     for (const auto& route : routes) route.series->add_round(route.round);
 }
 
+void print_samples(const Row& row) {
+    std::printf("samples of %s:", row.name.c_str());
+    for (const auto ms : row.subject.all) std::printf(" %.2f", ms);
+    std::puts("");
+}
+
 void commits(Contenders& all, const std::string& log, const GroupOptions& options, Results& results) {
     const TempDir work{"bench-group-floor"};
     const GroupFloor floor{3, work.path()};
@@ -95,16 +109,18 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
         const auto json_to = [&block](Stage& stage) {
             return [&block, &stage, at = stage.leader()] { return stage.commit(at, block); };
         };
-        Series json, binary, raw, other, go;
-        std::vector<Route> routes{
-            {&json, json_to(all.ours)},
-            {&binary, [&, at = all.ours.leader()] { return all.ours.commit_binary(at, block); }},
-            {&raw, [&] { return floor_commit(floor_client, block); }}};
-        Series other_binary;  // gives both builds the same load
-        if (all.other) {
-            routes.push_back({&other, json_to(*all.other)});
-            routes.push_back(
-                {&other_binary, [&, at = all.other->leader()] { return all.other->commit_binary(at, block); }});
+        const auto binary_to = [&block](Stage& stage) {
+            return [&block, &stage, at = stage.leader()] { return stage.commit_binary(at, block); };
+        };
+        Series json, binary, raw, go;
+        std::vector<Route> routes{{&json, json_to(all.ours)},
+                                  {&binary, binary_to(all.ours)},
+                                  {&raw, [&] { return floor_commit(floor_client, block); }}};
+        // The binary commits give all builds the same load.
+        std::vector<Series> other_json(all.others.size()), other_binary(all.others.size());
+        for (std::size_t i = 0; i < all.others.size(); ++i) {
+            routes.push_back({&other_json[i], json_to(all.others[i])});
+            routes.push_back({&other_binary[i], binary_to(all.others[i])});
         }
         for (int i = 0; i < 3; ++i)
             for (const auto& route : routes) good(route.commit());
@@ -117,21 +133,26 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
             run_round({{&go, json_to(*all.go)}}, block, (count + 1) / 2, options.back_to_back);
             std::this_thread::sleep_for(500ms);
         }
-        for (const auto& [label, series] : {std::pair{"json ", &json},
-                                            {"binary ", &binary},
-                                            {"other build json ", &other},
-                                            {"other build binary ", &other_binary},
-                                            {"op-conductor json ", &go}}) {
-            if (series->all.empty()) continue;
-            rows.push_back({"group commit", std::string{label} + size.name, *series, raw});
+        const auto report = [&](const std::string& label, const Series& series) {
+            rows.push_back({"group commit", label + " " + size.name, series, raw});
             print(rows.back());
+            if (options.samples) print_samples(rows.back());
+        };
+        report("floor", raw);
+        report("json", json);
+        report("binary", binary);
+        for (std::size_t i = 0; i < other_json.size(); ++i) {
+            report(build_name(i) + " json", other_json[i]);
+            report(build_name(i) + " binary", other_binary[i]);
         }
+        if (with_go) report("op-conductor json", go);
         const auto name = " commit " + (size.name + log);
         results.add({"JSON" + name + ", p50 against floor", "x", json.p50() / raw.p50(), 2.0, 1.4});
         results.add({"JSON" + name + ", p99 against own p50", "x", json.p99() / json.p50(), 2.5, 2});
         results.add({"binary" + name + ", p50 against JSON", "x", binary.p50() / json.p50(), 1, 1});
-        if (all.other)
-            results.add({"JSON" + name + ", p50 against other build", "x", json.p50() / other.p50(), 1.03, 1});
+        for (std::size_t i = 0; i < other_json.size(); ++i)
+            results.add({"JSON" + name + ", p50 against " + build_name(i), "x",
+                         json.p50() / other_json[i].p50(), 1.03, 1});
         if (with_go)
             results.add(
                 {"JSON" + name + ", faster than op-conductor", "x", go.p50() / json.p50(), 10, 15, true});
@@ -182,28 +203,36 @@ void commit_case(const GroupOptions& options, Results& results) {
 void young_case(const GroupOptions& options, Results& results) {
     StagePlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "8589934592";  // no segment is recycled
-    Contenders alone{{}, plan};
-    commits(alone, ", young log", options, results);
+    auto without_go = options;
+    without_go.op_conductor.clear();
+    Contenders all{without_go, plan};
+    commits(all, ", young log", options, results);
 }
 
 void throughput_case(const GroupOptions& options, Results& results) {
     Contenders all{options, short_log()};
     all.warm_up(options.scale);
     for (const int clients : {1, 4}) {
-        Series ours, other, go;
+        Series ours, go;
+        std::vector<Series> others(all.others.size());
         for (int round = 0; round < 3; ++round) {
             ours.all.push_back(commits_per_second(all.ours, clients, 3 * options.scale));
-            if (all.other) other.all.push_back(commits_per_second(*all.other, clients, 3 * options.scale));
+            for (std::size_t i = 0; i < others.size(); ++i)
+                others[i].all.push_back(commits_per_second(all.others[i], clients, 3 * options.scale));
             if (all.go) go.all.push_back(commits_per_second(*all.go, clients, 3 * options.scale));
         }
         const auto name = "0.5 MB, " + std::to_string(clients) + " client(s)";
-        for (const auto& [label, rates] :
-             {std::pair{"conductord", &ours}, {"other build", &other}, {"op-conductor", &go}})
-            if (!rates->all.empty())
-                std::printf("%s, %-14s %8.1f commits/s\n", name.c_str(), label, rates->p50());
-        if (all.other)
-            results.add({name + ", against other build", "x", ours.p50() / other.p50(), 0.97, 1, true});
+        const auto report = [&name](const std::string& label, const Series& rates) {
+            std::printf("%s, %-14s %8.1f commits/s\n", name.c_str(), label.c_str(), rates.p50());
+        };
+        report("conductord", ours);
+        for (std::size_t i = 0; i < others.size(); ++i) {
+            report(build_name(i), others[i]);
+            results.add(
+                {name + ", against " + build_name(i), "x", ours.p50() / others[i].p50(), 0.97, 1, true});
+        }
         if (all.go) {
+            report("op-conductor", go);
             results.add({name + ", against op-conductor", "x", ours.p50() / go.p50(), 12, 20, true});
         } else {
             const double must = clients == 1 ? 200 : 300;
