@@ -20,6 +20,14 @@ void Results::add(Measurement result) {
     all_.push_back(std::move(result));
 }
 
+void Results::compare(const std::string& row, const std::string& unit, const std::vector<double>& values) {
+    std::printf("%s: %.3f %s\n", row.c_str(), values[0], unit.c_str());
+    for (std::size_t i = 1; i < values.size(); ++i) {
+        std::printf("%s, build %zu: %.3f %s\n", row.c_str(), i, values[i], unit.c_str());
+        add({row + " against build " + std::to_string(i), "x", values[0] / values[i], 1.03, 1});
+    }
+}
+
 namespace {
 
 bool reaches(const Measurement& one, double goal) {
@@ -61,6 +69,8 @@ constexpr std::array cases{
     GroupCase{"throughput", "commits a second of one client and of four", throughput_case},
     GroupCase{"leader", "conductor_leader beside commits", leader_case},
     GroupCase{"cost", "memory and processor of leader and followers", cost_case},
+    GroupCase{"overhead", "idle memory, idle processor time and start time, against other builds",
+              overhead_case},
     GroupCase{"disk", "peak size of the data directory", disk_case},
     GroupCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
     GroupCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
@@ -73,7 +83,7 @@ int usage() {
         "usage: bench_group [CASE…] [OPTION…]\n\n"
         "  --repetitions N      number of failovers, transfers or commits in a round\n"
         "  --scale F            factor for durations, rounds and warm-up\n"
-        "  --against PROGRAM    commit, throughput: also measure this build of conductord; repeatable\n"
+        "  --against PROGRAM    commit, young, throughput, transfer, overhead: another build; repeatable\n"
         "  --go PROGRAM|none    commit, throughput: op-conductor; default build/chain/op-conductor\n"
         "  --samples            commit, young: print every latency, in the order of the commits\n"
         "  --back-to-back       commit, young: no pause between commits\n\n",

@@ -24,6 +24,12 @@ double Series::spread() const {
     return (most - least) / p50();
 }
 
+std::vector<double> medians(const std::vector<Series>& series) {
+    std::vector<double> values(series.size());
+    std::ranges::transform(series, values.begin(), &Series::p50);
+    return values;
+}
+
 void print(const Row& row) {
     std::printf(R"({"bench":"%s","case":"%s","p50_ms":%.4f,"p99_ms":%.4f)", row.bench.c_str(), row.name.c_str(),
                 row.subject.p50(), row.subject.p99());

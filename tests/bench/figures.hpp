@@ -34,4 +34,6 @@ void print_table(const std::vector<Row>& rows);
 /// Where the build put the daemon: beside this program.
 [[nodiscard]] std::string daemon_program();
 
+[[nodiscard]] std::vector<double> medians(const std::vector<Series>& series);
+
 }  // namespace conductor::bench

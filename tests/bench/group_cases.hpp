@@ -32,6 +32,8 @@ class Results {
 public:
     /// Prints it at once, as one JSON line.
     void add(Measurement result);
+    /// Prints the values of this build and of the other builds, in that order, and adds their ratios.
+    void compare(const std::string& row, const std::string& unit, const std::vector<double>& values);
     void table() const;
     /// Whether every result meets its required bound.
     [[nodiscard]] bool good() const;
@@ -58,6 +60,7 @@ void transfer_case(const GroupOptions& options, Results& results);
 void throughput_case(const GroupOptions& options, Results& results);
 void leader_case(const GroupOptions& options, Results& results);
 void cost_case(const GroupOptions& options, Results& results);
+void overhead_case(const GroupOptions& options, Results& results);
 void disk_case(const GroupOptions& options, Results& results);
 void entries_case(const GroupOptions& options, Results& results);
 void members_case(const GroupOptions& options, Results& results);

@@ -195,33 +195,45 @@ void frozen_case(const GroupOptions& options, Results& results) {
     results.add({"leader frozen to a block elsewhere, p50", "ms", row.subject.p50(), 1000, 750});
 }
 
+namespace {
+
+/// Milliseconds from the request until the first block of the successor, whose node may be `behind`.
+double transfer_ms(Stage& stage, bool behind) {
+    rest(stage);
+    const auto old = stage.leader();
+    const auto successor = (old + 1) % stage.size();
+    std::this_thread::sleep_for(some_time(100, 300));
+    if (behind) stage.node(successor).sim("sim_lag", "[true]");
+    if (behind) std::this_thread::sleep_for(20ms);
+    const auto params =
+        "[\"seq-" + std::to_string(successor + 1) + "\",\"" + stage.daemon(successor).raft_address() + "\"]";
+    Production production{stage};
+    const auto start = wall_ms();
+    const auto answer = stage.call(old, "conductor_transferLeaderToServer", params);
+    if (answer.find("\"result\":null") == std::string::npos) fail("no transfer: " + answer);
+    const auto took = production.elsewhere(old, start);
+    if (behind) stage.node(successor).sim("sim_lag", "[false]");
+    return took;
+}
+
+}  // namespace
+
 void transfer_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 100;
     StagePlan plan;
     plan.node_flags = {"--block-time-ms=20"};
-    Stage stage{"transfer", plan};
-    stage.sequence();
+    auto clusters = one_per_build("transfer", plan, options.against);
+    for (auto& cluster : clusters) cluster.sequence();
     for (const bool behind : {false, true}) {
-        std::vector<double> took;
+        std::vector<Series> took(clusters.size());
         for (int i = 0; i < repetitions; ++i) {
-            rest(stage);
-            const auto old = stage.leader();
-            const auto successor = (old + 1) % stage.size();
-            std::this_thread::sleep_for(some_time(100, 300));
-            if (behind) stage.node(successor).sim("sim_lag", "[true]");
-            if (behind) std::this_thread::sleep_for(20ms);
-            const auto params = "[\"seq-" + std::to_string(successor + 1) + "\",\"" +
-                                stage.daemon(successor).raft_address() + "\"]";
-            Production production{stage};
-            const auto start = wall_ms();
-            const auto answer = stage.call(old, "conductor_transferLeaderToServer", params);
-            if (answer.find("\"result\":null") == std::string::npos) fail("no transfer: " + answer);
-            took.push_back(production.elsewhere(old, start));
-            if (behind) stage.node(successor).sim("sim_lag", "[false]");
+            for (std::size_t build = 0; build < clusters.size(); ++build)
+                took[build].all.push_back(transfer_ms(clusters[build], behind));
             show_progress(i + 1, repetitions);
         }
         const std::string name{behind ? "transfer, standby behind" : "transfer"};
-        const auto row = row_of(name, took);
+        const auto row = row_of(name, took[0].all);
+        results.compare(name, "ms", medians(took));
         results.add({name + ", call to first block, p50", "ms", row.subject.p50(), behind ? 100.0 : 40.0,
                      behind ? 50.0 : 18.0});
         results.add({name + ", call to first block, p99", "ms", row.subject.p99(), behind ? 250.0 : 120.0,

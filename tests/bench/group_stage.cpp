@@ -204,4 +204,15 @@ bool Stage::ready(std::size_t which) {
     });
 }
 
+std::deque<Stage> one_per_build(const std::string& name, StagePlan plan,
+                                const std::vector<std::string>& others) {
+    std::deque<Stage> clusters;
+    clusters.emplace_back(name, plan);
+    for (const auto& program : others) {
+        plan.program = program;
+        clusters.emplace_back(name, plan);
+    }
+    return clusters;
+}
+
 }  // namespace conductor::bench

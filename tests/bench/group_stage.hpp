@@ -2,6 +2,7 @@
 // have a simulated node. Blocking and not thread-safe; other threads must use their own clients.
 #pragma once
 
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -82,5 +83,9 @@ private:
     StagePlan plan_;
     std::vector<std::unique_ptr<Site>> sites_;
 };
+
+/// A cluster of this build, then one cluster for each program of `others`.
+[[nodiscard]] std::deque<Stage> one_per_build(const std::string& name, StagePlan plan,
+                                              const std::vector<std::string>& others);
 
 }  // namespace conductor::bench

@@ -1,0 +1,78 @@
+// Compares idle memory, idle processor time and start time with those of other builds.
+#include <chrono>
+#include <deque>
+#include <thread>
+
+#include "tests/bench/group_cases.hpp"
+#include "tests/bench/group_stage.hpp"
+#include "tests/bench/process_cost.hpp"
+
+namespace conductor::bench {
+namespace {
+
+using namespace conductor::test;
+using namespace std::chrono_literals;
+
+/// Returns the mean of `measure(pid)` over the members of each cluster.
+template <class Measure>
+std::vector<double> per_member(std::deque<Stage>& clusters, Measure measure) {
+    std::vector<double> means;
+    for (auto& cluster : clusters) {
+        double sum = 0;
+        for (std::size_t i = 0; i < cluster.size(); ++i) sum += measure(cluster.pid(i));
+        means.push_back(sum / static_cast<double>(cluster.size()));
+    }
+    return means;
+}
+
+void compare_idle(const GroupOptions& options, Results& results) {
+    StagePlan plan;
+    plan.node_flags = {"--block-time-ms=1000"};
+    auto clusters = one_per_build("idle", plan, options.against);
+    std::this_thread::sleep_for(8s);  // the members prepare their spare segments
+    results.compare("idle resident memory", "MB",
+                    per_member(clusters, [](pid_t pid) { return memory_mb(pid, "VmRSS:"); }));
+    results.compare("idle anonymous memory", "MB",
+                    per_member(clusters, [](pid_t pid) { return memory_mb(pid, "RssAnon:"); }));
+    const auto seconds = 30 * options.scale;
+    const auto before = per_member(clusters, cpu_seconds);
+    std::this_thread::sleep_for(std::chrono::duration<double>{seconds});
+    auto percent = per_member(clusters, cpu_seconds);
+    for (std::size_t i = 0; i < percent.size(); ++i) percent[i] = 100 * (percent[i] - before[i]) / seconds;
+    results.compare("idle processor time", "%", percent);
+}
+
+/// Restarts a sole voter and returns the milliseconds until it leads.
+double start_ms(ConductorDaemon& daemon) {
+    daemon.process().kill_hard();
+    const auto began = std::chrono::steady_clock::now();
+    daemon.start();
+    if (!daemon.leads()) fail("the daemon does not lead:\n" + daemon.process().state_and_log());
+    return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count();
+}
+
+void compare_start(int megabytes, const GroupOptions& options, Results& results) {
+    StagePlan plan;
+    plan.size = 1;
+    auto clusters = one_per_build("start", plan, options.against);
+    const auto block = block_of(1'000'000);
+    for (int i = 0; i < megabytes; ++i)
+        for (auto& cluster : clusters)
+            if (cluster.commit_binary(0, block) < 0) fail("a commit failed");
+    std::this_thread::sleep_for(3s);  // the members prepare their spare segments
+    std::vector<Series> starts(clusters.size());
+    for (int round = 0; round < (options.repetitions > 0 ? options.repetitions : 31); ++round)
+        for (std::size_t i = 0; i < clusters.size(); ++i)
+            starts[i].all.push_back(start_ms(clusters[i].daemon(0)));
+    results.compare("start with " + std::to_string(megabytes) + " MB of log", "ms", medians(starts));
+}
+
+}  // namespace
+
+void overhead_case(const GroupOptions& options, Results& results) {
+    compare_idle(options, results);
+    compare_start(0, options, results);
+    compare_start(1000, options, results);
+}
+
+}  // namespace conductor::bench
