@@ -174,6 +174,7 @@ bool DiskWorker::write_batch(Shared& shared, std::vector<Pending> batch) {
         if (entries && written) stored(took);
         for (const auto& pending : batch) pending.done(written);
     });
+    if (written) shared.store->trim_page_cache();
     return written.has_value();
 }
 

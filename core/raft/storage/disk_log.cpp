@@ -14,6 +14,9 @@ namespace {
 
 constexpr std::uint32_t most_before_payload = 64;  // longest prefix of a command that is not part of the state
 
+// Smaller records stay in the page cache.
+constexpr std::uint32_t large_body_bytes = 256U << 10U;
+
 StoreError unreadable(const std::string& directory, LogIndex index) {
     return {StoreErrc::corrupt_record, directory,
             directory + ": the entry at index " + std::to_string(index.value()) + " was lost to corruption"};
@@ -145,6 +148,16 @@ Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
     return {};
 }
 
+// The header and the prefix of each record stay cached, because the next start reads all of them.
+void DiskLog::trim_page_cache() {
+    for (; tail_ && trimmed_ < tail_table_.size(); ++trimmed_) {
+        const auto& record = tail_table_[trimmed_];
+        if (record.header.body_bytes < large_body_bytes) continue;
+        const auto from = record.offset + record_header_bytes + prefix_bytes;
+        tail_->evict(from, record.offset + record_bytes(record.header.body_bytes) - from);
+    }
+}
+
 // The view includes the record before it is flushed. That is safe: if the write fails, the store is not used
 // again.
 void DiskLog::note(const LocatedRecord& record) {
@@ -199,8 +212,10 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     const auto recorded = vote_.saw_segment(ordinal_of(name.id));
     if (!recorded) return recorded.error();
     if (*recorded) stats_.flushes += 2;
+    trim_page_cache();
     if (tail_) housekeeper_->sealed(tail_->name().id, std::move(tail_table_));
     tail_table_.clear();
+    trimmed_ = 0;
     segments_.push_back({name, capacity, LogIndex{}});
     tail_.emplace(name, std::move(*file), place);
     if (seal) note(*seal);

@@ -37,6 +37,7 @@ public:
     [[nodiscard]] const consensus::StoredState& recovered() const override { return recovered_; }
     [[nodiscard]] Result<Bytes, StoreError> snapshot_payload() override;
     [[nodiscard]] Result<void, StoreError> write(std::span<const StoreWrite> batch) override;
+    void trim_page_cache() override;
     [[nodiscard]] Result<consensus::Entry, StoreError> read(LogIndex index) override;
     [[nodiscard]] Result<Bytes, StoreError> read_data_prefix(LogIndex index, std::size_t bytes) override;
     [[nodiscard]] Result<void, StoreError> idle() override;
@@ -68,6 +69,7 @@ private:
     std::vector<SegmentState> segments_;
     std::optional<SegmentFile> tail_;
     SegmentTable tail_table_;
+    std::size_t trimmed_{0};  // records of tail_table_ that trim_page_cache() has handled
     RecordReader reader_;
     consensus::StoredState recovered_;
     StoreStats stats_;

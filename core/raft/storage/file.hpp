@@ -53,6 +53,8 @@ public:
     [[nodiscard]] virtual FileResult<std::size_t> write(std::uint64_t offset,
                                                         std::span<const ByteSpan> pieces) = 0;
     [[nodiscard]] virtual FileResult<void> sync() = 0;  ///< fdatasync
+    /// Advises the kernel to drop this flushed range from the page cache. The content does not change.
+    virtual void evict(std::uint64_t /*offset*/, std::uint64_t /*bytes*/) {}
     /// Reserves space and extends the file, so that later writes to the range cannot fail on a full disk.
     [[nodiscard]] virtual FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) = 0;
     [[nodiscard]] virtual FileResult<void> truncate(std::uint64_t bytes) = 0;

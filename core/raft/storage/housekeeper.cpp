@@ -212,6 +212,7 @@ void Housekeeper::make_spare() {
             at += piece;
             if (at - flushed < flush_every && at < settings_.segment_bytes) continue;
             if (const auto done = (*file)->sync(); !done) return done.error();
+            (*file)->evict(flushed, at - flushed);
             flushed = at;
         }
         if (const auto done = files_.rename(unfinished, path_of(spare_file_name(id))); !done)

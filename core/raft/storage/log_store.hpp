@@ -66,6 +66,9 @@ public:
     /// Makes the batch durable, in order, with one flush; a hard state adds two. After an error the batch may
     /// or may not be on disk: the caller must not acknowledge it, and all later writes fail.
     [[nodiscard]] virtual Result<void, StoreError> write(std::span<const StoreWrite> batch) = 0;
+    /// Call this after a write was acknowledged. It frees the page cache of large records, so that the next
+    /// write reuses those pages (docs/design/storage.md#page-cache).
+    virtual void trim_page_cache() {}
 
     /// Reads an entry and verifies checksums, index and term. `index` must be in the log. Fails with
     /// `corrupt_record`, also for a read error of the disk, or with `not_now`.

@@ -66,6 +66,11 @@ public:
         return {};
     }
 
+    void evict(std::uint64_t offset, std::uint64_t bytes) override {
+        ::posix_fadvise(descriptor_, static_cast<off_t>(offset), static_cast<off_t>(bytes),
+                        POSIX_FADV_DONTNEED);
+    }
+
     FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
         const auto done = uninterrupted(
             [&] { return ::fallocate(descriptor_, 0, static_cast<off_t>(offset), static_cast<off_t>(bytes)); });

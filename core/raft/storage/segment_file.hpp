@@ -41,6 +41,7 @@ public:
     [[nodiscard]] FileResult<std::uint64_t> append(std::vector<ByteSpan> records);
     /// Rewrites and flushes the header. Also serves as a probe of the disk.
     [[nodiscard]] FileResult<void> touch();
+    void evict(std::uint64_t offset, std::uint64_t bytes) { file_->evict(offset, bytes); }
 
 private:
     SegmentName name_;

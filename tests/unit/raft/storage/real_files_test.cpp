@@ -1,5 +1,6 @@
 // The store on the machine's own files.
 #include <fcntl.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -54,7 +55,54 @@ int in_child(Work work) {
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+/// Bytes of the files below `directory` that are in the page cache.
+std::size_t cached_bytes(const std::string& directory) {
+    const auto page = static_cast<std::size_t>(::getpagesize());
+    std::size_t cached = 0;
+    for (const auto& item : fs::directory_iterator{directory}) {
+        const int file = ::open(item.path().c_str(), O_RDONLY | O_CLOEXEC);
+        const auto size = item.file_size();
+        void* const mapped = ::mmap(nullptr, size, PROT_READ, MAP_SHARED, file, 0);
+        std::vector<unsigned char> pages((size + page - 1) / page);
+        REQUIRE(::mincore(mapped, size, pages.data()) == 0);
+        for (const auto flags : pages) cached += (flags & 1U) * page;
+        ::munmap(mapped, size);
+        ::close(file);
+    }
+    return cached;
+}
+
+/// False for a file system that keeps its files in memory, such as tmpfs.
+bool page_cache_can_be_dropped() {
+    const TemporaryDirectory directory;
+    const int file = ::open((directory / "probe").c_str(), O_WRONLY | O_CREAT | O_SYNC | O_CLOEXEC, 0600);
+    REQUIRE(::write(file, "x", 1) == 1);
+    ::posix_fadvise(file, 0, 0, POSIX_FADV_DONTNEED);
+    ::close(file);
+    return cached_bytes(directory.path()) == 0;
+}
+
 }  // namespace
+
+TEST_CASE("large records and spares leave the page cache and stay readable", "[storage][real]") {
+    const TemporaryDirectory directory;
+    PosixFiles files;
+    auto options = store_options(directory / "a");
+    options.segment_bytes = 16UL << 20U;
+    const auto store = must_open(files, options);
+    constexpr std::size_t entry_bytes = 5'000'000;
+    for (const std::uint64_t first : {1U, 5U}) {  // each batch continues in a new segment
+        must_write(*store, write_of(commands(1, first, first + 3, entry_bytes)));
+        store->trim_page_cache();
+    }
+    // The kernel keeps a large page that is only partly inside a dropped range.
+    if (page_cache_can_be_dropped()) CHECK(cached_bytes(directory / "a/segments") < 8 * entry_bytes / 2);
+    for (std::uint64_t index = 1; index <= 8; ++index) {
+        const auto entry = store->read(LogIndex{index});
+        REQUIRE(entry.has_value());
+        CHECK(std::ranges::equal(entry->data.span(), filled(entry_bytes, index).span()));
+    }
+}
 
 TEST_CASE("on real files, with a thread for the spares, a log is there after restarts", "[storage][real]") {
     TemporaryDirectory directory;
