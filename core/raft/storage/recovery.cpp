@@ -1,5 +1,7 @@
 #include "core/raft/storage/recovery.hpp"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <array>
 #include <cerrno>
@@ -55,6 +57,8 @@ FileResult<Contents> read_with(FileSystem& files, const std::string& path, OpenM
     Contents contents;
     contents.memory.reset(new (std::align_val_t{direct_alignment})
                               std::uint8_t[std::max<std::size_t>(space, 1)]);
+    // With small pages, the page faults for a segment of 64 MiB take longer than reading it.
+    if (space >= direct_piece) ::madvise(contents.memory.get(), space, MADV_HUGEPAGE);
     while (contents.size < *size) {
         const ByteSpace into{contents.memory.get() + contents.size,
                              std::min<std::size_t>(direct_piece, space - contents.size)};
