@@ -200,6 +200,8 @@ void NodeLoop::arm_timer() {
 }
 
 void NodeLoop::publish() {
+    const auto current = followed();
+    leader_contact_ = current ? std::optional{current->heard} : std::nullopt;
     leading_until_ns_.store(stalled_ ? not_leading : raft_->leading_until().time_since_epoch().count());
 
     const auto index = raft_->latest_configuration_index();

@@ -95,6 +95,9 @@ public:
     void unanswered(const consensus::Unanswered& lost) { step(lost); }
     /// Empty if no leader is known or this node is the leader.
     [[nodiscard]] std::optional<Followed> followed() const;
+    /// When the leader was last heard, as of the last completed step. During `leader_changed` it therefore
+    /// refers to the previous leader. Empty if this member followed none.
+    [[nodiscard]] std::optional<Instant> leader_contact() const { return leader_contact_; }
     /// The leader's host refuses connections (docs/design/raft.md#fast-failover).
     void leader_gone(const ServerId& leader);
     /// Empty while the log is being read.
@@ -226,6 +229,7 @@ private:
     bool disk_watched_{false};
 
     boost::asio::steady_timer protocol_timer_;
+    std::optional<Instant> leader_contact_;
     std::optional<Instant> armed_for_;  ///< when protocol_timer_ fires
     boost::asio::steady_timer disk_timer_;
     boost::asio::steady_timer seal_timer_;
