@@ -103,6 +103,7 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
     const TempDir work{"bench-group-floor"};
     const GroupFloor floor{3, work.path()};
     HttpClient floor_client{"127.0.0.1", floor.port(), 10s};
+    std::this_thread::sleep_for(3s);  // the floor fills its files, and the members finish their spare segments
     std::vector<Row> rows;
     for (const auto& size : sizes) {
         const auto block = block_of(size.ssz);
