@@ -1,5 +1,6 @@
 #include "core/base/json_scan.hpp"
 
+#include <algorithm>
 #include <array>
 #include <bit>
 #include <bitset>
@@ -40,139 +41,83 @@ const char* skip_plain(const char* at, const char* end) noexcept {
     return at;
 }
 
-// Uses an explicit stack of one bit per level, so that deep nesting cannot overflow the call stack.
+Kind kind_of(char first) noexcept {
+    if (first == '{') return Kind::object;
+    if (first == '[') return Kind::array;
+    if (first == '"') return Kind::string;
+    if (first == 't' || first == 'f') return Kind::boolean;
+    return first == 'n' ? Kind::null : Kind::number;
+}
+
+// Uses an explicit stack of one bit per level, so that deep nesting cannot overflow the call stack. A function
+// that returns false leaves `at_` at the offending byte.
 class Scanner {
 public:
-    Scanner(std::string_view text, std::size_t depth) noexcept
-        : begin_{text.data()}, at_{text.data()}, end_{text.data() + text.size()}, limit_{depth} {}
+    explicit Scanner(std::string_view text) noexcept
+        : begin_{text.data()}, at_{text.data()}, end_{text.data() + text.size()} {}
 
-    Result<RawValue, ScanError> run() {
+    // Each iteration reads an opening bracket or a scalar, and then everything up to the next value.
+    Result<RawValue, ScanError> run(std::size_t depth_limit) {
         skip_blanks();
         if (at_ == end_) return error(ScanErrc::empty);
         const char* const first = at_;
-        const Kind kind = kind_of(*at_);
-        State state = State::value;
-        while (state != State::done) {
-            if (!step(state)) return error(code_);
-        }
-        return RawValue{kind, {first, static_cast<std::size_t>(at_ - first)}};
-    }
-
-    static Kind kind_of(char c) noexcept {
-        switch (c) {
-            case '{':
-                return Kind::object;
-            case '[':
-                return Kind::array;
-            case '"':
-                return Kind::string;
-            case 't':
-            case 'f':
-                return Kind::boolean;
-            case 'n':
-                return Kind::null;
-            default:
-                return Kind::number;
+        while (true) {
+            const bool opens = next_is('{') || next_is('[');
+            if (opens) {
+                if (depth_ == depth_limit) return error(ScanErrc::depth);
+                objects_[depth_++] = *at_++ == '{';
+            } else if (!scalar()) {
+                return unexpected();
+            }
+            const bool value_ended = close_containers() || !opens;
+            if (depth_ == 0) return RawValue{kind_of(*first), {first, at_}};
+            if (value_ended && !take(',')) return unexpected();
+            if (in_object() && !key()) return unexpected();
+            skip_blanks();
         }
     }
 
 private:
-    enum class State : std::uint8_t { value, first_element, first_key, key, after_value, done };
-
     ScanError error(ScanErrc code) const noexcept { return {code, static_cast<std::size_t>(at_ - begin_)}; }
-    bool fail(ScanErrc code) noexcept {
-        code_ = code;
-        return false;
-    }
-    bool unexpected() noexcept { return fail(at_ == end_ ? ScanErrc::cut_off : ScanErrc::syntax); }
+    ScanError unexpected() const noexcept { return error(at_ == end_ ? ScanErrc::cut_off : ScanErrc::syntax); }
+    bool in_object() const noexcept { return objects_[depth_ - 1]; }
+    bool next_is(char c) const noexcept { return at_ != end_ && *at_ == c; }
     void skip_blanks() noexcept {
         while (at_ < end_ && is_blank(*at_)) ++at_;
     }
     bool take(char c) noexcept {
-        if (at_ == end_ || *at_ != c) return false;
+        if (!next_is(c)) return false;
         ++at_;
         return true;
     }
 
-    bool step(State& state) noexcept {
+    // Returns true if it has read at least one closing bracket.
+    bool close_containers() noexcept {
+        const auto before = depth_;
+        for (; depth_ > 0; --depth_) {
+            skip_blanks();
+            if (!take(in_object() ? '}' : ']')) break;
+        }
+        return depth_ < before;
+    }
+
+    bool key() noexcept {
         skip_blanks();
-        switch (state) {
-            case State::first_element:
-                if (take(']')) return pop(state);
-                state = State::value;
-                return true;
-            case State::value:
-                return value(state);
-            case State::first_key:
-                if (take('}')) return pop(state);
-                state = State::key;
-                return true;
-            case State::key:
-                if (!string()) return false;
-                skip_blanks();
-                if (!take(':')) return unexpected();
-                state = State::value;
-                return true;
-            case State::after_value:
-                return after_value(state);
-            case State::done:
-                break;
-        }
-        return true;
+        if (!string()) return false;
+        skip_blanks();
+        return take(':');
     }
 
-    bool value(State& state) noexcept {
-        if (at_ == end_) return unexpected();
-        state = depth_ == 0 ? State::done : State::after_value;
-        switch (*at_) {
-            case '{':
-                return push(state, true);
-            case '[':
-                return push(state, false);
-            case '"':
-                return string();
-            case 't':
-                return literal("true");
-            case 'f':
-                return literal("false");
-            case 'n':
-                return literal("null");
-            default:
-                return number();
-        }
-    }
-
-    bool after_value(State& state) noexcept {
-        const bool object = objects_[depth_ - 1];
-        if (take(',')) {
-            state = object ? State::key : State::value;
-            return true;
-        }
-        return take(object ? '}' : ']') ? pop(state) : unexpected();
-    }
-
-    bool push(State& state, bool object) noexcept {
-        if (depth_ == limit_) return fail(ScanErrc::depth);
-        ++at_;
-        objects_[depth_++] = object;
-        state = object ? State::first_key : State::first_element;
-        return true;
-    }
-    bool pop(State& state) noexcept {
-        --depth_;
-        state = depth_ == 0 ? State::done : State::after_value;
-        return true;
-    }
-
-    bool literal(std::string_view word) noexcept {
-        for (const char c : word) {
-            if (!take(c)) return unexpected();
-        }
-        return true;
+    bool scalar() noexcept {
+        if (next_is('"')) return string();
+        for (const std::string_view literal : {"true", "false", "null"})
+            if (next_is(literal.front()))
+                return std::ranges::all_of(literal, [this](char c) { return take(c); });
+        return number();
     }
 
     bool digits() noexcept {
-        if (at_ == end_ || !is_digit(*at_)) return unexpected();
+        if (at_ == end_ || !is_digit(*at_)) return false;
         while (at_ < end_ && is_digit(*at_)) ++at_;
         return true;
     }
@@ -188,22 +133,22 @@ private:
     }
 
     bool string() noexcept {
-        if (!take('"')) return unexpected();
+        if (!take('"')) return false;
         for (;;) {
             at_ = skip_plain(at_, end_);
             if (take('"')) return true;
-            if (!take('\\')) return unexpected();
+            if (!take('\\')) return false;
             if (!escape()) return false;
         }
     }
     bool escape() noexcept {
         if (take('u')) {
             for (int i = 0; i < 4; ++i, ++at_) {
-                if (at_ == end_ || hex_digit(*at_) < 0) return unexpected();
+                if (at_ == end_ || hex_digit(*at_) < 0) return false;
             }
             return true;
         }
-        if (at_ == end_ || std::strchr("\"\\/bfnrt", *at_) == nullptr || *at_ == '\0') return unexpected();
+        if (at_ == end_ || std::strchr("\"\\/bfnrt", *at_) == nullptr || *at_ == '\0') return false;
         ++at_;
         return true;
     }
@@ -211,9 +156,7 @@ private:
     const char* begin_;
     const char* at_;
     const char* end_;
-    std::size_t limit_;
     std::size_t depth_{0};
-    ScanErrc code_{ScanErrc::syntax};
     std::bitset<max_depth> objects_;  // for each open container: object (true) or array
 };
 
@@ -232,43 +175,20 @@ const char* past_string(const char* at, const char* end) noexcept {
     }
 }
 
-const char* past_container(const char* at, const char* end) noexcept {
+const char* past_value(const char* at, const char* end) noexcept {
+    if (*at != '{' && *at != '[' && *at != '"')
+        return std::find_if(at, end, [](char c) { return c == ',' || c == ']' || c == '}' || is_blank(c); });
     std::size_t depth = 0;
-    for (;;) {
-        switch (*at) {
-            case '"':
-                at = past_string(at, end);
-                continue;
-            case '{':
-            case '[':
-                ++depth;
-                break;
-            case '}':
-            case ']':
-                if (--depth == 0) return at + 1;
-                break;
-            default:
-                break;
-        }
-        ++at;
-    }
+    do {
+        if (*at == '{' || *at == '[') ++depth;
+        if (*at == '}' || *at == ']') --depth;
+        at = *at == '"' ? past_string(at, end) : at + 1;
+    } while (depth > 0);
+    return at;
 }
 
 RawValue value_at(const char* at, const char* end) noexcept {
-    const Kind kind = Scanner::kind_of(*at);
-    const char* past = at;
-    switch (kind) {
-        case Kind::object:
-        case Kind::array:
-            past = past_container(at, end);
-            break;
-        case Kind::string:
-            past = past_string(at, end);
-            break;
-        default:
-            while (*past != ',' && *past != ']' && *past != '}' && !is_blank(*past)) ++past;
-    }
-    return {kind, {at, static_cast<std::size_t>(past - at)}};
+    return {kind_of(*at), {at, past_value(at, end)}};
 }
 
 constexpr char32_t replacement = 0xFFFD;
@@ -339,7 +259,7 @@ std::string_view kind_name(Kind kind) noexcept {
 
 Result<RawValue, ScanError> first_value(std::string_view text, std::size_t depth) {
     CONDUCTOR_CHECK(depth <= max_depth);
-    return Scanner{text, depth}.run();
+    return Scanner{text}.run(depth);
 }
 
 // A cursor points at the opening bracket, at the comma before the next item, or at the closing bracket.
