@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 #include <boost/locale/utf.hpp>
+#include <charconv>
+#include <cmath>
 #include <utility>
 
 namespace conductor {
@@ -100,6 +102,18 @@ std::string go_quote(std::string_view text) {
     out.reserve(text.size() + 2);
     go_quote(out, text);
     return out;
+}
+
+std::string go_float(double number, int lowest, int too_large) {
+    if (std::isnan(number)) return "NaN";
+    if (std::isinf(number)) return number < 0 ? "-Inf" : "+Inf";
+    const auto written = [number](std::chars_format format) {
+        std::array<char, 400> digits{};  // the longest fixed form of a double has 326 characters
+        return std::string(digits.data(), std::to_chars(digits.begin(), digits.end(), number, format).ptr);
+    };
+    const auto scientific = written(std::chars_format::scientific);
+    const auto exponent = std::stoi(scientific.substr(scientific.find('e') + 1));
+    return exponent < lowest || exponent >= too_large ? scientific : written(std::chars_format::fixed);
 }
 
 void json_quote(std::string& out, std::string_view text, JsonDialect dialect) {

@@ -1,4 +1,5 @@
-// Quotes text as Go does, for log lines and errors that must match those of op-conductor. Pure; any thread.
+// Writes text and numbers as Go does, for log lines, metrics and errors that must match those of op-conductor.
+// Pure; any thread.
 #pragma once
 
 #include <cstdint>
@@ -25,6 +26,10 @@ struct Rune {
 /// As Go's strconv.Quote; the form with `out` appends.
 void go_quote(std::string& out, std::string_view text);
 [[nodiscard]] std::string go_quote(std::string_view text);
+
+/// The shortest text that reads back as `number`. If the decimal exponent is in [lowest, too_large), the text
+/// has no exponent. The defaults give Go's format `g`.
+[[nodiscard]] std::string go_float(double number, int lowest = -4, int too_large = 6);
 
 /// Go's encoding/json (`encoder`) escapes `<`, `>` and `&`, and writes `\b` and `\f`. log/slog does neither.
 enum class JsonDialect : std::uint8_t { slog, encoder };

@@ -61,16 +61,3 @@ std::ostream& operator<<(std::ostream& out, const ServerId& id);
 std::ostream& operator<<(std::ostream& out, const BlockHash& hash);
 
 }  // namespace conductor
-
-template <class Tag>
-struct std::hash<conductor::Ordinal<Tag>> {
-    std::size_t operator()(conductor::Ordinal<Tag> value) const noexcept {
-        return std::hash<std::uint64_t>{}(value.value());
-    }
-};
-template <>
-struct std::hash<conductor::ServerId> {
-    std::size_t operator()(const conductor::ServerId& id) const noexcept {
-        return std::hash<std::string>{}(id.text());
-    }
-};

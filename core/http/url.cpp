@@ -9,7 +9,6 @@
 #include "core/base/bytes.hpp"
 #include "core/base/masked_url.hpp"
 #include "core/base/text.hpp"
-#include "core/base/url_scheme.hpp"
 #include "core/http/url_path.hpp"
 
 namespace conductor::http {
@@ -37,7 +36,7 @@ Result<Url, ErrorText> read(std::string_view text, std::string_view scheme, std:
     if (std::any_of(text.begin(), text.end(), [](char c) { return c <= ' ' || c == '\x7f'; }))
         return wrong("contains a space or a control character");
     auto rest = text.substr(0, text.find('#'));
-    if (!has_scheme(rest, scheme))
+    if (!text::lower(rest).starts_with(scheme))
         return wrong(is_tls_url(rest) ? "https is not supported here, use http"
                                       : "must begin with " + std::string{scheme});
     rest.remove_prefix(scheme.size());
@@ -87,8 +86,8 @@ Result<Url, ErrorText> read_url(std::string_view text) {
     return read(text, "http://", 80);
 }
 
-bool is_tls_url(std::string_view text) noexcept {
-    return has_scheme(text, tls_scheme);
+bool is_tls_url(std::string_view text) {
+    return text::lower(text).starts_with(tls_scheme);
 }
 
 Result<Url, ErrorText> read_tls_url(std::string_view text) {

@@ -27,8 +27,8 @@ struct Url {
 /// with its secrets masked.
 [[nodiscard]] Result<Url, ErrorText> read_url(std::string_view text);
 
-/// The same for `https`, with the default port 443.
-[[nodiscard]] bool is_tls_url(std::string_view text) noexcept;
+[[nodiscard]] bool is_tls_url(std::string_view text);
+/// Like read_url(), for `https`. The default port is 443.
 [[nodiscard]] Result<Url, ErrorText> read_tls_url(std::string_view text);
 
 }  // namespace conductor::http

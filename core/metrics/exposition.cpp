@@ -1,10 +1,9 @@
 #include "core/metrics/exposition.hpp"
 
 #include <algorithm>
-#include <array>
-#include <charconv>
-#include <cmath>
 #include <string_view>
+
+#include "core/base/go_text.hpp"
 
 namespace conductor::metrics {
 
@@ -81,25 +80,6 @@ bool by_labels(const ClientMetric& a, const ClientMetric& b) {
 }
 
 }  // namespace
-
-std::string go_float(double value) {
-    if (std::isnan(value)) return "NaN";
-    if (std::isinf(value)) return value > 0 ? "+Inf" : "-Inf";
-    std::array<char, 32> text{};
-    auto* const begin = text.data();
-    auto* const end = begin + text.size();
-    const auto scientific = std::to_chars(begin, end, value, std::chars_format::scientific);
-    const std::string_view written{begin, static_cast<std::size_t>(scientific.ptr - begin)};
-    const auto e = written.find('e');
-    int exponent = 0;
-    const auto* digits = written.data() + e + (written[e + 1] == '+' ? 2 : 1);
-    std::from_chars(digits, written.data() + written.size(), exponent);
-
-    // strconv.FormatFloat(value, 'g', -1, 64).
-    if (exponent < -4 || exponent >= 6) return std::string{written};
-    const auto fixed = std::to_chars(begin, end, value, std::chars_format::fixed);
-    return std::string{begin, fixed.ptr};
-}
 
 std::string exposition(std::vector<MetricFamily> families) {
     std::ranges::sort(families, {}, &MetricFamily::name);

@@ -13,7 +13,4 @@ namespace conductor::metrics {
 /// Families without series are left out.
 [[nodiscard]] std::string exposition(std::vector<prometheus::MetricFamily> families);
 
-/// The shortest text that reads back as `value`, exponents as in Go.
-[[nodiscard]] std::string go_float(double value);
-
 }  // namespace conductor::metrics

@@ -38,23 +38,6 @@ std::string fraction(LogTime time, std::size_t digits) {
     return '.' + std::to_string(1'000'000'000 + nanoseconds).substr(1, digits);
 }
 
-// Without a precision in `format`, this is the shortest text that reads back as `number`.
-std::string digits_of(double number, auto... format) {
-    std::array<char, 400> digits{};  // the longest fixed form of a double has 326 characters
-    const auto end = std::to_chars(digits.data(), digits.data() + digits.size(), number, format...).ptr;
-    return {digits.data(), end};
-}
-
-// Go writes a double without exponent while its exponent lies in [lowest, too_large).
-std::string go_double(double number, int lowest, int too_large) {
-    if (std::isnan(number)) return "NaN";
-    if (std::isinf(number)) return number < 0 ? "-Inf" : "+Inf";
-    const auto scientific = digits_of(number, std::chars_format::scientific);
-    const auto exponent = std::atoi(scientific.c_str() + scientific.find('e') + 1);
-    if (number != 0 && (exponent < lowest || exponent >= too_large)) return scientific;
-    return digits_of(number, std::chars_format::fixed);
-}
-
 // ---- logfmt -------------------------------------------------------------------------------------------------
 
 bool logfmt_wants_quotes(std::string_view text) {
@@ -83,7 +66,7 @@ std::string plain_text(const Value& value) {
                           [](std::monostate) { return std::string{"<nil>"}; },
                           [](std::string_view text) { return std::string{text}; },
                           [](bool flag) { return std::string{flag ? "true" : "false"}; },
-                          [](double number) { return go_double(number, -4, 6); },  // strconv's shortest 'g'
+                          [](double number) { return go_float(number); },
                           [](std::chrono::nanoseconds time) { return go_duration(time); },
                           [](const BlockHash& hash) { return to_hex(hash); },
                           [](auto integer) { return std::to_string(integer); },
@@ -117,8 +100,8 @@ void render_logfmt(std::string& out, const Line& line, const Style& style) {
 // ---- JSON ---------------------------------------------------------------------------------------------------
 
 std::string json_double(double number) {
-    if (!std::isfinite(number)) return "\"!ERROR:json: unsupported value: " + go_double(number, 0, 0) + '"';
-    auto out = go_double(number, -6, 21);
+    if (!std::isfinite(number)) return "\"!ERROR:json: unsupported value: " + go_float(number) + '"';
+    auto out = go_float(number, -6, 21);
     if (const auto e = out.find("e-0"); e != std::string::npos)
         out.erase(e + 2, 1);  // encoding/json writes e-7
     return out;
@@ -176,8 +159,11 @@ std::string terminal_message(std::string_view text) {
 }
 
 std::string terminal_value(const Value& value) {
-    if (const auto* number = std::get_if<double>(&value.kind()))
-        return std::isfinite(*number) ? digits_of(*number, std::chars_format::fixed, 3) : plain_text(value);
+    if (const auto* number = std::get_if<double>(&value.kind()); number != nullptr && std::isfinite(*number)) {
+        std::array<char, 400> digits{};  // enough for the largest double
+        return {digits.data(),
+                std::to_chars(digits.begin(), digits.end(), *number, std::chars_format::fixed, 3).ptr};
+    }
     auto text = plain_text(value);
     if (!is_integer(value)) return terminal_text(text);
     // Integers of six digits or more are grouped: 1,234,567.

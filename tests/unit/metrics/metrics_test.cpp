@@ -6,8 +6,8 @@
 #include <cmath>
 #include <thread>
 
+#include "core/base/go_text.hpp"
 #include "core/http/server.hpp"
-#include "core/metrics/exposition.hpp"
 #include "core/plugin/served_metrics.hpp"
 #include "core/rpc/metrics_observer.hpp"
 #include "core/rpc/metrics_route.hpp"
