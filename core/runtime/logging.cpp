@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <list>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -36,38 +37,24 @@ bool has_room() noexcept {
     return ::poll(&state, 1, static_cast<int>(time_limit.count())) > 0;
 }
 
-LogTime system_now() {
-    return std::chrono::time_point_cast<std::chrono::nanoseconds>(std::chrono::system_clock::now());
-}
-
-Style style_of(const Options& options) {
-    return {options.format, options.color, options.pid ? std::int64_t{::getpid()} : 0};
-}
-
-StandardOutput& standard_output() {
-    static StandardOutput sink;
-    return sink;
-}
-
-// Never destroyed, see global(). The static reference keeps leak checkers from reporting it.
-Logger& first() {
-    static auto& logger = *[] {
-        Options options;
-        options.color = ::isatty(STDOUT_FILENO) == 1;
-        return new Logger{options, standard_output()};
-    }();
-    return logger;
+// No logger is ever destroyed, because another thread may still use it. The static reference keeps leak
+// checkers from reporting the loggers.
+Logger* make_permanent_logger(const Options& options) {
+    static auto& loggers = *new std::list<Logger>;
+    static std::mutex mutex;  // two threads may configure at once
+    const std::lock_guard lock{mutex};
+    return &loggers.emplace_back(options, write_to_stdout);
 }
 
 std::atomic<Logger*>& current() noexcept {
-    static std::atomic<Logger*> logger{&first()};
+    static std::atomic<Logger*> logger{make_permanent_logger({.color = ::isatty(STDOUT_FILENO) == 1})};
     return logger;
 }
 
 }  // namespace
 
 // A writable pipe accepts PIPE_BUF bytes without blocking.
-void StandardOutput::write(std::string_view line) noexcept {
+void write_to_stdout(std::string_view line) noexcept {
     const auto size = line.size();
     while (!line.empty()) {
         const auto piece = output_state.torn ? std::string_view{"\n"} : line.substr(0, PIPE_BUF);
@@ -82,11 +69,11 @@ void StandardOutput::write(std::string_view line) noexcept {
     }
 }
 
-Logger::Logger(Options options, Sink& sink, Now now)
+Logger::Logger(Options options, Sink sink, Now now)
     : level_{options.level},
-      style_{style_of(options)},
-      sink_{sink},
-      now_{now ? std::move(now) : Now{system_now}} {}
+      style_{options.format, options.color, options.pid ? ::getpid() : 0},
+      sink_{std::move(sink)},
+      now_{std::move(now)} {}
 
 void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     if (!enabled(level)) return;
@@ -94,7 +81,7 @@ void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     text_.clear();
     render(text_, Line{now_(), level, message, fields}, style_, padding_);
     const auto lost = output_state.lost.load();
-    sink_.write(text_);
+    sink_(text_);
     if (lost != 0 && output_state.lost == lost) {  // writing works again
         output_state.lost = 0;
         text_.clear();
@@ -102,7 +89,7 @@ void Logger::log(Level level, std::string_view message, FieldSpan fields) {
         const Line line{
             now_(), Level::warn, "the log was not read, lines are lost", {facts.begin(), facts.size()}};
         render(text_, line, style_, padding_);
-        sink_.write(text_);
+        sink_(text_);
     }
     if (text_.capacity() > kept_capacity) std::string{}.swap(text_);
 }
@@ -119,34 +106,11 @@ Logger& global() noexcept {
 }
 
 void configure(const Options& options) {
-    // Another thread may still use the old logger, so all loggers are kept. There are only a few.
-    static auto& loggers = *new std::vector<std::unique_ptr<Logger>>;
-    static std::mutex mutex;  // two threads may configure at once
-    const std::lock_guard lock{mutex};
-    loggers.push_back(std::make_unique<Logger>(options, standard_output()));
-    current().store(loggers.back().get(), std::memory_order_release);
+    current().store(make_permanent_logger(options), std::memory_order_release);
 }
 
-class Capture::Memory final : public Sink {
-public:
-    void write(std::string_view line) noexcept override {
-        const std::lock_guard lock{mutex_};
-        line.remove_suffix(1);
-        lines_.emplace_back(line);
-    }
-    [[nodiscard]] std::vector<std::string> lines() const {
-        const std::lock_guard lock{mutex_};
-        return lines_;
-    }
-
-private:
-    mutable std::mutex mutex_;  // the test reads while other threads log
-    std::vector<std::string> lines_;
-};
-
 Capture::Capture(Level level)
-    : memory_{std::make_unique<Memory>()},
-      logger_{Options{level, Format::logfmt, false, false}, *memory_},
+    : logger_{Options{level, Format::logfmt, false, false}, [this](std::string_view line) { append(line); }},
       before_{current().exchange(&logger_)} {}
 
 Capture::~Capture() {
@@ -154,12 +118,18 @@ Capture::~Capture() {
     CONDUCTOR_CHECK(was == &logger_);
 }
 
+void Capture::append(std::string_view line) {
+    const std::lock_guard lock{mutex_};
+    lines_.emplace_back(line.substr(0, line.size() - 1));
+}
+
 std::vector<std::string> Capture::lines() const {
-    return memory_->lines();
+    const std::lock_guard lock{mutex_};
+    return lines_;
 }
 
 bool Capture::contains(std::string_view part) const {
-    return std::ranges::any_of(memory_->lines(),
+    return std::ranges::any_of(lines(),
                                [part](const auto& line) { return line.find(part) != std::string::npos; });
 }
 

@@ -29,25 +29,17 @@ struct Options {
 };
 
 /// The destination of log lines. `line` ends with `\n`. Calls do not overlap.
-class Sink {
-public:
-    virtual ~Sink() = default;
-    virtual void write(std::string_view line) noexcept = 0;
-};
+using Sink = std::function<void(std::string_view line)>;
 
 /// Writes to standard output. If the reader has exited or hangs, lines are dropped, because the Raft thread
 /// logs too and must not block on a full pipe. For one logger at a time.
-class StandardOutput final : public Sink {
-public:
-    void write(std::string_view line) noexcept override;
-};
+void write_to_stdout(std::string_view line) noexcept;
 
 class Logger {
 public:
     using Now = std::function<LogTime()>;
 
-    /// `sink` must outlive the logger.
-    Logger(Options options, Sink& sink, Now now = {});
+    Logger(Options options, Sink sink, Now now = std::chrono::system_clock::now);
 
     [[nodiscard]] bool enabled(Level level) const noexcept {
         return level >= level_.load(std::memory_order_relaxed);
@@ -63,7 +55,7 @@ public:
 private:
     std::atomic<Level> level_;
     const Style style_;
-    Sink& sink_;
+    const Sink sink_;
     const Now now_;
     std::mutex mutex_;  // keeps lines whole and in time order; guards the two members below
     TerminalPadding padding_;
@@ -113,8 +105,10 @@ public:
     [[nodiscard]] bool contains(std::string_view part) const;
 
 private:
-    class Memory;
-    std::unique_ptr<Memory> memory_;
+    void append(std::string_view line);
+
+    mutable std::mutex mutex_;  // the test reads while other threads log
+    std::vector<std::string> lines_;
     Logger logger_;
     Logger* before_;
 };

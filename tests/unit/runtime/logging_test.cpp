@@ -11,9 +11,9 @@ using namespace conductor::logging;
 
 namespace {
 
-class Kept final : public Sink {
+class Kept {
 public:
-    void write(std::string_view line) noexcept override { lines.emplace_back(line); }
+    void operator()(std::string_view line) { lines.emplace_back(line); }
     std::vector<std::string> lines;
 };
 
@@ -56,7 +56,7 @@ private:
 
 TEST_CASE("a line below the level is not written", "[logging]") {
     Kept kept;
-    Logger logger{Options{Level::warn, Format::logfmt, false, false}, kept, epoch};
+    Logger logger{Options{Level::warn, Format::logfmt, false, false}, std::ref(kept), epoch};
     logger.log(Level::info, "quiet");
     CHECK_FALSE(logger.enabled(Level::info));
     logger.log(Level::warn, "loud", {{"n", 1}});
@@ -69,7 +69,7 @@ TEST_CASE("a line below the level is not written", "[logging]") {
 
 TEST_CASE("lines of several threads stay whole", "[logging]") {
     Kept kept;
-    Logger logger{Options{Level::info, Format::logfmt, false, false}, kept, epoch};
+    Logger logger{Options{Level::info, Format::logfmt, false, false}, std::ref(kept), epoch};
     const auto speak = [&](char c) {
         const std::string text(200, c);
         for (int i = 0; i < 200; ++i) logger.log(Level::info, text, {{"k", text}});
@@ -89,8 +89,7 @@ TEST_CASE("lines of several threads stay whole", "[logging]") {
 }
 
 TEST_CASE("if the reader hangs, lines are dropped without blocking and the loss is logged later", "[logging]") {
-    StandardOutput out;
-    Logger logger{Options{Level::info, Format::logfmt, false, false}, out, epoch};
+    Logger logger{Options{Level::info, Format::logfmt, false, false}, write_to_stdout, epoch};
     const std::string text(GENERATE(100U, 10'000U), 'x');
     std::string first;
     std::string second;
@@ -121,7 +120,7 @@ TEST_CASE("if the reader hangs, lines are dropped without blocking and the loss 
 
 TEST_CASE("a held line is written with its fields", "[logging]") {
     Kept kept;
-    Logger logger{Options{Level::info, Format::json, false, false}, kept, epoch};
+    Logger logger{Options{Level::info, Format::json, false, false}, std::ref(kept), epoch};
     logger.log(HeldLine{Level::warn, "Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", "OP_X"}}});
     REQUIRE(kept.lines.size() == 1);
     CHECK(kept.lines[0].ends_with(
