@@ -12,6 +12,7 @@
 #include "core/base/check.hpp"
 #include "core/http/connection.hpp"
 #include "core/runtime/clock.hpp"
+#include "core/runtime/deadline.hpp"
 #include "core/runtime/errno_text.hpp"
 #include "core/runtime/listener.hpp"
 #include "core/runtime/log_rate_limiter.hpp"
@@ -115,7 +116,6 @@ asio::awaitable<void> HttpServer::Shared::serve(std::shared_ptr<HttpConnection> 
 }
 
 asio::awaitable<void> HttpServer::Shared::accept_all() {
-    asio::steady_timer pause{acceptor.get_executor()};
     LogRateLimiter error_log;
     while (acceptor.is_open()) {
         const auto thread = next();
@@ -127,8 +127,7 @@ asio::awaitable<void> HttpServer::Shared::accept_all() {
                 logging::error(
                     "connections are not accepted",
                     {{"server", options.name}, {"err", error.message()}, {"event", "accept_failed"}});
-            pause.expires_after(accept_pause);
-            (void)co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+            co_await pause_for(accept_pause);
             continue;
         }
         if (!make_room()) continue;

@@ -5,11 +5,11 @@
 #include <algorithm>
 #include <array>
 #include <boost/asio/redirect_error.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
 #include "core/runtime/clock.hpp"
+#include "core/runtime/deadline.hpp"
 #include "core/runtime/listener.hpp"
 #include "core/runtime/logging.hpp"
 
@@ -33,8 +33,7 @@ constexpr std::size_t max_queue_bytes = std::size_t{32} << 20U;
 constexpr std::size_t spare_connections = 1024;
 
 std::string remote_text(const tcp::endpoint& remote) {
-    const auto host = remote.address().to_string();
-    return (remote.address().is_v6() ? "[" + host + "]" : host) + ":" + std::to_string(remote.port());
+    return http::host_and_port(remote.address().to_string(), remote.port());
 }
 
 /// Updates the metrics when the last queue has sent or discarded the message.
@@ -53,11 +52,6 @@ private:
 };
 
 }  // namespace
-
-asio::awaitable<void> pause_for(Duration time) {
-    asio::steady_timer timer{co_await asio::this_coro::executor, time};
-    co_await timer.async_wait(asio::use_awaitable);
-}
 
 Server::Server(const asio::any_io_executor& executor, ServerOptions options, IsLeader is_leader,
                metrics::Metrics& metrics)

@@ -79,7 +79,4 @@ private:
     TaskGroup tasks_;
 };
 
-/// Ends early if the coroutine is cancelled.
-boost::asio::awaitable<void> pause_for(Duration time);
-
 }  // namespace conductor::relay

@@ -36,6 +36,12 @@ inline bool is_cancellation(const std::exception_ptr& failure) {
 
 }  // namespace deadline_detail
 
+/// Suspends the coroutine for `time`. Throws `operation_aborted` if the coroutine is cancelled.
+inline boost::asio::awaitable<void> pause_for(Duration time) {
+    boost::asio::steady_timer timer{co_await boost::asio::this_coro::executor, time};
+    co_await timer.async_wait(boost::asio::use_awaitable);
+}
+
 /// Returns the result of `operation`, or asio::error::timed_out if `limit` expires first. A value that the
 /// operation returns after the timeout is discarded. Its exceptions are rethrown, except the cancellation that
 /// the timeout causes. T must be default-constructible.

@@ -3,6 +3,7 @@
 #include "core/base/json_write.hpp"
 #include "core/payload/transcode.hpp"
 #include "core/runtime/clock.hpp"
+#include "core/runtime/deadline.hpp"
 #include "tests/simnode/json.hpp"
 
 namespace conductor::simnode {
@@ -18,7 +19,7 @@ FlashblockStream::FlashblockStream(const boost::asio::any_io_executor& executor,
 
 boost::asio::awaitable<void> FlashblockStream::run() {
     for (auto due = now();; due = std::max(due + settings_.interval, now())) {
-        co_await relay::pause_for(due - now());
+        co_await pause_for(due - now());
         if (node_.active() && !node_.misbehaviour.stalled)
             server_.publish(next_message(), relay::Opcode::text, now());
     }
