@@ -1,19 +1,17 @@
 #include "core/relay/builder_link.hpp"
 
 #include <algorithm>
-#include <boost/asio/redirect_error.hpp>
 #include <utility>
 
 #include "core/base/text.hpp"
 #include "core/runtime/clock.hpp"
+#include "core/runtime/connect.hpp"
 #include "core/runtime/deadline.hpp"
-#include "core/runtime/listener.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::relay {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using namespace std::chrono_literals;
 
 namespace {
@@ -29,15 +27,6 @@ Lookups builder_lookups{4};
 /// Without user, path and query, which may contain a key.
 std::string shown_url(const http::Endpoint& builder) {
     return (builder.trust ? "wss://" : "ws://") + builder.url.place();
-}
-
-asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
-    found = co_await resolve_among(builder_lookups, url.host, url.port);
-}
-
-asio::awaitable<void> connect_socket(tcp::socket& socket, tcp::endpoint to, boost::system::error_code& error) {
-    open_outgoing(socket, to);
-    co_await socket.async_connect(to, asio::redirect_error(asio::use_awaitable, error));
 }
 
 }  // namespace
@@ -104,27 +93,16 @@ asio::awaitable<void> BuilderLink::run() {
     }
 }
 
-asio::awaitable<std::string> BuilderLink::dial(const http::Endpoint& builder) {
-    Result<Endpoints> found = boost::system::error_code{asio::error::timed_out};
-    const auto resolved = co_await within(connect_limit, look_up(builder.url, found));
-    if (!resolved || !found)
-        co_return "lookup " + builder.url.host + ": " + (resolved ? found.error() : resolved.error()).message();
-    const auto executor = co_await asio::this_coro::executor;
-    boost::system::error_code error = asio::error::host_not_found;
-    for (const auto& endpoint : *found) {
-        tcp::socket socket{executor};
-        const auto in_time = co_await within(connect_limit, connect_socket(socket, endpoint, error));
-        if (!in_time) error = in_time.error();
-        if (error) continue;
-        socket_ = std::make_unique<WebSocket>(std::move(socket));
-        co_return std::string{};
-    }
-    co_return "dial tcp " + builder.url.place() + ": " + error.message();
-}
-
 asio::awaitable<std::string> BuilderLink::connect(const http::Endpoint& builder) {
-    auto error = co_await dial(builder);
-    if (!error.empty() || stopping_) co_return error;
+    auto lookup = resolve_among(builder_lookups, builder.url.host, builder.url.port);
+    const auto in_time = co_await within(connect_limit, std::move(lookup));
+    const auto endpoints = in_time ? *in_time : Result<Endpoints>{in_time.error()};
+    if (!endpoints) co_return "lookup " + builder.url.host + ": " + endpoints.error().message();
+    auto connected = co_await connect_any(*endpoints, connect_limit);
+    if (!connected) co_return "dial tcp " + builder.url.place() + ": " + connected.error().code.message();
+    if (stopping_) co_return std::string{};
+
+    socket_ = std::make_unique<WebSocket>(std::move(*connected));
     socket_->channel().close_after(connect_limit, "no WebSocket handshake within 5s");
     const bool open = co_await socket_->handshake(builder);
     if (!open) co_return socket_->error();

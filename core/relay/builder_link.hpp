@@ -24,8 +24,7 @@ public:
 
 private:
     boost::asio::awaitable<void> run();
-    /// These two return the error, or an empty string.
-    boost::asio::awaitable<std::string> dial(const http::Endpoint& builder);
+    /// Returns the error, or an empty string.
     boost::asio::awaitable<std::string> connect(const http::Endpoint& builder);
     /// Returns false if the connection has ended.
     boost::asio::awaitable<bool> relay_message();

@@ -1,5 +1,5 @@
-// Opens an outgoing TCP connection to one of the addresses of a host, for the HTTP client and the Raft
-// transport.
+// Opens an outgoing TCP connection to one of the addresses of a host, for the HTTP client, the Raft
+// transport and the relay.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
