@@ -1,6 +1,7 @@
 #include "core/metrics/exposition.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <string_view>
 
 #include "core/base/go_text.hpp"
@@ -14,18 +15,9 @@ using prometheus::MetricFamily;
 using prometheus::MetricType;
 
 std::string_view type_name(MetricType type) noexcept {
-    switch (type) {
-        case MetricType::Counter:
-            return "counter";
-        case MetricType::Gauge:
-            return "gauge";
-        case MetricType::Histogram:
-            return "histogram";
-        case MetricType::Summary:
-        case MetricType::Untyped:
-            break;
-    }
-    return "untyped";
+    if (type == MetricType::Counter) return "counter";
+    if (type == MetricType::Gauge) return "gauge";
+    return type == MetricType::Histogram ? "histogram" : "untyped";
 }
 
 void append_escaped(std::string& out, std::string_view text, bool quotes) {
@@ -41,10 +33,7 @@ void append_escaped(std::string& out, std::string_view text, bool quotes) {
     }
 }
 
-using LabelList = std::vector<ClientMetric::Label>;
-
-// One line; `le` stands last, where a line has it.
-void append_sample(std::string& out, std::string_view name, const LabelList& labels, std::string_view le,
+void append_sample(std::string& out, std::string_view name, const std::vector<ClientMetric::Label>& labels,
                    double value) {
     out += name;
     char before = '{';
@@ -55,11 +44,6 @@ void append_sample(std::string& out, std::string_view name, const LabelList& lab
         out += '"';
         before = ',';
     }
-    if (!le.empty()) {
-        out += before;
-        out.append("le=\"").append(le) += '"';
-        before = ',';
-    }
     if (before == ',') out += '}';
     out += ' ';
     out.append(go_float(value)) += '\n';
@@ -67,16 +51,14 @@ void append_sample(std::string& out, std::string_view name, const LabelList& lab
 
 void append_histogram(std::string& out, const std::string& name, const ClientMetric& metric) {
     const auto& histogram = metric.histogram;
-    const auto bucket_name = name + "_bucket";
-    for (const auto& bucket : histogram.bucket)
-        append_sample(out, bucket_name, metric.label, go_float(bucket.upper_bound),
-                      static_cast<double>(bucket.cumulative_count));
-    append_sample(out, name + "_sum", metric.label, {}, histogram.sample_sum);
-    append_sample(out, name + "_count", metric.label, {}, static_cast<double>(histogram.sample_count));
-}
-
-bool by_labels(const ClientMetric& a, const ClientMetric& b) {
-    return a.label < b.label;
+    auto labels = metric.label;
+    labels.push_back({"le", ""});  // Go writes this label last
+    for (const auto& bucket : histogram.bucket) {
+        labels.back().value = go_float(bucket.upper_bound);
+        append_sample(out, name + "_bucket", labels, static_cast<double>(bucket.cumulative_count));
+    }
+    append_sample(out, name + "_sum", metric.label, histogram.sample_sum);
+    append_sample(out, name + "_count", metric.label, static_cast<double>(histogram.sample_count));
 }
 
 }  // namespace
@@ -90,12 +72,12 @@ std::string exposition(std::vector<MetricFamily> families) {
         append_escaped(out, family.help, false);
         out.append("\n# TYPE ").append(family.name) += ' ';
         out.append(type_name(family.type)) += '\n';
-        std::ranges::sort(family.metric, by_labels);
+        std::ranges::sort(family.metric, std::less{}, &ClientMetric::label);
         for (const auto& metric : family.metric) {
             if (family.type == MetricType::Histogram)
                 append_histogram(out, family.name, metric);
             else
-                append_sample(out, family.name, metric.label, {},
+                append_sample(out, family.name, metric.label,
                               family.type == MetricType::Counter ? metric.counter.value : metric.gauge.value);
         }
     }
