@@ -1,3 +1,3 @@
 conductor_module(metrics
-  SOURCES exposition.cpp figures.cpp metrics.cpp process.cpp
+  SOURCES exposition.cpp metrics.cpp process.cpp
   LINK conductor_base prometheus-cpp::core Threads::Threads)

@@ -1,12 +1,12 @@
-// Name, help text and buckets of every metric family. The families that op-conductor also has keep its texts.
-// Only the .cpp files of this module include this header.
+// Name, help text and buckets of every metric family. If op-conductor has a family, its name, type, labels,
+// help text and buckets are the same here.
+//
+// To add a metric, declare it here and update it where the event happens: `metrics.start_failures.add()`.
+// Create the series of a counter or histogram at zero in the constructor of Metrics. Describe it in
+// docs/monitoring.md.
 #pragma once
 
-#include <atomic>
-#include <memory>
-
 #include "core/metrics/families.hpp"
-#include "core/metrics/metrics.hpp"
 
 namespace conductor::metrics {
 
@@ -18,33 +18,29 @@ inline const Buckets b_bytes{1e3, 1e4, 5e4, 1e5, 5e5, 1e6, 1.5e6, 2e6, 2.5e6};
 inline const Buckets b_delivery{.001, .005, .01, .025, .05, .1, .25, 1, 10};
 inline const Buckets b_failover{.1, .25, .5, 1, 2.5, 5, 10, 30, 60, 300};
 
-/// A plugin's families are created with their first value.
-struct PluginFamilies {
-    std::mutex mutex;
-    std::map<std::string, std::unique_ptr<Gauges>, std::less<>> gauges;
-    std::map<std::string, std::unique_ptr<Counters>, std::less<>> counters;
-};
-
-struct Metrics::Families {
+struct Catalogue {
     prometheus::Registry r;
 
     // ---- op-conductor v1.19
     Gauges info{r, "op_conductor_info", "Pseudo-metric tracking version and config info"};
     Gauges up{r, "op_conductor_up", "1 if the op-conductor has finished starting up"};
     Counters health_checks{r, "op_conductor_healthchecks_count", "Number of healthchecks"};
+    /// Only the transfers of the control loop, not those of operators.
     Counters transfers{r, "op_conductor_leader_transfers_count", "Number of leader transfers"};
-    Counters starts{r, "op_conductor_sequencer_starts_count", "Number of sequencer starts"};
-    Counters stops{r, "op_conductor_sequencer_stops_count", "Number of sequencer stops"};
+    /// For starts and stops, `success="false"` means that the node was already in that state.
+    Counters sequencer_starts{r, "op_conductor_sequencer_starts_count", "Number of sequencer starts"};
+    Counters sequencer_stops{r, "op_conductor_sequencer_stops_count", "Number of sequencer stops"};
     Counters state_changes{r, "op_conductor_state_changes_count", "Number of state changes"};
-    Histograms loop{r, "op_conductor_loop_execution_time",
-                    "Time (in seconds) to execute conductor loop iteration", b_request};
+    /// Includes idle waiting.
+    Histograms loop_time{r, "op_conductor_loop_execution_time",
+                         "Time (in seconds) to execute conductor loop iteration", b_request};
     Counters builder_connections{r, "op_conductor_rollup_boost_connection_attempts_count",
                                  "Number of rollup boost connection attempts"};
     Gauges relay_clients{r, "op_conductor_websocket_clients_connected",
                          "Number of WebSocket clients currently connected to the hub"};
     Counters rpc_requests{r, "op_conductor_rpc_server_requests_total", "Total requests to the RPC server"};
-    Histograms rpc_durations{r, "op_conductor_rpc_server_request_duration_seconds",
-                             "Histogram of RPC server request durations", b_request};
+    Histograms rpc_time{r, "op_conductor_rpc_server_request_duration_seconds",
+                        "Histogram of RPC server request durations", b_request};
     Counters rpc_responses{r, "op_conductor_rpc_server_responses_total", "Total RPC request responses served"};
     Counters rpc_params{r, "op_conductor_rpc_server_params_size_total", "Total bytes of RPC params received"};
     Counters rpc_results{r, "op_conductor_rpc_server_results_size_total",
@@ -53,24 +49,24 @@ struct Metrics::Families {
                                "Total RPC notifications received"};
 
     // ---- Base's fork
-    Histograms binary_commits{
+    Histograms binary_commit_time{
         r, "op_conductor_binary_commit_request_duration_seconds",
         "End-to-end handler duration for POST /commit-unsafe-payload requests. Directly comparable to "
         "rpc_server_request_duration_seconds{method=conductor_commitunsafepayload} on the JSON-RPC path.",
         b_commit};
-    Histograms transcoding{r, "op_conductor_commit_marshal_duration_seconds",
-                           "Time (in seconds) to SSZ-marshal the payload in CommitUnsafePayload", b_step};
-    Histograms replication{
+    Histograms transcode_time{r, "op_conductor_commit_marshal_duration_seconds",
+                              "Time (in seconds) to SSZ-marshal the payload in CommitUnsafePayload", b_step};
+    Histograms replication_time{
         r, "op_conductor_commit_raft_apply_duration_seconds",
         "Time (in seconds) for raft Apply (replication, storage, and FSM apply) in CommitUnsafePayload",
         b_commit};
     Histograms payload_bytes{r, "op_conductor_commit_payload_size_bytes", "SSZ-encoded payload size in bytes",
                              b_bytes};
-    Histograms application{r, "op_conductor_fsm_apply_duration_seconds",
-                           "Time (in seconds) spent in FSM Apply (SSZ decode plus unsafe-head update)", b_step};
-    Histograms log_stores{r, "op_conductor_raft_log_store_duration_seconds",
-                          "Time (in seconds) spent writing raft log entries to the underlying log store",
-                          b_disk};
+    Histograms apply_time{r, "op_conductor_fsm_apply_duration_seconds",
+                          "Time (in seconds) spent in FSM Apply (SSZ decode plus unsafe-head update)", b_step};
+    Histograms log_store_time{r, "op_conductor_raft_log_store_duration_seconds",
+                              "Time (in seconds) spent writing raft log entries to the underlying log store",
+                              b_disk};
 
     // ---- the metrics port itself, as Go's handler counts
     Counters scrapes{r, "promhttp_metric_handler_requests_total",
@@ -87,10 +83,10 @@ struct Metrics::Families {
     Gauges start_wedged{r, "op_conductor_start_wedged",
                         "1 while this node leads and has failed to start its sequencer for more than 10 s"};
     Gauges ready{r, "op_conductor_ready", "1 while /readyz answers 200"};
-    Gauges unstored{r, "op_conductor_unstored_publishing",
-                    "1 while the node of this leader publishes blocks without committing them"};
-    Gauges storage_free{r, "op_conductor_storage_free_bytes", "Free space on the volume of the Raft log"};
-    Gauges storage_log{r, "op_conductor_storage_log_bytes", "Space that the files of the Raft log take"};
+    Gauges unstored_publishing{r, "op_conductor_unstored_publishing",
+                               "1 while the node of this leader publishes blocks without committing them"};
+    Gauges storage_free_bytes{r, "op_conductor_storage_free_bytes", "Free space on the volume of the Raft log"};
+    Gauges storage_log_bytes{r, "op_conductor_storage_log_bytes", "Space that the files of the Raft log take"};
     Gauges term{r, "op_conductor_raft_term", "Raft term"};
     Gauges commit_index{r, "op_conductor_raft_commit_index", "Newest entry that a quorum has stored"};
     Gauges applied_index{r, "op_conductor_raft_applied_index", "Newest entry that is applied here"};
@@ -104,21 +100,22 @@ struct Metrics::Families {
     Gauges safe_age{r, "op_conductor_safe_head_age_seconds", "Age of the safe head's timestamp"};
     Gauges peers_connected{r, "op_conductor_peers_connected", "Peer-to-peer connections by layer"};
     Gauges peer_rpc{r, "op_conductor_peer_rpc_known", "1 if the RPC of another conductor responds"};
-    Histograms checks{r, "op_conductor_health_check_duration_seconds", "Time that one health check took",
-                      b_request};
+    Histograms check_time{r, "op_conductor_health_check_duration_seconds", "Time that one health check took",
+                          b_request};
     Gauges check_ok{r, "op_conductor_health_check_ok", "1 if the last run of a health check passed"};
     Counters action_failures{r, "op_conductor_action_failures_total",
                              "Actions of the control loop that failed"};
     Counters start_failures{r, "op_conductor_sequencer_start_failures_total", "Sequencer starts that failed"};
     Counters stop_failures{r, "op_conductor_sequencer_stop_failures_total", "Sequencer stops that failed"};
-    Counters idle{r, "op_conductor_time_without_active_sequencer_seconds_total",
-                  "Time in which no sequencer of the cluster produced, as far as this node knows"};
-    Histograms failovers{r, "op_conductor_failover_duration_seconds",
-                         "Time from the loss of leader or health to the first commit under the new leader",
-                         b_failover};
+    Counters time_without_sequencer{
+        r, "op_conductor_time_without_active_sequencer_seconds_total",
+        "Time in which no sequencer of the cluster produced, as far as this node knows"};
+    Histograms failover_time{r, "op_conductor_failover_duration_seconds",
+                             "Time from the loss of leader or health to the first commit under the new leader",
+                             b_failover};
     Counters commits{r, "op_conductor_commit_total", "Commits that reached the backend"};
-    Histograms commit_durations{r, "op_conductor_commit_duration_seconds",
-                                "Time until a commit was answered, by transport", b_commit};
+    Histograms commit_time{r, "op_conductor_commit_duration_seconds",
+                           "Time until a commit was answered, by transport", b_commit};
     Counters bodies_refused{r, "op_conductor_rpc_server_bodies_refused_total",
                             "Request bodies beyond a limit of the RPC server"};
     Counters connections_refused{r, "op_conductor_rpc_server_connections_refused_total",
@@ -137,8 +134,6 @@ struct Metrics::Families {
     Counters relay_refused{r, "op_conductor_ws_refused_total", "Relay clients that were refused, by reason"};
     Counters plugin_refusals{r, "op_conductor_plugin_metrics_refused_total",
                              "Values of plugins under names that cannot be served"};
-    PluginFamilies plugins;
-    std::atomic<int> scraping{0};
 };
 
 }  // namespace conductor::metrics

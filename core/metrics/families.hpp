@@ -7,15 +7,13 @@
 #include <prometheus/histogram.h>
 #include <prometheus/registry.h>
 
-#include <algorithm>
 #include <chrono>
 #include <map>
 #include <mutex>
+#include <optional>
 #include <string>
+#include <type_traits>
 #include <utility>
-#include <vector>
-
-#include "core/base/clock.hpp"
 
 namespace conductor::metrics {
 
@@ -24,11 +22,19 @@ using Buckets = prometheus::Histogram::BucketBoundaries;
 
 inline constexpr std::size_t series_limit = 512;
 
-inline double seconds(Duration time) noexcept {
-    return std::chrono::duration<double>{time}.count();
-}
+/// A number, a bool (0 or 1) or a duration (in seconds).
+struct SampleValue {
+    template <class T>
+        requires std::is_arithmetic_v<T>
+    SampleValue(T value) : number{static_cast<double>(value)} {}
+    template <class Rep, class Period>
+    SampleValue(std::chrono::duration<Rep, Period> time)
+        : number{std::chrono::duration<double>{time}.count()} {}
+    double number;
+};
 
-/// The series of a counter or histogram. Each is created by its first event and never removed.
+/// The series of a counter or histogram. Each is created by its first event and never removed. Beyond the
+/// limit, all label values are `other`.
 template <class Metric>
 class Series {
 public:
@@ -37,25 +43,18 @@ public:
     template <class... Args>
     Metric& at(const Labels& labels, const Args&... args) {
         const std::lock_guard lock{mutex_};
-        const auto found = known_.find(labels);
-        if (found != known_.end()) return *found->second;
-        if (known_.size() < series_limit) return insert(labels, args...);
-        auto other = labels;
-        for (auto& label : other) label.second = "other";
-        const auto rest = known_.find(other);
-        return rest != known_.end() ? *rest->second : insert(other, args...);
+        if (const auto found = known_.find(labels); found != known_.end()) return *found->second;
+        auto bounded = labels;
+        if (known_.size() >= series_limit)
+            for (auto& label : bounded) label.second = "other";
+        auto& metric = known_[bounded];
+        if (metric == nullptr) metric = &family_.Add(bounded, args...);
+        return *metric;
     }
 
 private:
-    template <class... Args>
-    Metric& insert(const Labels& labels, const Args&... args) {
-        auto& made = family_.Add(labels, args...);
-        known_.emplace(labels, &made);
-        return made;
-    }
-
     prometheus::Family<Metric>& family_;
-    std::mutex mutex_;  // two callers may meet the same new label set
+    std::mutex mutex_;  // two threads may add the same series
     std::map<Labels, Metric*> known_;
 };
 
@@ -63,8 +62,8 @@ class Counters {
 public:
     Counters(prometheus::Registry& registry, const std::string& name, const std::string& help)
         : series_{prometheus::BuildCounter().Name(name).Help(help).Register(registry)} {}
-    /// Zero makes the series visible.
-    void add(const Labels& labels, double by = 1) { series_.at(labels).Increment(by); }
+    /// Adding zero creates the series.
+    void add(const Labels& labels = {}, SampleValue amount = 1) { series_.at(labels).Increment(amount.number); }
 
 private:
     Series<prometheus::Counter> series_;
@@ -76,51 +75,52 @@ public:
                Buckets buckets)
         : series_{prometheus::BuildHistogram().Name(name).Help(help).Register(registry)},
           buckets_{std::move(buckets)} {}
-    void observe(const Labels& labels, double value) { series_.at(labels, buckets_).Observe(value); }
+    void observe(SampleValue value) { observe({}, value); }
+    void observe(const Labels& labels, SampleValue value) {
+        series_.at(labels, buckets_).Observe(value.number);
+    }
     /// Creates the series with all buckets at zero.
-    void show(const Labels& labels) { series_.at(labels, buckets_); }
+    void create(const Labels& labels = {}) { series_.at(labels, buckets_); }
 
 private:
     Series<prometheus::Histogram> series_;
     const Buckets buckets_;
 };
 
-/// A gauge whose value becomes unknown loses its series.
+/// An empty optional means that the value is unknown. It removes the series.
 class Gauges {
 public:
-    using Level = std::pair<Labels, double>;
+    using Values = std::map<Labels, std::optional<SampleValue>>;
 
     Gauges(prometheus::Registry& registry, const std::string& name, const std::string& help)
         : family_{prometheus::BuildGauge().Name(name).Help(help).Register(registry)} {}
 
-    void set(double value) { set({}, value); }
-    void set(const Labels& labels, double value) {
+    void set(const std::optional<SampleValue>& value) { set({}, value); }
+    void set(const Labels& labels, const std::optional<SampleValue>& value) {
         const std::lock_guard lock{mutex_};
         put(labels, value);
     }
     /// Sets these series and removes all others.
-    void replace(const std::vector<Level>& levels) {
+    void replace(Values values) {
         const std::lock_guard lock{mutex_};
-        for (auto at = known_.begin(); at != known_.end();) {
-            const bool stays = std::ranges::any_of(levels, [&](const auto& l) { return l.first == at->first; });
-            if (!stays) family_.Remove(at->second);
-            at = stays ? std::next(at) : known_.erase(at);
-        }
-        for (const auto& [labels, value] : levels) put(labels, value);
+        for (const auto& series : known_) values.try_emplace(series.first, std::nullopt);
+        for (const auto& [labels, value] : values) put(labels, value);
     }
 
 private:
-    void put(const Labels& labels, double value) {
-        const auto found = known_.find(labels);
-        if (found != known_.end()) return found->second->Set(value);
-        if (known_.size() >= series_limit) return;
-        auto& made = family_.Add(labels);
-        made.Set(value);
-        known_.emplace(labels, &made);
+    void put(const Labels& labels, const std::optional<SampleValue>& value) {
+        auto series = known_.find(labels);
+        if (series == known_.end()) {
+            if (!value || known_.size() >= series_limit) return;
+            series = known_.emplace(labels, &family_.Add(labels)).first;
+        }
+        if (value) return series->second->Set(value->number);
+        family_.Remove(series->second);
+        known_.erase(series);
     }
 
     prometheus::Family<prometheus::Gauge>& family_;
-    std::mutex mutex_;  // a level must not be set while another thread takes its series away
+    std::mutex mutex_;  // a value must not be set while another thread removes its series
     std::map<Labels, prometheus::Gauge*> known_;
 };
 

@@ -1,4 +1,4 @@
-// The values of gauges: the state of this member, of its cluster, of its disk and of the chain. Pure.
+// Values that the metrics publish together: the state of this member, of its cluster and of the chain. Pure.
 #pragma once
 
 #include <cstdint>
@@ -15,20 +15,6 @@ struct NodeState {
     bool leader{false};
     bool healthy{false};
     bool active{false};
-};
-
-struct NodeFigures {
-    NodeState state;
-    bool paused{false};
-    bool overridden{false};
-    bool start_wedged{false};        ///< a leader that has failed to start its sequencer for more than 10 s
-    bool publishes_unstored{false};  ///< a leader whose node runs ahead of the replicated head
-    bool ready{false};
-};
-
-struct StorageFigures {
-    std::optional<std::uint64_t> free_bytes;
-    std::uint64_t log_bytes{0};
 };
 
 /// A follower as the leader sees it, or the leader as a follower sees it.

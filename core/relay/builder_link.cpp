@@ -63,15 +63,14 @@ asio::awaitable<void> BuilderLink::run() {
         logging::info("reconnecting to rollup boost WebSocket", {{"url", url}});
         const auto error = co_await connect(builder);
         if (stopping_) co_return;
-        metrics_.builder_connection_tried(
-            url, error.empty() ? metrics::Outcome::success : metrics::Outcome::failure);
+        metrics_.builder_connection_tried(url, error.empty());
         if (error.empty()) {
             logging::info("successfully connected to rollup boost WebSocket", {{"url", url}});
-            metrics_.builder_connected(true);
+            metrics_.builder_connected.set(true);
             const auto since = now();
             bool delivered = false;
             for (bool open = true; open; delivered = delivered || open) open = co_await relay_message();
-            metrics_.builder_connected(false);
+            metrics_.builder_connected.set(false);
             server_.forget_block();
             if (stopping_) co_return;
             logging::warn("error reading from rollup boost WebSocket",
@@ -124,14 +123,15 @@ asio::awaitable<bool> BuilderLink::relay_message() {
         if (leads && size <= options_.max_message_size) payload.append(chunk_, 0, *got);
     } while (!socket_->message_done());
 
+    metrics_.relay_received.add({}, size);
     const bool too_large = size > options_.max_message_size;
     if (leads && !too_large) {
-        metrics_.relay_message("forwarded", size);
+        metrics_.relay_messages.add({{"result", "forwarded"}});
         server_.publish(payload, socket_->message_type(), now());
         co_return true;
     }
     server_.forget_block();
-    metrics_.relay_message(too_large ? "too_large" : "not_leader", size);
+    metrics_.relay_messages.add({{"result", too_large ? "too_large" : "not_leader"}});
     if (too_large && size_log_.due(now()))
         logging::warn(
             "discarding a message larger than rollupboost.ws-max-message-size",

@@ -43,7 +43,9 @@ public:
     MeasuredDelivery(const MeasuredDelivery&) = delete;
     MeasuredDelivery& operator=(const MeasuredDelivery&) = delete;
     ~MeasuredDelivery() {
-        if (bytes > 0) metrics_.relay_delivered(last_write - arrived_, bytes);
+        if (bytes == 0) return;
+        metrics_.relay_delivery.observe(last_write - arrived_);
+        metrics_.relay_sent.add({}, bytes);
     }
 
 private:
@@ -146,7 +148,7 @@ std::optional<Server::Refusal> Server::refusal_for(const Connection& client, Web
 }
 
 void Server::refuse(Connection& client, const Refusal& refusal) {
-    metrics_.relay_refused(refusal.reason);
+    metrics_.relay_refused.add({{"reason", refusal.reason}});
     client.socket.refuse(refusal.status, refusal.text);
     // The other refusals are routine: a load balancer's health check causes them.
     if (std::string_view{refusal.reason}.starts_with("max_clients") && refusal_log_.due(now()))
@@ -163,7 +165,7 @@ asio::awaitable<void> Server::stream_to(Connection& client) {
     if (open) {
         subscribe(client);
     } else {
-        metrics_.relay_refused("bad_request");
+        metrics_.relay_refused.add({{"reason", "bad_request"}});
     }
     std::array<char, 1024> ignored{};
     while (open) {
@@ -179,7 +181,7 @@ asio::awaitable<void> Server::stream_to(Connection& client) {
 
 void Server::subscribe(Connection& client) {
     client.subscribed = true;
-    metrics_.relay_clients(clients_);
+    metrics_.relay_clients.set(clients_);
     logging::info("WebSocket client connected", {{"remote", remote_text(client.remote)}});
     logging::info("Client registered with hub", {{"totalClients", clients_}});
     client.socket.keep_alive(options_.keep_alive);
@@ -193,7 +195,7 @@ void Server::release(Connection& client) {
     if (!std::exchange(client.admitted, false)) return;
     --clients_;
     if (--clients_by_address_[client.remote.address()] == 0) clients_by_address_.erase(client.remote.address());
-    metrics_.relay_clients(clients_);
+    metrics_.relay_clients.set(clients_);
     if (std::exchange(client.subscribed, false))
         logging::info("Client unregistered from hub", {{"totalClients", clients_}});
 }
@@ -226,12 +228,12 @@ bool Server::make_room(Connection& client) {
     if (waiting < options_.client_queue && channel.waiting_bytes() < max_queue_bytes) return true;
     channel.discard_waiting();
     if (options_.skip_when_slow) {
-        metrics_.relay_skipped(waiting);
+        metrics_.relay_skipped.add({}, waiting);
         return true;
     }
     logging::warn("Client send channel full, dropping and closing client",
                   {{"remote", remote_text(client.remote)}});
-    metrics_.relay_client_dropped();
+    metrics_.relay_drops.add();
     client.socket.close(CloseCode::normal, "client closed");  // code and reason of op-conductor
     release(client);
     return false;

@@ -2,34 +2,69 @@
 
 namespace conductor::rpc {
 
+namespace {
+
+metrics::Labels method_labels(std::string_view method) {
+    return {{"rpc", "main"}, {"method", std::string{method}}};
+}
+
+metrics::Labels response_labels(metrics::Labels labels, const std::optional<int>& error_code) {
+    labels.emplace("error", error_code ? "rpc_" + std::to_string(*error_code) : "<nil>");
+    return labels;
+}
+
+}  // namespace
+
+void MetricsObserver::create_series(const std::vector<std::string>& methods) {
+    for (const auto& method : methods) {
+        const auto labels = method_labels(method);
+        for (auto* counter : {&metrics_.rpc_requests, &metrics_.rpc_params, &metrics_.rpc_results})
+            counter->add(labels, 0);
+        metrics_.rpc_responses.add(response_labels(labels, std::nullopt), 0);
+        metrics_.rpc_time.create(labels);
+    }
+}
+
 void MetricsObserver::call_answered(const CallFacts& facts) {
-    metrics_.rpc_answered({facts.method, facts.took, facts.params_bytes, facts.result_bytes, facts.error_code,
-                           facts.notification});
+    const auto labels = method_labels(facts.method);
+    if (facts.notification) {
+        metrics_.rpc_notifications.add(labels);  // and nothing else, as in Go
+    } else {
+        metrics_.rpc_requests.add(labels);
+        metrics_.rpc_time.observe(labels, facts.took);
+        metrics_.rpc_responses.add(response_labels(labels, facts.error_code));
+        metrics_.rpc_params.add(labels, facts.params_bytes);
+        if (!facts.error_code) metrics_.rpc_results.add(labels, facts.result_bytes);
+    }
     next_.call_answered(facts);
 }
 
 void MetricsObserver::payload_transcoded(Duration took) {
-    metrics_.payload_transcoded(took);
+    metrics_.transcode_time.observe(took);
     next_.payload_transcoded(took);
 }
 
 void MetricsObserver::commit_answered(const CommitFacts& facts) {
     const bool stored = facts.error.empty();
-    metrics_.commit_answered(
-        facts.via == CommitVia::json ? metrics::CommitRoute::json : metrics::CommitRoute::binary,
-        stored ? metrics::Outcome::success : metrics::Outcome::failure, facts.took, facts.bytes);
-    // Base's fork of op-conductor reports this duration as the Raft apply time of a successful commit.
-    if (stored) metrics_.payload_replicated(facts.took);
+    const bool binary = facts.via == CommitVia::binary;
+    metrics_.commits.add({{"result", stored ? "success" : "failure"}});
+    metrics_.commit_time.observe({{"transport", binary ? "binary" : "json"}}, facts.took);
+    if (binary) metrics_.binary_commit_time.observe(metrics::success_label(stored), facts.took);
+    // Base's fork of op-conductor counts only successful commits in these two families.
+    if (stored) {
+        metrics_.payload_bytes.observe(facts.bytes);
+        metrics_.replication_time.observe(facts.took);
+    }
     next_.commit_answered(facts);
 }
 
 void MetricsObserver::body_refused(std::uint64_t declared, std::uint64_t limit) {
-    metrics_.rpc_body_refused();
+    metrics_.bodies_refused.add();
     next_.body_refused(declared, limit);
 }
 
 void MetricsObserver::connection_refused() {
-    metrics_.rpc_connection_refused();
+    metrics_.connections_refused.add();
     next_.connection_refused();
 }
 

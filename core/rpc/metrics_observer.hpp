@@ -10,6 +10,8 @@ class MetricsObserver final : public RpcObserver {
 public:
     /// Both outlive the observer.
     MetricsObserver(metrics::Metrics& metrics, RpcObserver& next) : metrics_{metrics}, next_{next} {}
+    /// Creates the series of these methods at zero.
+    void create_series(const std::vector<std::string>& methods);
 
     void call_answered(const CallFacts& facts) override;
     void payload_transcoded(Duration took) override;

@@ -58,7 +58,9 @@ TEST_CASE("a float is spelled as Go spells it", "[metrics]") {
 
 TEST_CASE("counters are at zero before their first event", "[metrics]") {
     Metrics metrics{"v1"};
-    metrics.rpc_served({"conductor_leader"});
+    rpc::RpcObserver silent;
+    rpc::MetricsObserver observer{metrics, silent};
+    observer.create_series({"conductor_leader"});
     auto scrape = scrape_of(metrics);
     CHECK(scrape[prefix + "info"].value({{"version", "v1"}}) == 1);
     CHECK(scrape[prefix + "up"].value({}) == 0);
@@ -86,10 +88,9 @@ TEST_CASE("gauges show the last value, and unknown values have no series", "[met
     chain.el_head = 41;
     chain.unsafe_age = 1500ms;
     metrics.show(chain);
-    NodeFigures node;
-    node.state = {true, false, true};
-    node.paused = true;
-    metrics.show(node);
+    metrics.leader.set(true);
+    metrics.healthy.set(false);
+    metrics.paused.set(true);
     metrics.show(std::vector<PeerRpc>{{"b", true, true}});
 
     auto scrape = scrape_of(metrics);
@@ -123,16 +124,16 @@ TEST_CASE("gauges show the last value, and unknown values have no series", "[met
 TEST_CASE("each event counts in its family", "[metrics]") {
     Metrics metrics{"v1"};
     metrics.action_failed("start", "timed_out");
-    metrics.sequencer_start_failed();
-    metrics.sequencer_stop_failed();
-    metrics.went_without_sequencer(2500ms);
-    metrics.failed_over(700ms);
-    metrics.check_answered("el", 3ms, Outcome::failure);
-    metrics.rpc_body_refused();
-    metrics.rpc_connection_refused();
-    metrics.relay_client_dropped();
-    metrics.relay_clients(4);
-    metrics.builder_connection_tried("ws://builder", Outcome::failure);
+    metrics.start_failures.add();
+    metrics.stop_failures.add();
+    metrics.time_without_sequencer.add({}, 2500ms);
+    metrics.failover_time.observe(700ms);
+    metrics.check_answered("el", 3ms, false);
+    metrics.bodies_refused.add();
+    metrics.connections_refused.add();
+    metrics.relay_drops.add();
+    metrics.relay_clients.set(4);
+    metrics.builder_connection_tried("ws://builder", false);
 
     auto scrape = scrape_of(metrics);
     CHECK(scrape[prefix + "action_failures_total"].value({{"action", "start"}, {"reason", "timed_out"}}) == 1);
@@ -166,7 +167,7 @@ TEST_CASE("the unsafe head also has the labels of newer op-conductor", "[metrics
 
 TEST_CASE("a duration on a bucket's bound is within that bucket", "[metrics]") {
     Metrics metrics{"v1"};
-    metrics.loop_turned(5ms);
+    metrics.loop_time.observe(5ms);
     CHECK(scrape_of(metrics)[prefix + "loop_execution_time"].value({{"le", "0.005"}}) == 1);
 }
 
@@ -226,11 +227,13 @@ TEST_CASE("events from many threads are all counted while others scrape", "[metr
     std::vector<std::thread> threads;
     for (int t = 0; t < 4; ++t)
         threads.emplace_back([&metrics, t] {
-            RpcCall call;
+            rpc::RpcObserver silent;
+            rpc::MetricsObserver observer{metrics, silent};
+            rpc::CallFacts call;
             call.method = "conductor_leader";
             RaftFigures raft;
             for (int i = 0; i < 200; ++i) {
-                metrics.rpc_answered(call);
+                observer.call_answered(call);
                 metrics.health_checked("error " + std::to_string(i % 7));
                 raft.peers = {{std::to_string((i + t) % 3), 1ms, 1}};
                 metrics.show(raft);
@@ -345,5 +348,13 @@ TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]"
     CHECK(scrape[prefix + "commit_raft_apply_duration_seconds"].value({}, "_count") == 1);
     CHECK(scrape[prefix + "binary_commit_request_duration_seconds"].value({{"success", "false"}}, "_count") ==
           1);
+    CHECK(scrape[prefix + "binary_commit_request_duration_seconds"].value({{"success", "true"}}, "_count") ==
+          0);
     CHECK(scrape[prefix + "commit_duration_seconds"].value({{"transport", "json"}}, "_count") == 1);
+
+    observer.commit_answered({rpc::CommitVia::binary, BlockNumber{8}, {}, 6ms, 3000, {}});
+    scrape = scrape_of(metrics);
+    CHECK(scrape[prefix + "binary_commit_request_duration_seconds"].value({{"success", "true"}}, "_sum") ==
+          0.006);
+    CHECK(scrape[prefix + "commit_payload_size_bytes"].value({}, "_sum") == 5000);
 }

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/metrics/metrics.hpp"
+#include "core/rpc/metrics_observer.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/metrics/scrape.hpp"
 
@@ -103,22 +104,21 @@ void times(const Sample& sample, F&& event) {
     for (double i = 0; i < sample.value; ++i) event();
 }
 
-Outcome outcome_of(const TestLabels& labels) {
-    return labels.at("success") == "true" ? Outcome::success : Outcome::failure;
-}
-
-Order order_of(const TestLabels& labels) {
-    return labels.at("success") == "true" ? Order::obeyed : Order::already_so;
+Labels success_of(const TestLabels& labels) {
+    return success_label(labels.at("success") == "true");
 }
 
 void play_rpc(const Scrape& scrape, Metrics& metrics) {
+    rpc::RpcObserver silent;
+    rpc::MetricsObserver observer{metrics, silent};
+    observer.create_series({methods.begin(), methods.end()});
     const auto& responses = family_of(scrape, "rpc_server_responses_total");
     for (const auto& requests : family_of(scrape, "rpc_server_requests_total").samples) {
         const auto& labels = requests.labels;
         const auto durations = observations(family_of(scrape, "rpc_server_request_duration_seconds"), labels);
         auto duration = durations.begin();
         const auto method = as_ours(labels.at("method"));
-        RpcCall call;
+        rpc::CallFacts call;
         call.method = method;
         call.params_bytes =
             static_cast<std::size_t>(family_of(scrape, "rpc_server_params_size_total").value(labels));
@@ -131,7 +131,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
             if (error != "<nil>") call.error_code = std::stoi(error.substr(std::string{"rpc_"}.size()));
             times(response, [&] {
                 call.took = seconds_of(*duration++);
-                metrics.rpc_answered(call);
+                observer.call_answered(call);
                 call.params_bytes =
                     0;  // all of them came with the first call, the results' with the first success
                 if (!call.error_code) call.result_bytes = 0;
@@ -140,46 +140,41 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         CHECK(duration == durations.end());
     }
     for (const auto& sample : family_of(scrape, "rpc_client_notifications_received_total").samples) {
-        RpcCall call;
+        rpc::CallFacts call;
         const auto method = as_ours(sample.labels.at("method"));
         call.method = method;
         call.notification = true;
-        times(sample, [&] { metrics.rpc_answered(call); });
+        times(sample, [&] { observer.call_answered(call); });
     }
 }
 
 void play_commits(const Scrape& scrape, Metrics& metrics) {
     const auto& binary = family_of(scrape, "binary_commit_request_duration_seconds");
-    const auto bytes = observations(family_of(scrape, "commit_payload_size_bytes"), {});
-    auto next = bytes.begin();
-    for (const double took : observations(binary, {{"success", "false"}}))
-        metrics.commit_answered(CommitRoute::binary, Outcome::failure, seconds_of(took), 1);
-    for (const double took : observations(binary, {{"success", "true"}}))
-        metrics.commit_answered(CommitRoute::binary, Outcome::success, seconds_of(took),
-                                static_cast<std::size_t>(*next++));
-    while (next != bytes.end())
-        metrics.commit_answered(CommitRoute::json, Outcome::success, Duration{},
-                                static_cast<std::size_t>(*next++));
+    for (const bool success : {false, true})
+        for (const double took : observations(binary, {{"success", success ? "true" : "false"}}))
+            metrics.binary_commit_time.observe(success_label(success), seconds_of(took));
+    for (const double bytes : observations(family_of(scrape, "commit_payload_size_bytes"), {}))
+        metrics.payload_bytes.observe(static_cast<std::size_t>(bytes));
     for (const double took : observations(family_of(scrape, "commit_marshal_duration_seconds"), {}))
-        metrics.payload_transcoded(seconds_of(took));
+        metrics.transcode_time.observe(seconds_of(took));
     for (const double took : observations(family_of(scrape, "commit_raft_apply_duration_seconds"), {}))
-        metrics.payload_replicated(seconds_of(took));
+        metrics.replication_time.observe(seconds_of(took));
     for (const double took : observations(family_of(scrape, "fsm_apply_duration_seconds"), {}))
-        metrics.payload_applied(seconds_of(took));
+        metrics.apply_time.observe(seconds_of(took));
     for (const double took : observations(family_of(scrape, "raft_log_store_duration_seconds"), {}))
-        metrics.log_stored(seconds_of(took));
+        metrics.log_store_time.observe(seconds_of(took));
 }
 
 void play(const Scrape& scrape, Metrics& metrics) {
-    if (family_of(scrape, "up").value({}) == 1) metrics.started();
+    if (family_of(scrape, "up").value({}) == 1) metrics.up.set(1);
     for (const auto& s : family_of(scrape, "healthchecks_count").samples)
         times(s, [&] { metrics.health_checked(s.labels.at("error")); });
     for (const auto& s : family_of(scrape, "leader_transfers_count").samples)
-        times(s, [&] { metrics.leadership_transferred(outcome_of(s.labels)); });
+        times(s, [&] { metrics.transfers.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "sequencer_starts_count").samples)
-        times(s, [&] { metrics.sequencer_started(order_of(s.labels)); });
+        times(s, [&] { metrics.sequencer_starts.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "sequencer_stops_count").samples)
-        times(s, [&] { metrics.sequencer_stopped(order_of(s.labels)); });
+        times(s, [&] { metrics.sequencer_stops.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "state_changes_count").samples) {
         NodeState state;
         state.leader = s.labels.at("leader") == "true";
@@ -188,8 +183,9 @@ void play(const Scrape& scrape, Metrics& metrics) {
         times(s, [&] { metrics.state_entered(state); });
     }
     for (const double took : observations(family_of(scrape, "loop_execution_time"), {}))
-        metrics.loop_turned(seconds_of(took));
-    metrics.relay_clients(static_cast<std::size_t>(family_of(scrape, "websocket_clients_connected").value({})));
+        metrics.loop_time.observe(seconds_of(took));
+    metrics.relay_clients.set(
+        static_cast<std::size_t>(family_of(scrape, "websocket_clients_connected").value({})));
     play_rpc(scrape, metrics);
     play_commits(scrape, metrics);
 }
@@ -212,7 +208,6 @@ TEST_CASE("after the events of a recorded op-conductor conductord serves the sam
     INFO(name);
     const auto theirs = metrics::test::parse_scrape(metrics::test::recorded(name));
     Metrics metrics{family_of(theirs, "info").samples.at(0).labels.at("version")};
-    metrics.rpc_served({methods.begin(), methods.end()});
     play(theirs, metrics);
     const auto ours = metrics::test::parse_scrape(metrics.scrape());
     const auto allowed = allowed_differences();
