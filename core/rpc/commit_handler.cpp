@@ -58,17 +58,16 @@ asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope 
 // Errors have Go's order: decoding errors of the first argument, then too many arguments, then an invalid
 // payload.
 asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
-    auto elements = positional(params);
+    const auto elements = positional(params, 1);
     if (!elements) co_return elements.error();
-    const auto first = *elements ? (*elements)->next() : std::nullopt;
-    const bool given = first && first->kind != json::Kind::null;
-    if (first && (*elements)->next()) {
-        const auto unreadable = given ? payload::decoding_refusal(first->raw) : std::nullopt;
-        co_return unreadable ? rpc_error(*unreadable) : params_detail::too_many(1);
+    const bool given = !elements->empty() && elements->front().kind != json::Kind::null;
+    if (elements->size() > 1) {
+        const auto unreadable = given ? payload::decoding_refusal(elements->front().raw) : std::nullopt;
+        co_return unreadable ? rpc_error(*unreadable) : too_many_arguments(1);
     }
     if (!given) co_return rpc_error(payload::missing_payload_refusal());
     const auto started = now();
-    auto envelope = payload::envelope_from_json(first->raw, rules_.strictness);
+    auto envelope = payload::envelope_from_json(elements->front().raw, rules_.strictness);
     if (!envelope) co_return rpc_error(envelope.error());
     observer_.payload_transcoded(now() - started);
     const auto stored = co_await commit(std::move(*envelope), CommitVia::json);

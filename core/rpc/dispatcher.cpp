@@ -21,7 +21,7 @@ RpcError invalid_request(std::string why = "invalid request") {
 // HTTP cannot push notifications, so no subscription exists. The id is only checked to be a string or null.
 struct SubscriptionId {};
 
-params_detail::Refusal decode(const json::RawValue& value, SubscriptionId&) {
+ParamError decode_param(const json::RawValue& value, SubscriptionId&) {
     if (value.kind == json::Kind::string || value.kind == json::Kind::null) return std::nullopt;
     return "json: cannot unmarshal " + std::string{json::kind_name(value.kind)} +
            " into Go value of type rpc.ID";
@@ -104,10 +104,10 @@ asio::awaitable<Dispatcher::Outcome> Dispatcher::handle(const Message& message, 
     co_return outcome;
 }
 
-asio::awaitable<RpcAnswer> Dispatcher::dispatch(Frame frame, Caller caller) const {
-    if (frame.is_batch()) co_return co_await batch(frame, caller);
+asio::awaitable<RpcAnswer> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
+    if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller);
 
-    const auto message = read_message(frame.value);
+    const auto message = read_message(frame);
     RpcAnswer answer;
     if (message.is_answer()) co_return answer;
     auto outcome = co_await handle(message, caller);
@@ -119,8 +119,8 @@ asio::awaitable<RpcAnswer> Dispatcher::dispatch(Frame frame, Caller caller) cons
 
 // op-conductor does not limit batches. A response can be 40 times as large as its request, so without limits
 // one client could exhaust the host's memory.
-asio::awaitable<RpcAnswer> Dispatcher::batch(Frame frame, Caller caller) const {
-    json::ElementCursor elements{frame.value};
+asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller) const {
+    json::ElementCursor elements{frame};
     RpcAnswer answer;
     std::size_t items = 0;
     bool full = false;

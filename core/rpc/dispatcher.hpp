@@ -39,13 +39,13 @@ public:
     Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits);
 
     /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
-    boost::asio::awaitable<RpcAnswer> dispatch(Frame frame, Caller caller) const;
+    boost::asio::awaitable<RpcAnswer> dispatch(json::RawValue frame, Caller caller) const;
 
 private:
     struct Outcome;
     boost::asio::awaitable<Outcome> handle(const Message& message, const Caller& caller) const;
     boost::asio::awaitable<Outcome> call(const Message& message, const Caller& caller) const;
-    boost::asio::awaitable<RpcAnswer> batch(Frame frame, Caller caller) const;
+    boost::asio::awaitable<RpcAnswer> batch(json::RawValue frame, Caller caller) const;
 
     const MethodTable& methods_;
     RpcObserver& observer_;

@@ -37,12 +37,6 @@ std::string response_start(std::string_view id) {
 
 }  // namespace
 
-Result<Frame, FrameErrc> read_frame(std::string_view body) {
-    const auto value = json::first_value(body);
-    if (value) return Frame{*value};
-    return value.error().code == json::ScanErrc::empty ? FrameErrc::empty : FrameErrc::no_json;
-}
-
 Message read_message(const json::RawValue& value) {
     Message message;
     if (value.kind != json::Kind::object) return message;

@@ -50,14 +50,6 @@ struct Message {
     }
 };
 
-/// The first value of a body.
-struct Frame {
-    json::RawValue value;
-    [[nodiscard]] bool is_batch() const noexcept { return value.kind == json::Kind::array; }
-};
-enum class FrameErrc : std::uint8_t { empty, no_json };
-
-[[nodiscard]] Result<Frame, FrameErrc> read_frame(std::string_view body);
 /// Never fails. A value that is not an object yields a message without an id.
 [[nodiscard]] Message read_message(const json::RawValue& value);
 

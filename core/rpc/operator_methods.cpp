@@ -1,6 +1,7 @@
 #include "core/rpc/operator_methods.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <memory>
 #include <utility>
 
@@ -41,48 +42,34 @@ constexpr std::uint64_t longest_override_s = 31'536'000;
 
 // No argument means true, because kona-node sends none. `null` means false, as in Go. The second argument, a
 // time to live, does not exist in op-conductor.
-std::optional<RpcError> read_override(const Params& params, LeaderOverride& order) {
-    auto elements = positional(params);
-    if (!elements) return elements.error();
-    const auto first = *elements ? (*elements)->next() : std::nullopt;
-    order.on = !first.has_value();
-    if (!first) return std::nullopt;
-    if (const auto refusal = params_detail::decode(*first, order.on))
-        return params_detail::invalid_argument(0, *refusal);
-    std::optional<std::uint64_t> seconds;
-    if (auto refused = params_detail::take(*elements, 1, seconds)) return refused;
-    if ((*elements)->next()) return params_detail::too_many(2);
-    if (!seconds) return std::nullopt;
-    if (!order.on) return params_detail::invalid_argument(1, "only an override that is set has a time to live");
-    if (*seconds == 0 || *seconds > longest_override_s)
-        return params_detail::invalid_argument(
-            1, "the time to live is 1 to " + std::to_string(longest_override_s) + " seconds");
-    order.lasts = std::chrono::seconds{*seconds};
-    return std::nullopt;
-}
-
-asio::awaitable<Answer> override_leader(ControlOperator& control, Params params, std::string by) {
-    LeaderOverride order;
-    if (const auto refused = read_override(params, order)) co_return *refused;
-    order.by = std::move(by);
-    Begin begin = [&control, order](OperatorDone done) { control.override_leader(order, std::move(done)); };
-    co_return co_await outcome_of(std::move(begin));
-}
-
-asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string by) {
-    if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
-    Begin begin = [&control, by](OperatorDone done) { control.pause(by, std::move(done)); };
-    co_return co_await outcome_of(std::move(begin));
-}
-
-asio::awaitable<Answer> reset_head(GroupOperator& group, Params params) {
-    const auto arguments = decode_params<std::string>(params);
+asio::awaitable<Answer> override_leader(ControlOperator& control, Params params, std::string_view peer) {
+    const auto arguments = decode_params<std::optional<bool>, std::optional<std::uint64_t>>(params);
     if (!arguments) co_return arguments.error();
-    const auto& text = std::get<0>(*arguments);
+    LeaderOverride request;
+    request.on = std::get<0>(*arguments).value_or(positional(params, 0)->empty());
+    request.by = peer;
+    if (const auto seconds = std::get<1>(*arguments)) {
+        if (!request.on) co_return invalid_argument(1, "only an override that is set has a time to live");
+        if (*seconds == 0 || *seconds > longest_override_s)
+            co_return invalid_argument(
+                1, "the time to live is 1 to " + std::to_string(longest_override_s) + " seconds");
+        request.lasts = std::chrono::seconds{*seconds};
+    }
+    Begin begin = std::bind_front(&ControlOperator::override_leader, &control, request);
+    co_return co_await outcome_of(std::move(begin));
+}
+
+asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string_view peer) {
+    if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
+    Begin begin = std::bind_front(&ControlOperator::pause, &control, std::string{peer});
+    co_return co_await outcome_of(std::move(begin));
+}
+
+asio::awaitable<Answer> reset_head(GroupOperator& group, std::string text) {
     const auto bytes = from_hex(text);
     BlockHash hash;
     if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
-        co_return params_detail::invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
+        co_return invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
     std::ranges::copy(*bytes, hash.bytes.begin());
     Begin begin = [&group, hash](OperatorDone done) { group.reset_head(hash, std::move(done)); };
     co_return co_await outcome_of(std::move(begin));
@@ -116,9 +103,9 @@ asio::awaitable<Answer> change(GroupOperator& group, MemberChange what, std::str
 
 void add_control_methods(MethodTable& table, ControlOperator& control) {
     const auto write = Access::write;
-    table.add_with_peer("conductor_pause", write, [&control](const Params& params, std::string_view peer) {
-        return pause(control, params, std::string{peer});
-    });
+    table.add_with_peer("conductor_pause", write, std::bind_front(&pause, std::ref(control)));
+    table.add_with_peer("conductor_overrideLeader", write,
+                        std::bind_front(&override_leader, std::ref(control)));
     const auto add = [&](const char* name, auto operation) {
         table.add<>(name, write,
                     [&control, operation] { return outcome_of(std::bind_front(operation, &control)); });
@@ -126,10 +113,6 @@ void add_control_methods(MethodTable& table, ControlOperator& control) {
     add("conductor_resume", &ControlOperator::resume);
     add("conductor_stop", &ControlOperator::stop);
     add("conductor_waivePeerCheck", &ControlOperator::waive_peer_check);
-    table.add_with_peer("conductor_overrideLeader", write,
-                        [&control](const Params& params, std::string_view peer) {
-                            return override_leader(control, params, std::string{peer});
-                        });
 }
 
 void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {
@@ -145,8 +128,8 @@ void add_config_method(MethodTable& table, std::string effective) {
 }
 
 void add_reset_method(MethodTable& table, GroupOperator& group) {
-    table.add_raw("conductor_resetUnsafeHead", Access::write,
-                  [&group](const Params& params) { return reset_head(group, params); });
+    table.add<std::string>("conductor_resetUnsafeHead", Access::write,
+                           std::bind_front(&reset_head, std::ref(group)));
 }
 
 void add_group_methods(MethodTable& table, GroupOperator& group, bool compat_go) {

@@ -7,8 +7,6 @@
 
 namespace conductor::rpc {
 
-namespace params_detail {
-
 namespace {
 
 std::string mismatch(std::string_view what, std::string_view type) {
@@ -16,23 +14,27 @@ std::string mismatch(std::string_view what, std::string_view type) {
     return out.append(what).append(" into Go value of type ").append(type);
 }
 
+RpcError invalid_params(std::string message) {
+    return {code::invalid_params, std::move(message), {}};
+}
+
 }  // namespace
 
-Refusal decode(const json::RawValue& value, bool& into) {
+ParamError decode_param(const json::RawValue& value, bool& into) {
     if (value.kind == json::Kind::null) return std::nullopt;
     if (value.kind != json::Kind::boolean) return mismatch(json::kind_name(value.kind), "bool");
     into = value.raw == "true";
     return std::nullopt;
 }
 
-Refusal decode(const json::RawValue& value, std::string& into) {
+ParamError decode_param(const json::RawValue& value, std::string& into) {
     if (value.kind == json::Kind::null) return std::nullopt;
     if (value.kind != json::Kind::string) return mismatch(json::kind_name(value.kind), "string");
     into = json::unescape(value.raw);
     return std::nullopt;
 }
 
-Refusal decode(const json::RawValue& value, std::uint64_t& into) {
+ParamError decode_param(const json::RawValue& value, std::uint64_t& into) {
     if (value.kind == json::Kind::null) return std::nullopt;
     if (value.kind != json::Kind::number) return mismatch(json::kind_name(value.kind), "uint64");
     const auto number = text::to_integer<std::uint64_t>(value.raw);
@@ -41,38 +43,36 @@ Refusal decode(const json::RawValue& value, std::uint64_t& into) {
     return std::nullopt;
 }
 
-Refusal decode(const json::RawValue& value, json::RawValue& into) {
+ParamError decode_param(const json::RawValue& value, json::RawValue& into) {
     into = value;
     return std::nullopt;
 }
 
-RpcError invalid_params(std::string message) {
-    return {code::invalid_params, std::move(message), {}};
-}
-
-RpcError invalid_argument(std::size_t index, const std::string& why) {
-    return invalid_params("invalid argument " + std::to_string(index) + ": " + why);
+RpcError invalid_argument(std::size_t index, const std::string& reason) {
+    return invalid_params("invalid argument " + std::to_string(index) + ": " + reason);
 }
 
 RpcError missing_argument(std::size_t index) {
     return invalid_params("missing value for required argument " + std::to_string(index));
 }
 
-RpcError too_many(std::size_t most) {
-    return invalid_params("too many arguments, want at most " + std::to_string(most));
+RpcError too_many_arguments(std::size_t max_count) {
+    return invalid_params("too many arguments, want at most " + std::to_string(max_count));
 }
 
-}  // namespace params_detail
-
-Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params) {
-    if (!params || params->kind == json::Kind::null) return std::optional<json::ElementCursor>{};
+Result<std::vector<json::RawValue>, RpcError> positional(const Params& params, std::size_t max_count) {
+    std::vector<json::RawValue> elements;
+    if (!params || params->kind == json::Kind::null) return elements;
     // Go decodes the token first, which fails for a number outside the range of float64.
     if (params->kind == json::Kind::number &&
         std::isinf(std::strtod(std::string{params->raw}.c_str(), nullptr)))
-        return params_detail::invalid_params(
-            params_detail::mismatch("number " + std::string{params->raw}, "float64"));
-    if (params->kind != json::Kind::array) return params_detail::invalid_params("non-array args");
-    return std::optional<json::ElementCursor>{json::ElementCursor{*params}};
+        return invalid_params(mismatch("number " + std::string{params->raw}, "float64"));
+    if (params->kind != json::Kind::array) return invalid_params("non-array args");
+    for (json::ElementCursor cursor{*params}; const auto element = cursor.next();) {
+        elements.push_back(*element);
+        if (elements.size() > max_count) break;
+    }
+    return elements;
 }
 
 }  // namespace conductor::rpc

@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 #include <tuple>
-#include <utility>
+#include <vector>
 
 #include "core/rpc/jsonrpc_frame.hpp"
 
@@ -15,19 +15,18 @@ namespace conductor::rpc {
 /// The `params` member of a request, if it has one.
 using Params = std::optional<json::RawValue>;
 
-namespace params_detail {
-
 /// The text after `invalid argument N: `; empty on success.
-using Refusal = std::optional<std::string>;
+using ParamError = std::optional<std::string>;
 
-Refusal decode(const json::RawValue& value, bool& into);
-Refusal decode(const json::RawValue& value, std::string& into);
-Refusal decode(const json::RawValue& value, std::uint64_t& into);
-Refusal decode(const json::RawValue& value, json::RawValue& into);
+/// One overload for each type of parameter.
+ParamError decode_param(const json::RawValue& value, bool& into);
+ParamError decode_param(const json::RawValue& value, std::string& into);
+ParamError decode_param(const json::RawValue& value, std::uint64_t& into);
+ParamError decode_param(const json::RawValue& value, json::RawValue& into);
 template <class T>
-Refusal decode(const json::RawValue& value, std::optional<T>& into) {
+ParamError decode_param(const json::RawValue& value, std::optional<T>& into) {
     if (value.kind == json::Kind::null) return std::nullopt;
-    return decode(value, into.emplace());
+    return decode_param(value, into.emplace());
 }
 
 template <class T>
@@ -35,39 +34,36 @@ constexpr bool may_be_missing = false;
 template <class T>
 constexpr bool may_be_missing<std::optional<T>> = true;
 
-RpcError invalid_params(std::string message);
-RpcError invalid_argument(std::size_t index, const std::string& why);
-RpcError missing_argument(std::size_t index);
-RpcError too_many(std::size_t most);
+[[nodiscard]] RpcError invalid_argument(std::size_t index, const std::string& reason);
+[[nodiscard]] RpcError missing_argument(std::size_t index);
+[[nodiscard]] RpcError too_many_arguments(std::size_t max_count);
 
-/// Takes the next element, if there is one, into argument `index`.
+/// The first `max_count` + 1 elements of the array, so that the caller can detect too many. Absent or null
+/// `params` have no elements. Fails with −32602 `non-array args`.
+[[nodiscard]] Result<std::vector<json::RawValue>, RpcError> positional(const Params& params,
+                                                                       std::size_t max_count);
+
 template <class T>
-std::optional<RpcError> take(std::optional<json::ElementCursor>& elements, std::size_t index, T& into) {
-    const auto element = elements ? elements->next() : std::nullopt;
-    if (!element) {
-        if constexpr (may_be_missing<T>) return std::nullopt;
-        return missing_argument(index);
-    }
-    if (auto refusal = decode(*element, into)) return invalid_argument(index, *refusal);
+std::optional<RpcError> decode_argument(const std::vector<json::RawValue>& elements, std::size_t index,
+                                        T& into) {
+    if (index >= elements.size())
+        return may_be_missing<T> ? std::nullopt : std::optional{missing_argument(index)};
+    if (const auto error = decode_param(elements[index], into)) return invalid_argument(index, *error);
     return std::nullopt;
 }
 
-}  // namespace params_detail
-
-/// A cursor over the array, or no cursor if `params` is absent or null. Fails with −32602 `non-array args`.
-[[nodiscard]] Result<std::optional<json::ElementCursor>, RpcError> positional(const Params& params);
-
+/// Returns the arguments, or the first error.
 template <class... Args>
 [[nodiscard]] Result<std::tuple<Args...>, RpcError> decode_params(const Params& params) {
-    auto elements = positional(params);
+    const auto elements = positional(params, sizeof...(Args));
     if (!elements) return elements.error();
     std::tuple<Args...> arguments{};
-    std::optional<RpcError> refused;
+    std::optional<RpcError> error;
     [[maybe_unused]] std::size_t index = 0;
-    std::apply([&](auto&... into) { (void)((refused = params_detail::take(*elements, index++, into)) || ...); },
+    std::apply([&](auto&... into) { (void)((error = decode_argument(*elements, index++, into)) || ...); },
                arguments);
-    if (refused) return *refused;
-    if (*elements && (*elements)->next()) return params_detail::too_many(sizeof...(Args));
+    if (error) return *error;
+    if (elements->size() > sizeof...(Args)) return too_many_arguments(sizeof...(Args));
     return arguments;
 }
 

@@ -34,7 +34,7 @@ const char* quantity_error(std::string_view text, bool big = false) {
 struct BlockReference {};
 struct BigNumber {};
 
-params_detail::Refusal decode(const json::RawValue& value, BlockReference&) {
+ParamError decode_param(const json::RawValue& value, BlockReference&) {
     auto text = value.raw;  // go-ethereum strips quotes, if any, and parses the rest
     if (value.kind == json::Kind::string) text = text.substr(1, text.size() - 2);
     constexpr std::array<std::string_view, 5> tags{"earliest", "latest", "pending", "finalized", "safe"};
@@ -45,7 +45,7 @@ params_detail::Refusal decode(const json::RawValue& value, BlockReference&) {
     return std::nullopt;
 }
 
-params_detail::Refusal decode(const json::RawValue& value, BigNumber&) {
+ParamError decode_param(const json::RawValue& value, BigNumber&) {
     const bool is_string = value.kind == json::Kind::string;
     const auto* error =
         is_string ? quantity_error(value.raw.substr(1, value.raw.size() - 2), true) : "non-string";

@@ -194,14 +194,15 @@ asio::awaitable<RpcAnswer> Routes::answer_rpc(http::HttpRequest& request) {
             co_return co_await answer_fast_commit(std::move(id), std::move(fast->envelope), request, started);
         }
     }
-    const auto frame = read_frame(request.body.buffer().text());
+    const auto frame = json::first_value(request.body.buffer().text());
     if (frame) {
         const Caller caller{trusted, request.answer_by, request.peer};
         co_return co_await dispatcher_.dispatch(*frame, caller);
     }
     if (request.body_end == http::BodyEnd::timed_out)
         co_return transport_error(code::parse_error, "read timeout");
-    if (frame.error() == FrameErrc::empty && request.body_end == http::BodyEnd::complete) co_return RpcAnswer{};
+    if (frame.error().code == json::ScanErrc::empty && request.body_end == http::BodyEnd::complete)
+        co_return RpcAnswer{};
     co_return transport_error(code::parse_error, "parse error");
 }
 

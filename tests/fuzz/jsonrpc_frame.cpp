@@ -27,13 +27,13 @@ void check_message(const json::RawValue& value) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string body{data, data + size};
-    const auto frame = read_frame(body);
+    const auto frame = json::first_value(body);
     if (!frame) return 0;
-    if (!frame->is_batch()) {
-        check_message(frame->value);
+    if (frame->kind != json::Kind::array) {
+        check_message(*frame);
         return 0;
     }
-    json::ElementCursor elements{frame->value};
+    json::ElementCursor elements{*frame};
     for (int left = 1000; left > 0; --left) {
         const auto element = elements.next();
         if (!element) break;

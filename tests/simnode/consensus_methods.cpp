@@ -107,7 +107,7 @@ Answer output_at(const Node& node, const std::string& number_text) {
     std::array<std::uint8_t, 8> bytes{};
     const auto quoted = json::quote(number_text);
     const auto read = payload::read_quantity({json::Kind::string, quoted}, {"", "", "hexutil.Uint64"}, bytes);
-    if (!read) return rpc::params_detail::invalid_argument(0, read.error().text);
+    if (!read) return rpc::invalid_argument(0, read.error().text);
     std::uint64_t number = 0;
     for (std::size_t i = 8; i-- > 0;) number = number << 8U | bytes[i];
     const auto* const block = node.chain().at(number);
@@ -130,29 +130,28 @@ Answer output_at(const Node& node, const std::string& number_text) {
 asio::awaitable<Answer> start(Node& node, json::RawValue param) {
     BlockHash hash;
     const auto read = payload::read_fixed(param, {"", "", "common.Hash"}, hash.bytes);
-    if (!read) co_return rpc::params_detail::invalid_argument(0, read.error().text);
+    if (!read) co_return rpc::invalid_argument(0, read.error().text);
     auto starting = node.start(hash);
     co_return co_await std::move(starting);
 }
 
 // op-node decodes an argument before it counts the arguments, and its handler panics if one is missing.
 asio::awaitable<Answer> post_payload(Node& node, std::optional<json::RawValue> params) {
-    auto elements = rpc::positional(params);
+    const auto elements = rpc::positional(params, 1);
     if (!elements) co_return elements.error();
-    const auto first = *elements ? (*elements)->next() : std::nullopt;
     const rpc::RpcError crashed{rpc::code::internal, "method handler crashed", {}};
-    const bool given = first && first->kind != json::Kind::null;
+    const bool given = !elements->empty() && elements->front().kind != json::Kind::null;
     std::optional<Envelope> block;
     if (given) {
         payload::Strictness as_go;
         as_go.strict = false;
-        auto decoded = payload::envelope_from_json(first->raw, as_go);
+        auto decoded = payload::envelope_from_json(elements->front().raw, as_go);
         const auto none = payload::missing_payload_refusal().message;
         if (!decoded && decoded.error().message == none) co_return crashed;
         if (!decoded) co_return rpc::RpcError{decoded.error().code, decoded.error().message, {}};
         block = std::move(*decoded);
     }
-    if (first && (*elements)->next()) co_return rpc::params_detail::too_many(1);
+    if (elements->size() > 1) co_return rpc::too_many_arguments(1);
     if (!block) co_return crashed;
     auto posting = node.post(std::move(*block));
     co_return co_await std::move(posting);

@@ -22,7 +22,7 @@ Found block_of(const Node& node, const json::RawValue& which) {
     if (tag == "latest" || tag == "pending") return &chain.head();
     if (tag == "earliest" || tag == "finalized") return &chain.genesis();
     if (tag == "safe") return &chain.below_head(node.settings().safe_distance);
-    const auto refuse = [](const char* why) { return rpc::params_detail::invalid_argument(0, why); };
+    const auto refuse = [](const char* why) { return rpc::invalid_argument(0, why); };
     if (tag.empty()) return refuse("empty hex string");
     if (!tag.starts_with("0x") && !tag.starts_with("0X")) return refuse("hex string without 0x prefix");
     const auto digits = tag.substr(2);
@@ -40,7 +40,7 @@ Found block_of(const Node& node, const json::RawValue& which) {
 Found block_by_hash(const Node& node, const json::RawValue& which) {
     BlockHash hash;
     const auto read = payload::read_fixed(which, {"", "", "common.Hash"}, hash.bytes);
-    if (!read) return rpc::params_detail::invalid_argument(0, read.error().text);
+    if (!read) return rpc::invalid_argument(0, read.error().text);
     return node.chain().find(hash);
 }
 
@@ -55,7 +55,7 @@ Answer raw_transaction(const Found& found, const json::RawValue& which) {
     if (!found) return found.error();
     std::array<std::uint8_t, 8> bytes{};
     const auto read = payload::read_quantity(which, {"", "", "hexutil.Uint"}, bytes);
-    if (!read) return rpc::params_detail::invalid_argument(1, read.error().text);
+    if (!read) return rpc::invalid_argument(1, read.error().text);
     std::uint64_t index = 0;
     for (std::size_t i = 8; i-- > 0;) index = index << 8U | bytes[i];
     if (*found == nullptr) return std::string{"\"0x\""};

@@ -32,8 +32,8 @@ http::HttpResponse json_response(std::string body) {
     return response;
 }
 
-std::string id_of(const rpc::Frame& frame) {
-    const auto message = rpc::read_message(frame.value);
+std::string id_of(const json::RawValue& frame) {
+    const auto message = rpc::read_message(frame);
     return message.has_valid_id() ? std::string{*message.id} : "null";
 }
 
@@ -46,7 +46,7 @@ asio::awaitable<bool> pause(Duration wanted, Instant until) {
     co_return wanted <= left;
 }
 
-http::HttpResponse spoilt(const Fault& fault, const rpc::Frame& frame) {
+http::HttpResponse spoilt(const Fault& fault, const json::RawValue& frame) {
     if (fault.kind == Fault::Kind::error)
         return json_response(rpc::error_text(id_of(frame), {fault.code, fault.text, {}}) + "\n");
     auto response = json_response(fault.text);
@@ -54,7 +54,7 @@ http::HttpResponse spoilt(const Fault& fault, const rpc::Frame& frame) {
     return response;
 }
 
-http::HttpResponse too_late(const rpc::Frame& frame) {
+http::HttpResponse too_late(const json::RawValue& frame) {
     return json_response(rpc::error_text(id_of(frame), {rpc::code::timeout, "request timed out", {}}));
 }
 
@@ -128,13 +128,13 @@ asio::awaitable<http::HttpResponse> Surface::answer(http::HttpRequest& request) 
     co_return response;
 }
 
-std::vector<std::string> Surface::arrive(const rpc::Frame& frame) {
+std::vector<std::string> Surface::arrive(const json::RawValue& frame) {
     std::vector<std::string> names;
-    if (frame.is_batch()) {
-        json::ElementCursor elements{frame.value};
+    if (frame.kind == json::Kind::array) {
+        json::ElementCursor elements{frame};
         while (const auto element = elements.next()) names.push_back(rpc::read_message(*element).method);
     } else {
-        names.push_back(rpc::read_message(frame.value).method);
+        names.push_back(rpc::read_message(frame).method);
     }
     for (const auto& name : names)
         if (calls_.size() < max_counted || calls_.contains(name)) ++calls_[name];
@@ -142,10 +142,10 @@ std::vector<std::string> Surface::arrive(const rpc::Frame& frame) {
 }
 
 asio::awaitable<http::HttpResponse> Surface::answer_rpc(http::HttpRequest& request) {
-    const auto frame = rpc::read_frame(request.body.buffer().text());
+    const auto frame = json::first_value(request.body.buffer().text());
     if (!frame) {
         const bool complete = request.body_end == http::BodyEnd::complete;
-        if (frame.error() == rpc::FrameErrc::empty && complete) co_return json_response({});
+        if (frame.error().code == json::ScanErrc::empty && complete) co_return json_response({});
         const bool late = request.body_end == http::BodyEnd::timed_out;
         const auto* const why = late ? "read timeout" : "parse error";
         auto response = json_response(rpc::transport_error(rpc::code::parse_error, why).body);

@@ -47,7 +47,7 @@ public:
 
 private:
     boost::asio::awaitable<http::HttpResponse> answer_rpc(http::HttpRequest& request);
-    [[nodiscard]] std::vector<std::string> arrive(const rpc::Frame& frame);
+    [[nodiscard]] std::vector<std::string> arrive(const json::RawValue& frame);
 
     boost::asio::io_context& net_;
     std::uint16_t port_;

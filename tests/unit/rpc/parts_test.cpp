@@ -101,9 +101,9 @@ TEST_CASE("dates are those of RFC 7231", "[rpc][http_message]") {
 
 TEST_CASE("members of a frame match in any case, and the last one wins", "[rpc][jsonrpc]") {
     const auto frame =
-        read_frame(R"({"JSONRPC":"2.0","id":1,"Method":"a_b","method":null,"ID":2,"params":[1]})");
+        json::first_value(R"({"JSONRPC":"2.0","id":1,"Method":"a_b","method":null,"ID":2,"params":[1]})");
     REQUIRE(frame.has_value());
-    const auto message = read_message(frame->value);
+    const auto message = read_message(*frame);
     CHECK(message.is_call());
     CHECK(message.id == "2");
     CHECK(message.method == "a_b");

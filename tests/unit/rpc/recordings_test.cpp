@@ -57,9 +57,9 @@ Got theirs(const Line& response) {
 // A response in the notation of docs/divergence.md.
 std::string summary(const Got& got) {
     auto text = std::to_string(got.status);
-    const auto frame = read_frame(got.body);
-    if (!frame || frame->is_batch() || frame->value.kind != json::Kind::object) return text;
-    const Line line{std::string{frame->value.raw}};
+    const auto frame = json::first_value(got.body);
+    if (!frame || frame->kind != json::Kind::object) return text;
+    const Line line{std::string{frame->raw}};
     if (const auto error = line.object("error"))
         text += " " + std::string{error->raw("code")->raw} + " " + error->need("message");
     if (line.raw("result")) text += " " + std::string{line.raw("result")->raw};
@@ -111,9 +111,9 @@ void play(FakeNode& node, const Line& line) {
     const auto response = line.object("response");
     if (!response) return;
     const auto body = response->bytes("body");
-    const auto frame = read_frame(body);
-    if (!frame || frame->value.kind != json::Kind::object) return;
-    const Line answer{std::string{frame->value.raw}};
+    const auto frame = json::first_value(body);
+    if (!frame || frame->kind != json::Kind::object) return;
+    const Line answer{std::string{frame->raw}};
     const auto name = line.need("name");
     if (name.starts_with("conductor_sequencerHealthy") && answer.raw("result"))
         node.healthy_ = answer.raw("result")->raw == "true";
@@ -133,9 +133,9 @@ void play(FakeNode& node, const Line& line) {
 void play(FakeUpstream& upstream, const Line& line) {
     const auto response = line.object("response");
     const auto body = response ? response->bytes("body") : std::string{};
-    const auto frame = read_frame(body);
-    if (!frame || frame->value.kind != json::Kind::object) return;
-    const Line answer{std::string{frame->value.raw}};
+    const auto frame = json::first_value(body);
+    if (!frame || frame->kind != json::Kind::object) return;
+    const Line answer{std::string{frame->raw}};
     if (const auto result = answer.raw("result")) upstream.answer_ = std::string{result->raw};
 }
 
@@ -160,9 +160,9 @@ std::string refusal_in(const Line& line) {
     const auto response = line.object("response");
     if (!response) return {};
     const auto body = response->bytes("body");
-    const auto frame = read_frame(body);
-    if (!frame || frame->value.kind != json::Kind::object) return {};
-    const auto error = Line{std::string{frame->value.raw}}.object("error");
+    const auto frame = json::first_value(body);
+    if (!frame || frame->kind != json::Kind::object) return {};
+    const auto error = Line{std::string{frame->raw}}.object("error");
     return error && error->number("code") == -32000 ? error->need("message") : std::string{};
 }
 
