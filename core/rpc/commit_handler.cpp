@@ -28,11 +28,10 @@ RpcError rpc_error(const payload::CommitRefusal& refusal) {
 CommitHandler::CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules)
     : committer_{committer}, observer_{observer}, rules_{rules} {}
 
-asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope envelope, CommitVia via) {
+asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, CommitVia via) {
     if (rules_.refuse_bad_hash) {
         const auto checked = payload::check_block_hash(envelope);
-        if (!checked)
-            co_return RpcError{code::invalid_params, "invalid argument 0: " + checked.error().text, {}};
+        if (!checked) co_return invalid_argument(0, checked.error().text);
     }
     const auto started = now();
     CommitFacts facts{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
@@ -52,7 +51,7 @@ asio::awaitable<Result<void, RpcError>> CommitHandler::commit(payload::Envelope 
     facts.error = error;
     observer_.commit_answered(facts);
     if (!error.empty()) co_return application_error(std::move(error));
-    co_return Result<void, RpcError>{};
+    co_return std::string{"null"};
 }
 
 // Errors have Go's order: decoding errors of the first argument, then too many arguments, then an invalid
@@ -70,12 +69,10 @@ asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
     auto envelope = payload::envelope_from_json(elements->front().raw, rules_.strictness);
     if (!envelope) co_return rpc_error(envelope.error());
     observer_.payload_transcoded(now() - started);
-    const auto stored = co_await commit(std::move(*envelope), CommitVia::json);
-    if (!stored) co_return stored.error();
-    co_return std::string{"null"};
+    co_return co_await commit(std::move(*envelope), CommitVia::json);
 }
 
-asio::awaitable<Result<void, RpcError>> CommitHandler::commit_ssz(Bytes ssz) {
+asio::awaitable<Answer> CommitHandler::commit_ssz(Bytes ssz) {
     auto envelope = payload::envelope_from_ssz(std::move(ssz));
     if (!envelope) co_return application_error("invalid ssz payload: " + envelope.error().text);
     observer_.payload_transcoded(Duration{});

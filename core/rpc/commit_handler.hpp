@@ -26,15 +26,16 @@ public:
     /// `committer` and `observer` outlive the handler.
     CommitHandler(control::Committer& committer, RpcObserver& observer, CommitRules rules);
 
-    /// Stores the envelope on a quorum. The caller sets the timeout; a commit that timed out may still succeed.
-    /// Fails with `failed to apply payload envelope…`, or with −32602 for a wrong block hash.
-    boost::asio::awaitable<Result<void, RpcError>> commit(payload::Envelope envelope, CommitVia via);
+    /// Stores the envelope on a quorum and returns `null`. The caller sets the timeout; a commit that timed out
+    /// may still succeed. Fails with `failed to apply payload envelope…`, or with −32602 for a wrong block
+    /// hash.
+    boost::asio::awaitable<Answer> commit(payload::Envelope envelope, CommitVia via);
 
     /// Serves `conductor_commitUnsafePayload` with the exact decoder.
     boost::asio::awaitable<Answer> commit_json(Params params);
 
     /// Serves `POST /commit-unsafe-payload`. The message of an error is the body of the 500 response.
-    boost::asio::awaitable<Result<void, RpcError>> commit_ssz(Bytes ssz);
+    boost::asio::awaitable<Answer> commit_ssz(Bytes ssz);
 
 private:
     control::Committer& committer_;

@@ -32,88 +32,75 @@ RpcError unsubscribe(const Params& params) {
     return arguments ? application_error("subscription not found") : arguments.error();
 }
 
+// The reason why the method cannot be called, if there is one. The checks have Go's order.
+std::optional<RpcError> unavailable(const Message& message, const Method* method) {
+    const auto& name = message.method;
+    if (name.ends_with("_subscribe"))
+        return RpcError{code::method_not_found, "notifications not supported", {}};
+    if (name.ends_with("_unsubscribe")) return unsubscribe(message.params);
+    if (name.size() > max_method_name)
+        return invalid_request("method name too long: " + std::to_string(name.size()) + " > " +
+                               std::to_string(max_method_name));
+    if (method != nullptr) return std::nullopt;
+    return RpcError{code::method_not_found, "the method " + name + " does not exist/is not available", {}};
+}
+
 }  // namespace
-
-struct Dispatcher::Outcome {
-    Outcome() = default;
-    explicit Outcome(RpcError why) : answer{std::move(why)} {}
-    Outcome(std::string_view name, Answer got) : answer{std::move(got)}, label{name} {}
-
-    std::string text;  ///< the response object; empty for a notification
-    Answer answer{std::string{}};
-    std::string_view label{"unknown"};
-    bool late{false};
-    bool changes{false};
-};
 
 Dispatcher::Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits)
     : methods_{methods}, observer_{observer}, limits_{limits} {}
 
-asio::awaitable<Dispatcher::Outcome> Dispatcher::call(const Message& message, const Caller& caller) const {
-    if (message.method.ends_with("_subscribe"))
-        co_return Outcome{RpcError{code::method_not_found, "notifications not supported", {}}};
-    if (message.method.ends_with("_unsubscribe")) co_return Outcome{unsubscribe(message.params)};
-    if (message.method.size() > max_method_name)
-        co_return Outcome{invalid_request("method name too long: " + std::to_string(message.method.size()) +
-                                          " > " + std::to_string(max_method_name))};
+// Also fills in the fields of `facts` that depend on the method.
+asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const Caller& caller,
+                                                 CallFacts& facts) const {
+    if (!message.is_call() && !message.is_notification()) co_return Answer{invalid_request()};
+    facts.method = "unknown";
     const auto* const method = methods_.find(message.method);
-    if (method == nullptr)
-        co_return Outcome{RpcError{
-            code::method_not_found, "the method " + message.method + " does not exist/is not available", {}}};
-    Outcome outcome{message.method, timed_out()};
-    outcome.changes = method->access == Access::write;
-    if (outcome.changes && !caller.trusted) {
-        outcome.answer = application_error("origin not allowed");
-    } else if (method->now) {
-        outcome.answer = method->now(message.params);
-    } else {
-        auto running = method->later(message.params, caller.peer);
-        auto answer = co_await within(caller.answer_by - now(), std::move(running));
-        outcome.late = !answer;
-        if (answer) outcome.answer = std::move(*answer);
-    }
-    co_return outcome;
+    if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
+    facts.method = message.method;
+    facts.changes = method->access == Access::write;
+    if (facts.changes && !caller.trusted) co_return Answer{application_error("origin not allowed")};
+    if (method->now) co_return method->now(message.params);
+    auto running = method->later(message.params, caller.peer);
+    co_return co_await within(caller.answer_by - now(), std::move(running));
 }
 
-asio::awaitable<Dispatcher::Outcome> Dispatcher::handle(const Message& message, const Caller& caller) const {
+asio::awaitable<RpcAnswer> Dispatcher::handle(const Message& message, const Caller& caller) const {
     const auto started = now();
-    Outcome outcome{std::string_view{}, invalid_request()};
-    if (message.is_call() || message.is_notification()) outcome = co_await call(message, caller);
-    const auto id = message.response_id();
-    std::string error;
     CallFacts facts;
-    facts.method = outcome.label;
-    facts.id = id;
+    facts.id = message.response_id();
     facts.asked = message.method;
     facts.peer = caller.peer;
-    facts.changes = outcome.changes;
     if (message.params) facts.params = message.params->raw;
+    facts.params_bytes = facts.params.size();
     facts.notification = message.is_notification();
-    facts.params_bytes = message.params ? message.params->raw.size() : 0;
-    if (outcome.answer) {
-        facts.result_bytes = outcome.answer->size();
-        if (!facts.notification) outcome.text = result_text(id, *outcome.answer);
+    const auto answer = co_await call(message, caller, facts);
+    co_return respond(facts, answer, started);
+}
+
+RpcAnswer Dispatcher::respond(CallFacts facts, const Result<Answer>& answer, Instant started) const {
+    RpcAnswer response{{}, !answer};
+    RpcError error;
+    if (answer && *answer) {
+        facts.result_bytes = (*answer)->size();
+        if (!facts.notification) response.body = result_text(facts.id, **answer);
     } else {
-        facts.error_code = outcome.answer.error().code;
-        error = outcome.answer.error().message;
-        facts.error = error;
-        if (!facts.notification) outcome.text = error_text(id, outcome.answer.error());
+        error = answer ? answer->error() : timed_out();
+        facts.error_code = error.code;
+        facts.error = error.message;
+        if (!facts.notification) response.body = error_text(facts.id, error);
     }
     facts.took = now() - started;
     observer_.call_answered(facts);
-    co_return outcome;
+    return response;
 }
 
 asio::awaitable<RpcAnswer> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
     if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller);
-
     const auto message = read_message(frame);
-    RpcAnswer answer;
-    if (message.is_answer()) co_return answer;
-    auto outcome = co_await handle(message, caller);
-    answer.from_transport = outcome.late;
-    answer.body = std::move(outcome.text);
-    if (!answer.body.empty() && !answer.from_transport) answer.body += '\n';
+    if (message.is_answer()) co_return RpcAnswer{};
+    auto answer = co_await handle(message, caller);
+    answer.end_line();
     co_return answer;
 }
 
@@ -130,21 +117,20 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller
         const auto message = read_message(*element);
         if (message.is_answer()) continue;
         // As in Go, once a limit of time or size is reached, each remaining call gets an error and is not run.
-        Outcome outcome;
+        RpcAnswer item;
         if (!full && !answer.from_transport) {
-            outcome = co_await handle(message, caller);
-            answer.from_transport = outcome.late;
-            full = answer.body.size() + outcome.text.size() > limits_.answer_bytes;
+            item = co_await handle(message, caller);
+            answer.from_transport = item.from_transport;
+            full = answer.body.size() + item.body.size() > limits_.answer_bytes;
         }
         if (message.is_notification()) continue;
         if (full || answer.from_transport)
-            outcome.text = error_text(message.response_id(), full ? too_large : timed_out());
-        answer.body.append(answer.body.empty() ? "[" : ",").append(outcome.text);
+            item.body = error_text(message.response_id(), full ? too_large : timed_out());
+        answer.body.append(answer.body.empty() ? "[" : ",").append(item.body);
     }
     if (items == 0) co_return transport_error(code::invalid_request, "empty batch");
-    if (answer.body.empty()) co_return answer;
-    answer.body += ']';
-    if (!answer.from_transport) answer.body += '\n';
+    if (!answer.body.empty()) answer.body += ']';
+    answer.end_line();
     co_return answer;
 }
 

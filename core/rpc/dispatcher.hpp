@@ -31,6 +31,10 @@ struct RpcAnswer {
     std::string body;
     /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.
     bool from_transport{false};
+
+    void end_line() {
+        if (!body.empty() && !from_transport) body += '\n';
+    }
 };
 
 class Dispatcher {
@@ -40,11 +44,14 @@ public:
 
     /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
     boost::asio::awaitable<RpcAnswer> dispatch(json::RawValue frame, Caller caller) const;
+    /// Reports a finished call to the observer and returns its response object. `answer` fails if the deadline
+    /// passed.
+    [[nodiscard]] RpcAnswer respond(CallFacts facts, const Result<Answer>& answer, Instant started) const;
 
 private:
-    struct Outcome;
-    boost::asio::awaitable<Outcome> handle(const Message& message, const Caller& caller) const;
-    boost::asio::awaitable<Outcome> call(const Message& message, const Caller& caller) const;
+    boost::asio::awaitable<RpcAnswer> handle(const Message& message, const Caller& caller) const;
+    boost::asio::awaitable<Result<Answer>> call(const Message& message, const Caller& caller,
+                                                CallFacts& facts) const;
     boost::asio::awaitable<RpcAnswer> batch(json::RawValue frame, Caller caller) const;
 
     const MethodTable& methods_;

@@ -216,23 +216,8 @@ asio::awaitable<RpcAnswer> Routes::answer_fast_commit(std::string id, payload::E
     facts.params_bytes = request.body.buffer().size();
     auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
-
-    RpcAnswer answer;
-    RpcError error{code::timeout, "request timed out", {}};
-    if (stored && *stored) {
-        constexpr std::string_view result{"null"};
-        facts.result_bytes = result.size();
-        answer.body = result_text(id, result);
-    } else {
-        if (stored) error = stored->error();
-        answer.from_transport = !stored;
-        facts.error_code = error.code;
-        facts.error = error.message;
-        answer.body = error_text(id, error);
-    }
-    if (!answer.from_transport) answer.body += '\n';
-    facts.took = now() - started;
-    parts_.observer.call_answered(facts);
+    auto answer = dispatcher_.respond(facts, stored, started);
+    answer.end_line();
     co_return answer;
 }
 
