@@ -22,14 +22,6 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-struct Client::Outcome {
-    Outcome() = default;
-    explicit Outcome(Result<Answer, Failure> value) : result{std::move(value)} {}
-    Result<Answer, Failure> result;
-    bool may_repeat{
-        false};  ///< the connection closed before any response, and the rules of Repeat allow a retry
-};
-
 namespace {
 
 constexpr std::size_t read_size = std::size_t{16} << 10U;
@@ -67,10 +59,10 @@ std::string request_text(const Call& call) {
 // A line break in a field would allow header injection.
 bool is_sendable(const Call& call) noexcept {
     const auto has_control = [](std::string_view text) {
-        return std::any_of(text.begin(), text.end(),
-                           [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; });
+        return std::ranges::any_of(text,
+                                   [](char c) { return static_cast<unsigned char>(c) < ' ' || c == '\x7f'; });
     };
-    return std::none_of(call.fields.begin(), call.fields.end(), [&](const auto& field) {
+    return std::ranges::none_of(call.fields, [&](const auto& field) {
         return field.first.empty() || has_control(field.first) || has_control(field.second);
     });
 }
@@ -162,16 +154,16 @@ asio::awaitable<Result<Answer, Failure>> Client::exchange(Call call) {
     if (!is_sendable(call)) co_return Failure{Errc::unreachable, "a header field contains a control character"};
     auto outcome = co_await within(call.limit, attempts(call, now() + call.limit));
     if (!outcome) co_return deadline_exceeded();
-    co_return std::move(outcome->result);
+    co_return std::move(*outcome);
 }
 
-asio::awaitable<Client::Outcome> Client::attempts(const Call& call, Instant until) {
+asio::awaitable<Result<Answer, Failure>> Client::attempts(const Call& call, Instant until) {
     if (auto idle = take_idle(call)) {
         auto outcome = co_await attempt(std::move(idle), call);
-        if (!outcome.may_repeat) co_return outcome;
+        if (outcome || !outcome.error().may_repeat) co_return outcome;
     }
     auto connection = co_await dial(call, until);  // other idle connections are probably closed too
-    if (!connection) co_return Outcome{connection.error()};
+    if (!connection) co_return connection.error();
     co_return co_await attempt(std::move(*connection), call);
 }
 
@@ -193,7 +185,7 @@ asio::awaitable<Result<Client::ConnectionPtr, Failure>> Client::dial(const Call&
     co_return std::move(connection);
 }
 
-asio::awaitable<Client::Outcome> Client::attempt(ConnectionPtr connection, const Call& call) {
+asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connection, const Call& call) {
     const auto request = request_text(call);
     const auto write_error = co_await connection->write(request);
     // Read even after a write error: a server may respond and close before it has read the whole request.
@@ -209,14 +201,13 @@ asio::awaitable<Client::Outcome> Client::attempt(ConnectionPtr connection, const
         Failure closed{Errc::closed, first_read ? "EOF" : "unexpected EOF"};
         if (error != asio::error::eof) closed.text = connection->describe("read", error);
         if (write_error) closed.text = connection->describe("write", write_error);
-        Outcome outcome{closed};
-        outcome.may_repeat = first_read && (write_error || call.repeat == Repeat::once);
-        co_return outcome;
+        closed.may_repeat = first_read && (write_error || call.repeat == Repeat::once);
+        co_return closed;
     }
-    if (progress == Progress::malformed) co_return Outcome{Failure{Errc::bad_response, reader.error()}};
+    if (progress == Progress::malformed) co_return Failure{Errc::bad_response, reader.error()};
     if (progress == Progress::too_large)
-        co_return Outcome{
-            Failure{Errc::too_large, "answer of more than " + std::to_string(call.answer_limit) + " bytes"}};
+        co_return Failure{Errc::too_large,
+                          "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
 
     const auto same_server = std::ranges::count_if(pool_, [&](const auto& idle) { return idle->serves(call); });
     if (reader.reusable() && !write_error && pool_.size() < kept_in_all &&
@@ -224,7 +215,7 @@ asio::awaitable<Client::Outcome> Client::attempt(ConnectionPtr connection, const
         connection->idle_since = now();
         pool_.push_back(std::move(connection));
     }
-    co_return Outcome{std::move(reader.answer())};
+    co_return std::move(reader.answer());
 }
 
 Client::ConnectionPtr Client::take_idle(const Call& call) {

@@ -37,7 +37,8 @@ enum class Errc : std::uint8_t {
 
 struct Failure {
     Errc code{Errc::unreachable};
-    std::string text;  ///< in the format of Go's HTTP client
+    std::string text;        ///< in the format of Go's HTTP client
+    bool may_repeat{false};  ///< the connection closed before any response, and Repeat allows a retry
 };
 
 /// The retry policy for a reused connection that closes before any byte of the response. If the request was not
@@ -47,19 +48,23 @@ enum class Repeat : std::uint8_t {
     once,   ///< retry on a new connection; for idempotent requests
 };
 
-struct Call {
-    // A constructor, because GCC 12 destroys an aggregate made within a co_await expression twice.
-    explicit Call(Url where, std::string what = {}) : url{std::move(where)}, body{std::move(what)} {}
-
-    std::string method{"POST"};  ///< not HEAD: the client would wait for a body
-    Url url;
-    std::string body;
+/// The settings that plain HTTP calls and JSON-RPC calls share.
+struct CallOptions {
     std::vector<std::pair<std::string, std::string>> fields{{"Content-Type", "application/json"}};
     Duration limit{std::chrono::seconds{5}};  ///< for lookup, connect, retry and response together
     /// The largest response body, in bytes. The head may have 64 KiB.
     std::size_t answer_limit{std::size_t{4} << 20U};
     Repeat repeat{Repeat::never};
     std::shared_ptr<const TlsTrust> trust;  ///< the trusted certificate authorities; null for plain HTTP
+};
+
+struct Call : CallOptions {
+    // A constructor, because GCC 12 destroys an aggregate made within a co_await expression twice.
+    explicit Call(Url server, std::string content = {}) : url{std::move(server)}, body{std::move(content)} {}
+
+    std::string method{"POST"};  ///< not HEAD: the client would wait for a body
+    Url url;
+    std::string body;
 };
 
 using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::string, std::uint16_t)>;
@@ -86,10 +91,9 @@ public:
 private:
     class Connection;
     using ConnectionPtr = std::unique_ptr<Connection>;
-    struct Outcome;
 
-    boost::asio::awaitable<Outcome> attempts(const Call& call, Instant until);
-    boost::asio::awaitable<Outcome> attempt(ConnectionPtr connection, const Call& call);
+    boost::asio::awaitable<Result<Answer, Failure>> attempts(const Call& call, Instant until);
+    boost::asio::awaitable<Result<Answer, Failure>> attempt(ConnectionPtr connection, const Call& call);
     boost::asio::awaitable<Result<ConnectionPtr, Failure>> dial(const Call& call, Instant until);
     [[nodiscard]] ConnectionPtr take_idle(const Call& call);
 

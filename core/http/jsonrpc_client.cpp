@@ -50,11 +50,7 @@ boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcC
     auto body = json::Object{}.add("jsonrpc", "2.0").add("id", id).add("method", call.method);
     if (!call.params.empty() && call.params != "[]") body.raw("params", call.params);  // as Go's client does
     Call request{call.url, body.text()};
-    request.fields.insert(request.fields.end(), call.fields.begin(), call.fields.end());
-    request.limit = call.limit;
-    request.answer_limit = call.answer_limit;
-    request.repeat = call.repeat;
-    request.trust = std::move(call.trust);
+    static_cast<CallOptions&>(request) = static_cast<const CallOptions&>(call);
 
     const auto answer = co_await http_.exchange(std::move(request));
     RpcFailure failure;

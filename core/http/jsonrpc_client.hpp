@@ -10,21 +10,16 @@
 
 namespace conductor::http {
 
-struct RpcCall {
-    RpcCall(Url where, std::string name, std::string arguments = "[]")
-        : url{std::move(where)}, method{std::move(name)}, params{std::move(arguments)} {}
-    RpcCall(Endpoint where, std::string name, std::string arguments = "[]")
-        : RpcCall{std::move(where.url), std::move(name), std::move(arguments)} {
-        trust = std::move(where.trust);
+struct RpcCall : CallOptions {
+    RpcCall(Url server, std::string name, std::string arguments = "[]")
+        : url{std::move(server)}, method{std::move(name)}, params{std::move(arguments)} {}
+    RpcCall(Endpoint server, std::string name, std::string arguments = "[]")
+        : RpcCall{std::move(server.url), std::move(name), std::move(arguments)} {
+        trust = std::move(server.trust);
     }
     Url url;
     std::string method;
-    std::string params;                                       ///< JSON text of an array; `[]` is not sent
-    std::vector<std::pair<std::string, std::string>> fields;  ///< further header fields
-    Duration limit{std::chrono::seconds{5}};
-    std::size_t answer_limit{std::size_t{4} << 20U};
-    Repeat repeat{Repeat::never};
-    std::shared_ptr<const TlsTrust> trust;  ///< null for plain HTTP
+    std::string params;  ///< JSON text of an array; `[]` is not sent
 };
 
 /// Why a call has no result.
