@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <ranges>
 
 #include "core/base/check.hpp"
 #include "core/payload/layout.hpp"
@@ -102,26 +103,17 @@ private:
     [[nodiscard]] ByteVector branch(std::size_t low, std::size_t high, std::size_t depth) const {
         ByteVector body;
         for (std::uint8_t nibble = 0; nibble < 16; ++nibble) {
-            const auto end = end_of(nibble, low, high, depth);
+            const auto not_later = [&](std::size_t position) {
+                return path_at(position).nibbles[depth] <= nibble;
+            };
+            const auto positions = std::views::iota(low, high);
+            const auto later = std::ranges::partition_point(positions, not_later);
+            const auto end = later == positions.end() ? high : *later;
             append_child(body, low, end, depth + 1);
             low = end;
         }
         body.push_back(0x80);  // no key ends at a branch
         return rlp::list(body);
-    }
-
-    // Binary search for the end of the positions that have this nibble at `depth`.
-    [[nodiscard]] std::size_t end_of(std::uint8_t nibble, std::size_t low, std::size_t high,
-                                     std::size_t depth) const {
-        while (low < high) {
-            const auto middle = low + (high - low) / 2;
-            if (path_at(middle).nibbles[depth] <= nibble) {
-                low = middle + 1;
-            } else {
-                high = middle;
-            }
-        }
-        return low;
     }
 
     void append_child(ByteVector& body, std::size_t low, std::size_t high, std::size_t depth) const {

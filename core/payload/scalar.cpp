@@ -9,20 +9,15 @@ namespace {
 
 using std::to_string;
 
-// The digits after `0x`. `empty` is set for "", which some Go types accept as zero.
-struct Digits {
-    std::string_view text;
-    bool empty{false};
-};
-
-Result<Digits, ErrorText> digits_of(const json::RawValue& value, const Place& place) {
+// The digits after `0x`. The empty string needs no prefix, because some Go types accept it as zero.
+Result<std::string_view, ErrorText> digits_of(const json::RawValue& value, const Place& place) {
     if (value.kind != json::Kind::string) return cannot_unmarshal("non-string", place);
     const auto text = value.raw.substr(1, value.raw.size() - 2);
-    if (text.empty()) return Digits{{}, true};
+    if (text.empty()) return text;
     if (text.size() < 2 || text[0] != '0' || (text[1] != 'x' && text[1] != 'X')) {
         return cannot_unmarshal("hex string without 0x prefix", place);
     }
-    return Digits{text.substr(2), false};
+    return text.substr(2);
 }
 
 Result<void, ErrorText> decode(std::string_view digits, const Place& place, std::uint8_t* out) {
@@ -47,22 +42,22 @@ Result<void, ErrorText> read_fixed(const json::RawValue& value, const Place& pla
                                    std::span<std::uint8_t> out) {
     const auto digits = digits_of(value, place);
     if (!digits) return digits.error();
-    if (digits->text.size() % 2 != 0) return cannot_unmarshal("hex string of odd length", place);
-    if (digits->text.size() != 2 * out.size()) {
-        return ErrorText{"hex string has length " + to_string(digits->text.size()) + ", want " +
+    if (digits->size() % 2 != 0) return cannot_unmarshal("hex string of odd length", place);
+    if (digits->size() != 2 * out.size()) {
+        return ErrorText{"hex string has length " + to_string(digits->size()) + ", want " +
                          to_string(2 * out.size()) + " for " + std::string{place.type}};
     }
-    return decode(digits->text, place, out.data());
+    return decode(*digits, place, out.data());
 }
 
 Result<void, ErrorText> read_data(const json::RawValue& value, const Place& place,
                                   std::vector<std::uint8_t>& out) {
     const auto digits = digits_of(value, place);
     if (!digits) return digits.error();
-    if (digits->text.size() % 2 != 0) return cannot_unmarshal("hex string of odd length", place);
+    if (digits->size() % 2 != 0) return cannot_unmarshal("hex string of odd length", place);
     const auto before = out.size();
-    out.resize(before + digits->text.size() / 2);
-    return decode(digits->text, place, out.data() + before);
+    out.resize(before + digits->size() / 2);
+    return decode(*digits, place, out.data() + before);
 }
 
 Result<void, ErrorText> read_quantity(const json::RawValue& value, const Place& place,
@@ -70,9 +65,9 @@ Result<void, ErrorText> read_quantity(const json::RawValue& value, const Place& 
     const auto digits = digits_of(value, place);
     if (!digits) return digits.error();
     std::ranges::fill(out, std::uint8_t{0});
-    if (digits->empty) return {};
+    if (value.raw == "\"\"") return {};
 
-    auto text = digits->text;
+    auto text = *digits;
     if (text.empty()) return cannot_unmarshal("hex string \"0x\"", place);
     if (text.size() > 1 && text[0] == '0')
         return cannot_unmarshal("hex number with leading zero digits", place);
