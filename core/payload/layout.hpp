@@ -1,6 +1,6 @@
 // The offsets of an SSZ envelope's fields (docs/formats/payloads.md), and access to its little-endian numbers.
 // The constants count from the start of the envelope. Offsets stored in the envelope count from byte 32, where
-// the payload starts. Pure.
+// the payload starts. A new field needs more than an offset: docs/formats/payloads.md#adding-a-field. Pure.
 #pragma once
 
 #include <array>

@@ -1,5 +1,5 @@
-// Registers the conductor's read methods, the commit method, `health_status` and `rpc_modules`
-// (docs/design/rpc.md#methods).
+// Registers op-conductor's read methods, the commit method, `health_status` and `rpc_modules`
+// (docs/design/rpc.md#methods). methods.hpp explains where a new method belongs.
 #pragma once
 
 #include <string>

@@ -1,5 +1,12 @@
 // The table of JSON-RPC methods. A method takes typed positional parameters and returns JSON text or an error,
 // directly or as a coroutine. It runs on a network thread. The table must not change once the server listens.
+//
+// To add a method, call MethodTable::add in one of these files, and list the method in
+// docs/design/rpc.md#methods:
+// - conductor_methods.cpp if it reads state that any thread may read,
+// - peer_methods.cpp if it reads state of the core thread,
+// - operator_methods.cpp if it changes state.
+// core/daemon/daemon_rpc.cpp builds the table.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
@@ -17,6 +24,7 @@
 
 namespace conductor::rpc {
 
+/// The JSON text of `result`, or the error.
 using Answer = Result<std::string, RpcError>;
 
 /// Any web page may call a `read` method (docs/design/rpc.md#requests-from-web-pages).
