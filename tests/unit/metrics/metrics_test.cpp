@@ -8,7 +8,6 @@
 
 #include "core/base/go_text.hpp"
 #include "core/http/server.hpp"
-#include "core/plugin/served_metrics.hpp"
 #include "core/rpc/metrics_observer.hpp"
 #include "core/rpc/metrics_route.hpp"
 #include "core/runtime/io_threads.hpp"
@@ -187,15 +186,14 @@ TEST_CASE("labels hold any text, and however many there are, series stay bounded
 
 TEST_CASE("a plugin's metrics carry its name, and an invalid one is refused and counted", "[metrics]") {
     const auto served = std::make_shared<Metrics>("v1");
-    plugin::ServedMetrics port{served};
-    port.gauge({"el", "connected", "Connected peers", "layer", "el"}, 5);
-    port.gauge({"cl", "connected", "Other words", {}, {}}, 6);
-    port.count({"el", "asked", "Questions", {}, {}}, 2);
-    port.count({"el", "asked", "Questions", {}, {}}, 3);
-    port.count({"cl", "connected", "Of the other type", {}, {}}, 1);
-    port.gauge({"cl", "no name", "Blank", {}, {}}, 1);
-    port.gauge({"cl", "", "Nothing", {}, {}}, 1);
-    port.gauge({"cl", "own", "Reserved label", "__name__", "x"}, 1);
+    served->plugin_gauge({"el", "connected", "Connected peers", "layer", "el"}, 5);
+    served->plugin_gauge({"cl", "connected", "Other words", {}, {}}, 6);
+    served->plugin_counter({"el", "asked", "Questions", {}, {}}, 2);
+    served->plugin_counter({"el", "asked", "Questions", {}, {}}, 3);
+    served->plugin_counter({"cl", "connected", "Of the other type", {}, {}}, 1);
+    served->plugin_gauge({"cl", "no name", "Blank", {}, {}}, 1);
+    served->plugin_gauge({"cl", "", "Nothing", {}, {}}, 1);
+    served->plugin_gauge({"cl", "own", "Reserved label", "__name__", "x"}, 1);
 
     auto scrape = scrape_of(*served);
     const auto& connected = scrape[prefix + "plugin_connected"];
