@@ -107,13 +107,16 @@ asio::awaitable<RpcAnswer> Dispatcher::dispatch(json::RawValue frame, Caller cal
 // op-conductor does not limit batches. A response can be 40 times as large as its request, so without limits
 // one client could exhaust the host's memory.
 asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller) const {
-    json::ElementCursor elements{frame};
-    RpcAnswer answer;
+    // Count first, so that no call of a refused batch runs.
     std::size_t items = 0;
+    for (json::ElementCursor elements{frame}; elements.next();)
+        if (++items > limits_.items) co_return transport_error(code::invalid_request, "batch too large");
+    if (items == 0) co_return transport_error(code::invalid_request, "empty batch");
+
+    RpcAnswer answer;
     bool full = false;
     const RpcError too_large{code::too_large, "response too large", {}};
-    while (const auto element = elements.next()) {
-        if (++items > limits_.items) co_return transport_error(code::invalid_request, "batch too large");
+    for (json::ElementCursor elements{frame}; const auto element = elements.next();) {
         const auto message = read_message(*element);
         if (message.is_answer()) continue;
         // As in Go, once a limit of time or size is reached, each remaining call gets an error and is not run.
@@ -128,7 +131,6 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller
             item.body = error_text(message.response_id(), full ? too_large : timed_out());
         answer.body.append(answer.body.empty() ? "[" : ",").append(item.body);
     }
-    if (items == 0) co_return transport_error(code::invalid_request, "empty batch");
     if (!answer.body.empty()) answer.body += ']';
     answer.end_line();
     co_return answer;

@@ -180,6 +180,7 @@ TEST_CASE("batches beyond their limits are refused", "[rpc][batch]") {
     const std::string call{R"({"jsonrpc":"2.0","id":1,"method":"conductor_clusterMembership"})"};
     CHECK(ask(node, json_post("[" + call + "," + call + "," + call + "," + call + "]")).body ==
           R"({"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"batch too large"}})");
+    CHECK(node.observer.calls().empty());
     const auto cut = ask(node, json_post("[" + call + "," + call + "," + call + "]")).body;
     CHECK(cut.find("\"version\":0}},{") != std::string::npos);
     CHECK(cut.ends_with("\"error\":{\"code\":-32003,\"message\":\"response too large\"}}]\n"));
