@@ -1,5 +1,7 @@
 #include "core/rpc/routes.hpp"
 
+#include <boost/algorithm/string/replace.hpp>
+
 #include "core/base/go_text.hpp"
 #include "core/base/json_write.hpp"
 #include "core/http/cors.hpp"
@@ -26,6 +28,13 @@ http::HttpResponse json_response(int status, std::string body) {
     return {status, {{"Content-Type", "application/json"}}, std::move(body)};
 }
 
+std::string html_escaped(std::string text) {
+    for (const auto& [special, entity] :
+         {std::pair{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&#34;"}, {"'", "&#39;"}})
+        boost::algorithm::replace_all(text, special, entity);
+    return text;
+}
+
 // As in Go, a redirect of GET or HEAD is an HTML page with a link.
 http::HttpResponse redirect(const http::RequestHead& head, const std::string& path) {
     auto location = http::percent_encode_unsafe(path);
@@ -35,7 +44,8 @@ http::HttpResponse redirect(const http::RequestHead& head, const std::string& pa
     response.fields.emplace_back("Location", location);
     if (head.method != "GET" && head.method != "HEAD") return response;
     response.fields.emplace_back("Content-Type", "text/html; charset=utf-8");
-    if (head.method == "GET") response.body = "<a href=\"" + location + "\">Temporary Redirect</a>.\n\n";
+    if (head.method == "GET")
+        response.body = "<a href=\"" + html_escaped(location) + "\">Temporary Redirect</a>.\n\n";
     return response;
 }
 

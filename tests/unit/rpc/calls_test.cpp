@@ -173,6 +173,13 @@ TEST_CASE("a path that cleans to another is redirected, its query kept", "[rpc][
     CHECK(answer.body == "<a href=\"/x?a=b\">Temporary Redirect</a>.\n\n");
 }
 
+TEST_CASE("the page of a redirect escapes the query", "[rpc][paths]") {
+    Node node;
+    const auto answer = ask(node, get("//x?a=\"<b>&c='"));
+    CHECK(answer.field("Location") == "/x?a=\"<b>&c='");
+    CHECK(answer.body == "<a href=\"/x?a=&#34;&lt;b&gt;&amp;c=&#39;\">Temporary Redirect</a>.\n\n");
+}
+
 TEST_CASE("batches beyond their limits are refused", "[rpc][batch]") {
     auto options = as_go();
     options.routes.batches = {3, 150};
