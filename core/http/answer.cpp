@@ -23,8 +23,8 @@ std::string normalized(std::string_view head) {
 
 }  // namespace
 
-Progress AnswerReader::malformed(std::string_view what, std::string_view input) {
-    error_ = std::string{what} + " " + go_quote(input.substr(0, input.find_first_of("\r\n")).substr(0, 80));
+Progress AnswerReader::malformed(std::string_view problem, std::string_view input) {
+    error_ = std::string{problem} + " " + go_quote(input.substr(0, input.find_first_of("\r\n")).substr(0, 80));
     return Progress::malformed;
 }
 

@@ -34,7 +34,7 @@ public:
 private:
     /// Returns `Progress::done` when one head has been read, interim or final.
     Progress take_head();
-    Progress malformed(std::string_view what, std::string_view input);
+    Progress malformed(std::string_view problem, std::string_view input);
 
     std::size_t body_limit_;
     std::size_t head_budget_{std::size_t{64} << 10U};  ///< for all heads together

@@ -73,11 +73,11 @@ bool is_sendable(const Call& call) noexcept {
 class Client::Connection {
 public:
     Connection(tcp::socket socket, const Call& call)
-        : socket_{std::move(socket)}, place_{call.url.place()}, trust_{call.trust} {}
+        : socket_{std::move(socket)}, server_{call.url.place()}, trust_{call.trust} {}
 
     /// A call that trusts other certificate authorities must not use this connection.
     [[nodiscard]] bool serves(const Call& call) const {
-        return trust_ == call.trust && place_ == call.url.place();
+        return trust_ == call.trust && server_ == call.url.place();
     }
 
     asio::awaitable<error_code> handshake(const std::string& host) {
@@ -141,7 +141,7 @@ private:
     }
 
     tcp::socket socket_;
-    std::string place_;
+    std::string server_;
     std::shared_ptr<const TlsTrust> trust_;
     std::optional<TlsSession> tls_;
 };
@@ -210,8 +210,8 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
                           "answer of more than " + std::to_string(call.answer_limit) + " bytes"};
 
     const auto same_server = std::ranges::count_if(pool_, [&](const auto& idle) { return idle->serves(call); });
-    if (reader.reusable() && !write_error && pool_.size() < kept_in_all &&
-        std::cmp_less(same_server, kept_per_place)) {
+    if (reader.reusable() && !write_error && pool_.size() < max_idle_connections &&
+        std::cmp_less(same_server, max_idle_per_server)) {
         connection->idle_since = now();
         pool_.push_back(std::move(connection));
     }

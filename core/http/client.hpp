@@ -71,8 +71,8 @@ using Resolve = std::function<boost::asio::awaitable<Result<Endpoints>>(std::str
 
 class Client {
 public:
-    static constexpr std::size_t kept_per_place = 4;
-    static constexpr std::size_t kept_in_all = 64;
+    static constexpr std::size_t max_idle_per_server = 4;
+    static constexpr std::size_t max_idle_connections = 64;
     static constexpr Duration idle_limit = std::chrono::seconds{60};  ///< op-node closes after 120 s
 
     Client();

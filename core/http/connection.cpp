@@ -51,9 +51,9 @@ std::optional<Instant> HttpConnection::idle_since() const noexcept {
     return Instant{Duration{since}};
 }
 
-void HttpConnection::wind_down() {
+void HttpConnection::close_when_idle() {
     auto close = [self = shared_from_this()] {
-        self->winding_down_ = true;
+        self->closing_ = true;
         if (!self->idle_since()) return;
         error_code ignored;
         self->socket_.cancel(ignored);
@@ -62,12 +62,12 @@ void HttpConnection::wind_down() {
 }
 
 // One timer for many operations is cheaper than one for each, because a body takes many reads.
-void HttpConnection::watch_until(Instant when) {
+void HttpConnection::set_deadline(Instant when) {
     expired_ = false;
     watchdog_.expires_after(std::max(when - now(), Duration{0}));
-    auto expire = [self = weak_from_this(), watch = ++watch_](error_code error) {
+    auto expire = [self = weak_from_this(), watch = ++deadline_count_](error_code error) {
         const auto alive = self.lock();
-        if (error || !alive || alive->watch_ != watch) return;
+        if (error || !alive || alive->deadline_count_ != watch) return;
         alive->expired_ = true;
         error_code ignored;
         alive->socket_.cancel(ignored);
@@ -97,7 +97,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::serve_one() {
     input_.erase(0, length);
     write_by_ = now() + options_.write_timeout;
     if (!head) {
-        watch_until(write_by_);
+        set_deadline(write_by_);
         co_await write_text(std::move(head.error().answer));
         co_return Next::linger;
     }
@@ -106,17 +106,17 @@ asio::awaitable<HttpConnection::Next> HttpConnection::serve_one() {
 }
 
 asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& length) {
-    if (winding_down_) co_return Next::close;
+    if (closing_) co_return Next::close;
     if (input_.empty()) {
         if (input_.capacity() > 2 * head_step) input_.shrink_to_fit();
         const auto since = now();
         idle_since_ns_.store(since.time_since_epoch().count(), std::memory_order_relaxed);
-        watch_until(since + options_.idle_timeout);
+        set_deadline(since + options_.idle_timeout);
         const auto got = co_await read_more(head_step);
         if (!got) co_return Next::close;
     }
     idle_since_ns_.store(0, std::memory_order_relaxed);
-    watch_until(now() + options_.read_timeout);
+    set_deadline(now() + options_.read_timeout);
 
     // Some old clients send an extra line break after a POST.
     for (int spare = 4; after_post_ && spare > 0; --spare) {
@@ -163,9 +163,9 @@ asio::awaitable<HttpConnection::Next> HttpConnection::answer(const RequestHead& 
 
 asio::awaitable<HttpConnection::Next> HttpConnection::write(const RequestHead& head, HttpResponse response,
                                                             bool close) {
-    watch_until(std::max(write_by_, now() + options_.answer_reserve));
+    set_deadline(std::max(write_by_, now() + options_.answer_reserve));
     const bool announced = std::ranges::count(response.fields, HeaderField{"Connection", "close"}) > 0;
-    close = close || announced || winding_down_ || !head.keep_alive || response.last;
+    close = close || announced || closing_ || !head.keep_alive || response.last;
     // Like Go, send the Connection field only if it differs from the default of the client's HTTP version.
     std::string_view connection;
     if (head.minor == 1 && close && !announced && !peer_ended_) connection = "close";
@@ -190,7 +190,7 @@ asio::awaitable<bool> HttpConnection::write_text(std::string text) {
 asio::awaitable<void> HttpConnection::linger() {
     error_code ignored;
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
-    watch_until(now() + options_.linger);
+    set_deadline(now() + options_.linger);
     constexpr std::size_t most = 256U << 20U;  // close earlier if the client keeps sending
     for (std::size_t taken = 0; taken < most;) {
         input_.clear();

@@ -26,7 +26,7 @@ public:
     boost::asio::awaitable<void> run();
 
     /// Closes the connection now if it is idle, or else after the current response. Any thread.
-    void wind_down();
+    void close_when_idle();
     /// The time at which the connection became idle; nothing during a request. Any thread.
     [[nodiscard]] std::optional<Instant> idle_since() const noexcept;
 
@@ -50,7 +50,7 @@ private:
     boost::asio::awaitable<Result<std::size_t>> read_more(std::size_t step);
 
     /// Sets the deadline for all following waits on the socket.
-    void watch_until(Instant when);
+    void set_deadline(Instant when);
 
     boost::asio::ip::tcp::socket socket_;
     boost::asio::steady_timer watchdog_;
@@ -62,9 +62,9 @@ private:
 
     std::string input_;                    ///< received and not yet parsed
     std::optional<RequestParser> parser_;  ///< of the current request
-    std::uint64_t watch_{0};               ///< counts calls of watch_until(), so that a stale timer is ignored
+    std::uint64_t deadline_count_{0};      ///< counts calls of set_deadline(), so that a stale timer is ignored
     bool expired_{false};
-    bool winding_down_{false};
+    bool closing_{false};
     bool after_post_{false};
     bool peer_ended_{false};                      ///< the client has shut down its sending side
     std::atomic<std::int64_t> idle_since_ns_{0};  ///< 0 during a request

@@ -13,10 +13,10 @@ namespace {
 
 constexpr std::size_t quoted_body = 256;  // enough to recognise a proxy's page
 
-RpcFailure no_answer(std::string_view what, std::string_view body) {
+RpcFailure no_answer(std::string_view problem, std::string_view body) {
     RpcFailure failure;
     failure.kind = RpcFailure::Kind::no_answer;
-    failure.message = std::string{what} + ": " + go_quote(body.substr(0, quoted_body));
+    failure.message = std::string{problem} + ": " + go_quote(body.substr(0, quoted_body));
     return failure;
 }
 

@@ -34,11 +34,12 @@ constexpr Duration stop_poll = std::chrono::milliseconds{10};
 
 // Connections run on several threads. The mutex guards the set of connections.
 struct HttpServer::Shared {
-    Shared(NextThread threads, HttpHandler& handles, ServerObserver& observes, HttpServerOptions given)
+    Shared(NextThread threads, HttpHandler& request_handler, ServerObserver& server_observer,
+           HttpServerOptions server_options)
         : next{std::move(threads)},
-          handler{handles},
-          observer{observes},
-          options{std::move(given)},
+          handler{request_handler},
+          observer{server_observer},
+          options{std::move(server_options)},
           bodies{options.bodies},
           acceptor{next()} {}
 
@@ -74,7 +75,7 @@ struct HttpServer::Shared {
             if (oldest) connections.erase(oldest);  // it ends soon, and must not be chosen twice
         }
         observer.connection_refused();
-        if (oldest) oldest->wind_down();
+        if (oldest) oldest->close_when_idle();
         return oldest != nullptr;
     }
 };
@@ -174,7 +175,7 @@ asio::awaitable<void> HttpServer::stop() {
 
     {
         const std::lock_guard lock{shared->mutex};
-        for (const auto& connection : shared->connections) connection->wind_down();
+        for (const auto& connection : shared->connections) connection->close_when_idle();
     }
     asio::steady_timer timer{co_await asio::this_coro::executor};
     for (Duration waited{0}; waited < shared->options.stop_grace && shared->serving.size() > 0;

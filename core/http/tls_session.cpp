@@ -115,7 +115,7 @@ TlsSession::Step TlsSession::handshake() {
     const int done = ::SSL_connect(ssl_);
     if (done == 1) return Step::done;
     const auto verified = ::SSL_get_verify_result(ssl_);
-    const auto step = after(done);
+    const auto step = step_after(done);
     if (step == Step::broken && verified != X509_V_OK)
         why_ = std::string{"tls: failed to verify certificate: "} + ::X509_verify_cert_error_string(verified);
     return step;
@@ -126,7 +126,7 @@ TlsSession::Step TlsSession::send(std::string_view& bytes) {
         std::size_t written = 0;
         ::ERR_clear_error();
         const int done = ::SSL_write_ex(ssl_, bytes.data(), bytes.size(), &written);
-        if (done != 1) return after(done);
+        if (done != 1) return step_after(done);
         bytes.remove_prefix(written);
     }
     return Step::done;
@@ -137,7 +137,7 @@ TlsSession::Step TlsSession::receive(std::span<char> space, std::size_t& got) {
     ::ERR_clear_error();
     const int done = ::SSL_read_ex(ssl_, space.data(), space.size(), &got);
     if (done == 1 || ::SSL_get_error(ssl_, done) == SSL_ERROR_ZERO_RETURN) return Step::done;
-    return after(done);
+    return step_after(done);
 }
 
 bool TlsSession::has_buffered_input() const {
@@ -160,7 +160,7 @@ std::optional<std::chrono::seconds> TlsSession::expires_in() const {
     return earliest;
 }
 
-TlsSession::Step TlsSession::after(int done) {
+TlsSession::Step TlsSession::step_after(int done) {
     switch (::SSL_get_error(ssl_, done)) {
         case SSL_ERROR_WANT_READ:
             return Step::wants_read;

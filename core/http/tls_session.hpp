@@ -64,7 +64,7 @@ public:
     [[nodiscard]] std::optional<std::chrono::seconds> expires_in() const;
 
 private:
-    Step after(int done);
+    Step step_after(int done);
 
     ssl_st* ssl_;
     std::string why_;

@@ -23,12 +23,12 @@ constexpr Digest no_requests{0xe3, 0xb0, 0xc4, 0x42, 0x98, 0xfc, 0x1c, 0x14, 0x9
 Digest withdrawals_root(const Fields& fields) {
     std::vector<rlp::ByteVector> items;
     for (std::size_t i = 0; i < fields.withdrawals.size() / layout::withdrawal_size; ++i) {
-        const auto one = withdrawal_at(fields, i);
+        const auto withdrawal = withdrawal_at(fields, i);
         rlp::ByteVector body;
-        rlp::append_integer(body, one.index);
-        rlp::append_integer(body, one.validator_index);
-        rlp::append_string(body, one.address);
-        rlp::append_integer(body, one.amount_gwei);
+        rlp::append_integer(body, withdrawal.index);
+        rlp::append_integer(body, withdrawal.validator_index);
+        rlp::append_string(body, withdrawal.address);
+        rlp::append_integer(body, withdrawal.amount_gwei);
         items.push_back(rlp::list(body));
     }
     return list_root(items.size(), [&](std::size_t i) { return ByteSpan{items[i]}; });

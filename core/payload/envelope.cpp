@@ -14,7 +14,7 @@ using layout::u64_at;
 using std::to_string;
 
 // Returns the first error in the transaction list, in the order of op-conductor's checks; empty if it is valid.
-std::string transactions_fault(ByteSpan region) {
+std::string transactions_error(ByteSpan region) {
     if (region.empty()) return {};
     const auto scope = region.size();
     if (scope < 4) return "not enough scope to read first tx offset: " + to_string(scope);
@@ -42,7 +42,7 @@ std::string transactions_fault(ByteSpan region) {
 
 // Returns the first error in decoding `ssz` as `version`, in the order of op-conductor's checks; empty if it is
 // valid.
-std::string fault_as(ByteSpan ssz, Version version) {
+std::string first_error(ByteSpan ssz, Version version) {
     const auto number = static_cast<std::size_t>(version);
     const std::size_t fixed = layout::fixed_part[number];
     const std::size_t scope = ssz.size() - layout::root_size;
@@ -62,7 +62,7 @@ std::string fault_as(ByteSpan ssz, Version version) {
     }
 
     const auto payload = ssz.subspan(layout::root_size);
-    const auto bad_transactions = transactions_fault(payload.subspan(transactions, withdrawals - transactions));
+    const auto bad_transactions = transactions_error(payload.subspan(transactions, withdrawals - transactions));
     if (!bad_transactions.empty()) return "failed to unmarshal transactions list: " + bad_transactions;
 
     const std::size_t rest = scope - withdrawals;
@@ -95,10 +95,10 @@ Result<Envelope, SszError> envelope_from_ssz(Bytes ssz) {
     const bool tagged = bytes.size() >= layout::extra_data_offset + 4;
     const auto tag = tagged ? u32_at(bytes.data() + layout::extra_data_offset) : 0;
     const auto version = tag == layout::fixed_part[4] ? Version::v4 : Version::v3;
-    auto fault = fault_as(bytes, version);
-    if (!fault.empty()) {
-        auto reported = version == Version::v3 ? fault : fault_as(bytes, Version::v3);
-        return SszError{std::move(reported), std::move(fault)};
+    auto error = first_error(bytes, version);
+    if (!error.empty()) {
+        auto reported = version == Version::v3 ? error : first_error(bytes, Version::v3);
+        return SszError{std::move(reported), std::move(error)};
     }
 
     Envelope envelope;
@@ -153,8 +153,8 @@ Fields fields_of(const Envelope& envelope) noexcept {
 }
 
 Withdrawal withdrawal_at(const Fields& fields, std::size_t index) noexcept {
-    const auto one = fields.withdrawals.subspan(index * layout::withdrawal_size, layout::withdrawal_size);
-    return {u64_at(one.data()), u64_at(one.data() + 8), one.subspan(16, 20), u64_at(one.data() + 36)};
+    const auto bytes = fields.withdrawals.subspan(index * layout::withdrawal_size, layout::withdrawal_size);
+    return {u64_at(bytes.data()), u64_at(bytes.data() + 8), bytes.subspan(16, 20), u64_at(bytes.data() + 36)};
 }
 
 }  // namespace conductor::payload

@@ -13,7 +13,7 @@ static_assert(std::endian::native == std::endian::little);
 
 struct Tables {
     std::array<std::uint64_t, 24> constants{};  // iota
-    std::array<int, 25> turns{};                // rho, by source lane
+    std::array<int, 25> rotations{};            // rho, by source lane
     std::array<std::size_t, 25> targets{};      // pi: where a source lane goes
 };
 
@@ -24,10 +24,10 @@ constexpr Tables tables = [] {
     std::size_t y = 0;
     unsigned lfsr = 1;
     for (std::size_t round = 0; round < 24; ++round) {
-        t.turns[x + 5 * y] = static_cast<int>((round + 1) * (round + 2) / 2 % 64);
-        const auto turned = (2 * x + 3 * y) % 5;
+        t.rotations[x + 5 * y] = static_cast<int>((round + 1) * (round + 2) / 2 % 64);
+        const auto next_y = (2 * x + 3 * y) % 5;
         x = y;
-        y = turned;
+        y = next_y;
         for (unsigned j = 0; j < 7; ++j) {
             if ((lfsr & 1U) != 0) t.constants[round] |= std::uint64_t{1} << ((1U << j) - 1U);
             lfsr = (lfsr << 1U ^ (lfsr >> 7U) * 0x71U) & 0xffU;
@@ -47,7 +47,7 @@ void permute(Lanes& a) noexcept {
 #pragma GCC unroll 25
         for (std::size_t i = 0; i < 25; ++i) {
             const auto mixed = a[i] ^ c[(i + 4) % 5] ^ std::rotl(c[(i + 1) % 5], 1);
-            b[tables.targets[i]] = std::rotl(mixed, tables.turns[i]);
+            b[tables.targets[i]] = std::rotl(mixed, tables.rotations[i]);
         }
 #pragma GCC unroll 25
         for (std::size_t i = 0; i < 25; ++i) {

@@ -27,14 +27,14 @@ Result<void, ErrorText> decode(std::string_view digits, const Place& place, std:
 
 }  // namespace
 
-ErrorText cannot_unmarshal(std::string_view what, const Place& place) {
+ErrorText cannot_unmarshal(std::string_view found, const Place& place) {
     std::string target = "value";
     if (!place.key.empty()) {
         target =
             place.parent.empty() ? "struct field ExecutionPayloadEnvelope." : "struct field ExecutionPayload.";
         target.append(place.parent).append(place.key);
     }
-    return {"json: cannot unmarshal " + std::string{what} + " into Go " + target + " of type " +
+    return {"json: cannot unmarshal " + std::string{found} + " into Go " + target + " of type " +
             std::string{place.type}};
 }
 

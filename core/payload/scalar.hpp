@@ -20,8 +20,8 @@ struct Place {
     std::string_view type;
 };
 
-/// `json: cannot unmarshal {what} into Go struct field … of type …`
-[[nodiscard]] ErrorText cannot_unmarshal(std::string_view what, const Place& place);
+/// `json: cannot unmarshal {found} into Go struct field … of type …`
+[[nodiscard]] ErrorText cannot_unmarshal(std::string_view found, const Place& place);
 
 /// DATA of exactly out.size() bytes.
 [[nodiscard]] Result<void, ErrorText> read_fixed(const json::RawValue& value, const Place& place,

@@ -160,7 +160,7 @@ void Channel::flush() {
             blocked_ = true;
             return socket_.async_wait(awaited_by(step), [self = shared_from_this()](const error_code&) {
                 self->blocked_ = false;
-                // The peer has read. On a slow link it may not have reached our ping yet.
+                // The peer has read. On a slow link it may not have reached the ping yet.
                 self->peer_is_alive();
                 self->flush();
             });

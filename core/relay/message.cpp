@@ -74,12 +74,12 @@ std::string_view Message::payload() const {
 
 const Frame& Message::frame(int window_bits) {
     if (window_bits == 0) return plain_;
-    auto& made = compressed_[window_bits];
-    if (!made) {
+    auto& cached = compressed_[window_bits];
+    if (!cached) {
         const auto smaller = deflated(payload(), window_bits);
-        made = smaller ? data_frame(opcode_, compressed_bit, *smaller) : plain_;
+        cached = smaller ? data_frame(opcode_, compressed_bit, *smaller) : plain_;
     }
-    return made;
+    return cached;
 }
 
 }  // namespace conductor::relay

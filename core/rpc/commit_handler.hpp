@@ -1,5 +1,5 @@
-// Handles a commit request: decodes the JSON or SSZ payload, waits for its replication and reports errors in
-// op-conductor's words (docs/design/rpc.md#commit). Any network thread.
+// Handles a commit request: decodes the JSON or SSZ payload, waits for its replication and reports errors with
+// op-conductor's texts (docs/design/rpc.md#commit). Any network thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>

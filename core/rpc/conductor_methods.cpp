@@ -22,7 +22,7 @@ json::Object membership_json(const control::MembershipView& view) {
 
 }  // namespace
 
-void add_read_methods(MethodTable& table, const control::GroupView& group,
+void add_read_methods(MethodTable& table, const control::GroupView& cluster,
                       const control::ControlView& control) {
     const auto add = [&table](const char* name, auto value) {
         table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });
@@ -32,13 +32,13 @@ void add_read_methods(MethodTable& table, const control::GroupView& group,
     add("conductor_stopped", [&] { return control.stopped(); });
     add("conductor_sequencerHealthy", [&] { return control.sequencer_healthy(); });
     add("conductor_leaderOverridden", [&] { return control.leader_overridden(); });
-    add("conductor_leader", [&] { return control.leader_overridden() || group.holds_lease(); });
+    add("conductor_leader", [&] { return control.leader_overridden() || cluster.holds_lease(); });
     add("conductor_leaderWithID", [&] {
         if (control.leader_overridden()) return server_json("N/A (Leader overridden)", "N/A");
-        const auto leader = group.leader();
+        const auto leader = cluster.leader();
         return server_json(leader.id.text(), leader.address);
     });
-    add("conductor_clusterMembership", [&] { return membership_json(group.membership()); });
+    add("conductor_clusterMembership", [&] { return membership_json(cluster.membership()); });
 }
 
 void add_commit_method(MethodTable& table, CommitHandler& commits) {

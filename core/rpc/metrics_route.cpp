@@ -15,12 +15,12 @@ namespace {
 double weight_of(std::string_view accepted, std::string_view coding) {
     double weight = -1;
     for (const auto item : text::split(accepted, ',')) {
-        const auto one = text::trim(item);
-        const auto name = one.substr(0, one.find_first_of("; \t"));
+        const auto entry = text::trim(item);
+        const auto name = entry.substr(0, entry.find_first_of("; \t"));
         if (name != coding && name != "*") continue;
-        const auto q = one.find("q=");
+        const auto q = entry.find("q=");
         const auto wanted =
-            q == std::string_view::npos ? 1.0 : std::strtod(std::string{one.substr(q + 2)}.c_str(), nullptr);
+            q == std::string_view::npos ? 1.0 : std::strtod(std::string{entry.substr(q + 2)}.c_str(), nullptr);
         weight = std::max(weight, wanted);
     }
     return weight;
@@ -34,8 +34,8 @@ http::Admission MetricsRoute::admit(const http::RequestHead& head) {
     response.fields.emplace_back("Content-Type",
                                  "text/plain; version=0.0.4; charset=utf-8; escaping=underscores");
     response.body = metrics_.scrape();
-    const auto packed = weight_of(head.accept_encoding, "gzip");
-    if (packed > 0 && packed > weight_of(head.accept_encoding, "identity")) {
+    const auto gzip_weight = weight_of(head.accept_encoding, "gzip");
+    if (gzip_weight > 0 && gzip_weight > weight_of(head.accept_encoding, "identity")) {
         response.body = http::gzip(response.body);
         response.fields.emplace_back("Content-Encoding", "gzip");
     }

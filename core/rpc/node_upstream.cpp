@@ -25,9 +25,9 @@ RpcError error_of(const http::RpcFailure& failure, const http::Endpoint& node) {
 }  // namespace
 
 asio::awaitable<Answer> NodeUpstream::ask(Backend backend, std::string method, std::string params) {
-    auto asking = exchange(backend == Backend::execution ? nodes_.execution : nodes_.consensus,
-                           std::move(method), std::move(params));
-    co_return co_await asio::co_spawn(executor_, std::move(asking), asio::use_awaitable);
+    auto request = exchange(backend == Backend::execution ? nodes_.execution : nodes_.consensus,
+                            std::move(method), std::move(params));
+    co_return co_await asio::co_spawn(executor_, std::move(request), asio::use_awaitable);
 }
 
 asio::awaitable<Answer> NodeUpstream::exchange(http::Endpoint node, std::string method, std::string params) {

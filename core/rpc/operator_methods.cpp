@@ -65,13 +65,13 @@ asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::stri
     co_return co_await outcome_of(std::move(begin));
 }
 
-asio::awaitable<Answer> reset_head(GroupOperator& group, std::string text) {
+asio::awaitable<Answer> reset_head(GroupOperator& cluster, std::string text) {
     const auto bytes = from_hex(text);
     BlockHash hash;
     if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
         co_return invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
     std::ranges::copy(*bytes, hash.bytes.begin());
-    Begin begin = [&group, hash](OperatorDone done) { group.reset_head(hash, std::move(done)); };
+    Begin begin = [&cluster, hash](OperatorDone done) { cluster.reset_head(hash, std::move(done)); };
     co_return co_await outcome_of(std::move(begin));
 }
 
@@ -86,14 +86,14 @@ Answer reload_answer(const control::ReloadReport& report) {
         .text();
 }
 
-asio::awaitable<Answer> change(GroupOperator& group, MemberChange what, std::string id, std::string address,
+asio::awaitable<Answer> change(GroupOperator& cluster, MemberChange kind, std::string id, std::string address,
                                Version version, bool may_warn) {
-    control::ChangeRequest request{what, ServerId{std::move(id)}, std::move(address),
+    control::ChangeRequest request{kind, ServerId{std::move(id)}, std::move(address),
                                    LogIndex{version.value_or(0)}};
     // The core thread writes the warning before it reports success, and it is read only after success.
     const auto warning = std::make_shared<std::string>();
     if (may_warn) request.warn = [warning](std::string text) { *warning = std::move(text); };
-    Begin begin = std::bind_front(&GroupOperator::change, &group, std::move(request));
+    Begin begin = std::bind_front(&GroupOperator::change, &cluster, std::move(request));
     auto answer = co_await outcome_of(std::move(begin));
     if (answer && !warning->empty()) co_return with_warning(*answer, *warning);
     co_return answer;
@@ -127,35 +127,35 @@ void add_config_method(MethodTable& table, std::string effective) {
                 [effective = std::move(effective)]() -> Answer { return effective; });
 }
 
-void add_reset_method(MethodTable& table, GroupOperator& group) {
+void add_reset_method(MethodTable& table, GroupOperator& cluster) {
     table.add<std::string>("conductor_resetUnsafeHead", Access::write,
-                           std::bind_front(&reset_head, std::ref(group)));
+                           std::bind_front(&reset_head, std::ref(cluster)));
 }
 
-void add_group_methods(MethodTable& table, GroupOperator& group, bool compat_go) {
+void add_group_methods(MethodTable& table, GroupOperator& cluster, bool compat_go) {
     using Text = std::string;
     const auto write = Access::write;
-    for (const auto& [name, what] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
+    for (const auto& [name, kind] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
                                      std::pair{"conductor_addServerAsNonvoter", MemberChange::add_nonvoter}})
         table.add<Text, Text, Version>(
-            name, write, [&group, compat_go, added = what](Text id, Text address, Version version) {
-                return change(group, added, std::move(id), std::move(address), version, !compat_go);
+            name, write, [&cluster, compat_go, added = kind](Text id, Text address, Version version) {
+                return change(cluster, added, std::move(id), std::move(address), version, !compat_go);
             });
-    for (const auto& [name, what] : {std::pair{"conductor_demoteVoter", MemberChange::demote_voter},
+    for (const auto& [name, kind] : {std::pair{"conductor_demoteVoter", MemberChange::demote_voter},
                                      std::pair{"conductor_removeServer", MemberChange::remove}})
-        table.add<Text, Version>(name, write, [&group, compat_go, changed = what](Text id, Version version) {
-            return change(group, changed, std::move(id), {}, version, !compat_go);
+        table.add<Text, Version>(name, write, [&cluster, compat_go, changed = kind](Text id, Version version) {
+            return change(cluster, changed, std::move(id), {}, version, !compat_go);
         });
-    table.add<>("conductor_transferLeader", write, [&group, compat_go] {
-        Begin begin = [&group](OperatorDone done) { group.transfer(std::nullopt, {}, std::move(done)); };
+    table.add<>("conductor_transferLeader", write, [&cluster, compat_go] {
+        Begin begin = [&cluster](OperatorDone done) { cluster.transfer(std::nullopt, {}, std::move(done)); };
         return answer_from_callback(std::move(begin), compat_go ? &null_on_follower : &null_or_error);
     });
     // Published runbooks pass a third argument. It is ignored.
     table.add<Text, Text, std::optional<json::RawValue>>(
         "conductor_transferLeaderToServer", write,
-        [&group](Text id, Text address, const std::optional<json::RawValue>&) {
-            return outcome_of(
-                std::bind_front(&GroupOperator::transfer, &group, ServerId{std::move(id)}, std::move(address)));
+        [&cluster](Text id, Text address, const std::optional<json::RawValue>&) {
+            return outcome_of(std::bind_front(&GroupOperator::transfer, &cluster, ServerId{std::move(id)},
+                                              std::move(address)));
         });
 }
 

@@ -9,9 +9,9 @@ namespace conductor::rpc {
 
 namespace {
 
-std::string mismatch(std::string_view what, std::string_view type) {
+std::string mismatch(std::string_view found, std::string_view type) {
     std::string out{"json: cannot unmarshal "};
-    return out.append(what).append(" into Go value of type ").append(type);
+    return out.append(found).append(" into Go value of type ").append(type);
 }
 
 RpcError invalid_params(std::string message) {

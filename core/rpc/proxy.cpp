@@ -39,7 +39,7 @@ ParamError decode_param(const json::RawValue& value, BlockReference&) {
     if (value.kind == json::Kind::string) text = text.substr(1, text.size() - 2);
     constexpr std::array<std::string_view, 5> tags{"earliest", "latest", "pending", "finalized", "safe"};
     if (std::ranges::find(tags, text) != tags.end()) return std::nullopt;
-    if (const auto* wrong = quantity_error(text)) return wrong;
+    if (const auto* error = quantity_error(text)) return error;
     const auto digits = text.substr(2);
     if (digits.size() == 16 && digits.front() >= '8') return "block number larger than int64";
     return std::nullopt;
@@ -64,8 +64,8 @@ Refused check(const Params& params) {
 Refused check_output_at_block(const Params& params) {
     const auto arguments = decode_params<std::string>(params);
     if (!arguments) return arguments.error();
-    if (const auto* wrong = quantity_error(std::get<0>(*arguments)))
-        return application_error("failed to decode block number: " + std::string{wrong});
+    if (const auto* error = quantity_error(std::get<0>(*arguments)))
+        return application_error("failed to decode block number: " + std::string{error});
     return std::nullopt;
 }
 
@@ -109,9 +109,9 @@ asio::awaitable<Answer> forward(ProxyPorts ports, Route route, std::string metho
     if (not_served()) co_return refusal;
 
     const bool given = params && params->kind != json::Kind::null;
-    auto asking = ports.upstream.ask(route.backend, std::move(method),
-                                     given ? std::string{params->raw} : std::string{"[]"});
-    auto answer = co_await std::move(asking);
+    auto request = ports.upstream.ask(route.backend, std::move(method),
+                                      given ? std::string{params->raw} : std::string{"[]"});
+    auto answer = co_await std::move(request);
     if (not_served()) co_return refusal;
     co_return answer;
 }
@@ -127,8 +127,8 @@ std::vector<std::string> proxy_method_errors(const std::vector<std::string>& met
 
 Result<void, ErrorText> add_proxied_methods(MethodTable& table, const std::vector<std::string>& methods,
                                             const ProxyPorts& ports) {
-    const std::set<std::string> once{methods.begin(), methods.end()};
-    for (const auto& method : once) {
+    const std::set<std::string> distinct{methods.begin(), methods.end()};
+    for (const auto& method : distinct) {
         const auto route = route_of(method);
         if (!route) return ErrorText{not_proxiable(method)};
         table.add_raw(method, route->access, [ports, route = *route, method](const Params& params) {

@@ -98,7 +98,7 @@ Routes::Routes(Parts parts, RouteOptions options)
       dispatcher_{parts.methods, parts.observer, options_.batches} {}
 
 bool Routes::leads() const {
-    return parts_.control.leader_overridden() || parts_.group.holds_lease();
+    return parts_.control.leader_overridden() || parts_.cluster.holds_lease();
 }
 
 http::Admission Routes::admit(const http::RequestHead& head) {
@@ -124,7 +124,7 @@ http::HttpResponse Routes::probe(const http::RequestHead& head) const {
         const bool leader = leads();
         return json_response(leader ? 200 : 503, leader ? "{\"leader\":true}\n" : "{\"leader\":false}\n");
     }
-    const auto why = parts_.control.stopped() ? std::string{"stopped"} : parts_.group.not_ready();
+    const auto why = parts_.control.stopped() ? std::string{"stopped"} : parts_.cluster.not_ready();
     if (why.empty()) return json_response(200, "{\"ready\":true}\n");
     return json_response(503, R"({"ready":false,"why":)" + json::quote(why) + "}\n");
 }

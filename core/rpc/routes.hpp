@@ -30,7 +30,7 @@ public:
     struct Parts {
         const MethodTable& methods;
         CommitHandler& commits;
-        const control::GroupView& group;
+        const control::GroupView& cluster;
         const control::ControlView& control;
         RpcObserver& observer;
     };

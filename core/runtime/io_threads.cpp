@@ -26,13 +26,13 @@ boost::asio::any_io_executor IoThreads::next() noexcept {
 }
 
 void IoThreads::stop() {
-    for (const auto& one : threads_) one->context.stop();
+    for (const auto& worker : threads_) worker->context.stop();
 }
 
 void IoThreads::join() {
-    for (const auto& one : threads_) one->work.reset();
-    for (const auto& one : threads_)
-        if (one->thread.joinable()) one->thread.join();
+    for (const auto& worker : threads_) worker->work.reset();
+    for (const auto& worker : threads_)
+        if (worker->thread.joinable()) worker->thread.join();
 }
 
 }  // namespace conductor

@@ -74,7 +74,7 @@ std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t 
 void work(Lookups& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
           std::uint16_t port) {
     auto [error, endpoints] = look_up(host, port);
-    lookups.under_way.fetch_sub(1);
+    lookups.running.fetch_sub(1);
     const std::lock_guard lock{lookup->mutex};
     if (lookup->answer) lookup->answer->try_send(error, std::move(endpoints));
 }
@@ -85,8 +85,8 @@ asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string h
     error_code not_literal;
     const auto address = asio::ip::make_address(host, not_literal);
     if (!not_literal) co_return Endpoints(1, asio::ip::tcp::endpoint{address, port});
-    if (lookups.under_way.fetch_add(1) >= lookups.most) {
-        lookups.under_way.fetch_sub(1);
+    if (lookups.running.fetch_add(1) >= lookups.limit) {
+        lookups.running.fetch_sub(1);
         co_return error_code{asio::error::try_again};
     }
     const auto executor = co_await asio::this_coro::executor;
@@ -95,7 +95,7 @@ asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string h
     try {
         std::thread{work, std::ref(lookups), lookup, host, port}.detach();
     } catch (const std::system_error&) {
-        lookups.under_way.fetch_sub(1);
+        lookups.running.fetch_sub(1);
         co_return error_code{asio::error::try_again};
     }
     auto [error, endpoints] = co_await lookup->answer->async_receive(asio::as_tuple(asio::use_awaitable));

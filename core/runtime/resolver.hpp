@@ -17,8 +17,8 @@ using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
 /// A budget of concurrent lookups. Callers whose names may hang together share one, so that they cannot starve
 /// other callers. It must be static, because abandoned threads use it at any later time.
 struct Lookups {
-    std::size_t most;
-    std::atomic<std::size_t> under_way{0};
+    std::size_t limit;
+    std::atomic<std::size_t> running{0};
 };
 
 /// Resumes on the caller's executor, which must outlive the call. Fails with the error of getaddrinfo, or

@@ -67,11 +67,11 @@ TEST_CASE("calls to one server share a connection", "[runtime][http]") {
 TEST_CASE("the number of idle connections is limited", "[runtime][http]") {
     std::vector<std::unique_ptr<Peer>> peers;
     World world;
-    while (peers.size() <= Client::kept_in_all) {
+    while (peers.size() <= Client::max_idle_connections) {
         peers.emplace_back(new Peer{{answer_all}});
         REQUIRE(world.ask(call_to(peers.back()->port())).has_value());
     }
-    CHECK(world.client.kept() == Client::kept_in_all);
+    CHECK(world.client.kept() == Client::max_idle_connections);
 }
 
 TEST_CASE("a connection is closed after the idle limit", "[runtime][http][slow]") {

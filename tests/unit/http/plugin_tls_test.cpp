@@ -178,7 +178,7 @@ TEST_CASE("after a reused connection fails, a GET is repeated and a POST is not"
 }
 
 TEST_CASE("the number of idle TLS connections to one server is limited", "[plugin][tls]") {
-    constexpr int parallel = http::Client::kept_per_place + 2;
+    constexpr int parallel = http::Client::max_idle_per_server + 2;
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes, {.together = parallel}};
     const auto client = to(server.url(), certificate.file(), 20s);

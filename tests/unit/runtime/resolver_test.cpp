@@ -67,6 +67,6 @@ TEST_CASE("hanging lookups exhaust only their own budget", "[runtime][resolver]"
         CHECK(ask(few, "127.0.0.1") == error_code{});
         CHECK(ask(others, "localhost") == error_code{});
     }
-    while (few.under_way != 0) std::this_thread::sleep_for(1ms);
+    while (few.running != 0) std::this_thread::sleep_for(1ms);
     CHECK(ask(few, "localhost") == error_code{});
 }
