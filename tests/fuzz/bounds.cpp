@@ -120,9 +120,9 @@ Bounds::~Bounds() {
     require(elapsed < std::chrono::milliseconds{50} * mebibytes * slowness, "time: more than 50 ms a MiB");
 }
 
-void require(bool holds, const char* what) {
+void require(bool holds, const char* message) {
     if (holds) return;
-    std::fprintf(stderr, "property broken: %s\n", what);
+    std::fprintf(stderr, "property broken: %s\n", message);
     std::abort();
 }
 

@@ -21,7 +21,7 @@ private:
     std::chrono::nanoseconds began_;
 };
 
-/// Aborts with `what` unless `holds`.
-void require(bool holds, const char* what);
+/// Aborts with `message` unless `holds`.
+void require(bool holds, const char* message);
 
 }  // namespace conductor::fuzz

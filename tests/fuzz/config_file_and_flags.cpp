@@ -12,7 +12,7 @@ using namespace conductor;
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     std::string_view text{reinterpret_cast<const char*>(data), size};
-    std::vector<std::string> words{"--config=/c.toml"};
+    std::vector<std::string> arguments{"--config=/c.toml"};
     config::Dependencies deps;
     deps.version = "v0";
     std::string file;
@@ -21,7 +21,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         text.remove_prefix(std::min(text.size(), line.size() + 1));
         const auto equals = line.find('=');
         if (line.starts_with("-")) {
-            words.emplace_back(line);
+            arguments.emplace_back(line);
         } else if (line.starts_with("OP_CONDUCTOR") && equals != std::string_view::npos) {
             deps.environment[std::string{line.substr(0, equals)}] = line.substr(equals + 1);
         } else {
@@ -35,7 +35,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     deps.files.exists = [](const std::string& path) { return path == "/c.toml"; };
     deps.files.list = [](const std::string&) { return std::vector<std::string>{}; };
 
-    const auto loaded = config::load(words, deps);
+    const auto loaded = config::load(arguments, deps);
     if (const auto* exit = std::get_if<config::Exit>(&loaded.outcome)) {
         CONDUCTOR_CHECK(exit->code == 0 || exit->code == 1);
         CONDUCTOR_CHECK(!exit->output.empty() || exit->crit.has_value());

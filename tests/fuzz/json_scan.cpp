@@ -30,19 +30,19 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     // Breadth first, so that the harness needs no recursion. The children of each value are checked again.
     std::vector<json::RawValue> open{*value};
     for (std::size_t i = 0; i < open.size() && i < 2000; ++i) {
-        const auto one = open[i];
-        CONDUCTOR_CHECK(one.raw.data() >= text.data() &&
-                        one.raw.data() + one.raw.size() <= text.data() + text.size());
-        const auto again = json::first_value(one.raw);
+        const auto current = open[i];
+        CONDUCTOR_CHECK(current.raw.data() >= text.data() &&
+                        current.raw.data() + current.raw.size() <= text.data() + text.size());
+        const auto again = json::first_value(current.raw);
         CONDUCTOR_CHECK(again);
-        CONDUCTOR_CHECK(*again == one);
-        if (one.kind == json::Kind::string) check_string(one.raw);
-        if (one.kind == json::Kind::array) {
-            json::ElementCursor elements{one};
+        CONDUCTOR_CHECK(*again == current);
+        if (current.kind == json::Kind::string) check_string(current.raw);
+        if (current.kind == json::Kind::array) {
+            json::ElementCursor elements{current};
             while (const auto element = elements.next()) open.push_back(*element);
         }
-        if (one.kind == json::Kind::object) {
-            json::MemberCursor members{one};
+        if (current.kind == json::Kind::object) {
+            json::MemberCursor members{current};
             while (const auto member = members.next()) {
                 check_string(member->key);
                 open.push_back(member->value);

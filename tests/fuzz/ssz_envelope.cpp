@@ -14,21 +14,21 @@ using namespace conductor::payload;
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const auto ssz = Bytes::copy_of(ByteSpan{data, size});
     UnsafeHead head;
-    const auto verdict = head.apply(ssz);
+    const auto applied = head.apply(ssz);
     // The prefix could also be half of a beacon root; as an entry it means a reset.
     if (is_reset_entry(ssz.span())) {
-        CONDUCTOR_CHECK(verdict.accepted() == (verdict.effect == Effect::reset));
-        CONDUCTOR_CHECK(verdict.accepted() == head.head().has_value());
+        CONDUCTOR_CHECK(applied.accepted() == (applied.effect == Effect::reset));
+        CONDUCTOR_CHECK(applied.accepted() == head.head().has_value());
         return 0;
     }
     const auto envelope = envelope_from_ssz(ssz);
     if (!envelope) {
         CONDUCTOR_CHECK(!envelope.error().text.empty());
         CONDUCTOR_CHECK(!envelope.error().precise.empty());
-        CONDUCTOR_CHECK(verdict.error == (size == 0 ? "log data is nil or empty" : envelope.error().text));
+        CONDUCTOR_CHECK(applied.error == (size == 0 ? "log data is nil or empty" : envelope.error().text));
         return 0;
     }
-    CONDUCTOR_CHECK(verdict.effect == Effect::moved);
+    CONDUCTOR_CHECK(applied.effect == Effect::moved);
     CONDUCTOR_CHECK(head.snapshot() == ssz);
     CONDUCTOR_CHECK(head.apply(reset_entry(*envelope)).effect == Effect::reset);
     CONDUCTOR_CHECK(head.restore(ssz));

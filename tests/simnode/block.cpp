@@ -27,11 +27,11 @@ constexpr std::size_t padding_piece = 100'000;  ///< bytes of data in one transa
 // As in Jovian: version 1, denominator 250, elasticity 6, no minimum base fee.
 constexpr std::array<std::uint8_t, 17> extra_data{1, 0, 0, 0, 250, 0, 0, 0, 6, 0, 0, 0, 0, 0, 0, 0, 0};
 
-Digest digest(std::string_view what, ByteSpan of, std::uint64_t a = 0, std::uint64_t b = 0) {
+Digest digest(std::string_view purpose, ByteSpan of, std::uint64_t a = 0, std::uint64_t b = 0) {
     std::array<std::uint8_t, 16> numbers{};
     layout::put_u64(numbers.data(), a);
     layout::put_u64(numbers.data() + 8, b);
-    return payload::Keccak256{}.update(byte_view(what)).update(of).update(numbers).finish();
+    return payload::Keccak256{}.update(byte_view(purpose)).update(of).update(numbers).finish();
 }
 
 ByteVector typed(std::uint8_t type, const ByteVector& items) {
@@ -107,7 +107,7 @@ public:
         draft_.extra_size = extra_data.size();
         draft_.root_present = true;
         std::size_t total = 0;
-        for (const auto& one : transactions) total += one.size();
+        for (const auto& transaction : transactions) total += transaction.size();
         draft_.set_offsets(transactions.size(), total);
         auto ssz = assemble(transactions, total);
 
@@ -128,13 +128,13 @@ private:
         rlp::append(ssz, ByteSpan{draft_.fixed}.first(draft_.fixed_size()));
         rlp::append(ssz, extra_data);
         auto offset = static_cast<std::uint32_t>(4 * transactions.size());
-        for (const auto& one : transactions) {
+        for (const auto& transaction : transactions) {
             std::array<std::uint8_t, 4> place{};
             layout::put_u32(place.data(), offset);
             rlp::append(ssz, place);
-            offset += static_cast<std::uint32_t>(one.size());
+            offset += static_cast<std::uint32_t>(transaction.size());
         }
-        for (const auto& one : transactions) rlp::append(ssz, one);
+        for (const auto& transaction : transactions) rlp::append(ssz, transaction);
         return ssz;
     }
 

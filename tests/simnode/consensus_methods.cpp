@@ -159,8 +159,8 @@ asio::awaitable<Answer> post_payload(Node& node, std::optional<json::RawValue> p
 
 }  // namespace
 
-void add_consensus_methods(Surface& surface, Node& node) {
-    auto& table = surface.methods;
+void add_consensus_methods(RpcPort& rpc_port, Node& node) {
+    auto& table = rpc_port.methods;
     const auto write = Access::write;
     table.add<>("admin_sequencerActive", write,
                 [&node]() -> Answer { return std::string{node.active() ? "true" : "false"}; });
@@ -181,7 +181,7 @@ void add_consensus_methods(Surface& surface, Node& node) {
     table.add<>("optimism_version", write, []() -> Answer { return std::string{"\"v1.19.0-dev\""}; });
     table.add<std::string>("optimism_outputAtBlock", write,
                            [&node](const std::string& number) { return output_at(node, number); });
-    add_p2p_methods(surface, node);
+    add_p2p_methods(rpc_port, node);
     table.add<>("health_status", write, []() -> Answer { return std::string{"\"v1.19.0\""}; });
     table.add<>("rpc_modules", write, [&table]() -> Answer { return table.modules(); });
 }

@@ -23,9 +23,10 @@ RpcError bad(std::string why) {
     return {rpc::code::invalid_params, std::move(why), {}};
 }
 
-std::string calls_json(const Surface& surface) {
+std::string calls_json(const RpcPort& rpc_port) {
     JsonObject out;
-    for (const auto& [name, count] : surface.calls()) out.raw(name.empty() ? "?" : name, std::to_string(count));
+    for (const auto& [name, count] : rpc_port.calls())
+        out.raw(name.empty() ? "?" : name, std::to_string(count));
     return out.done();
 }
 
@@ -66,30 +67,30 @@ std::string status(const Controlled& all) {
 
 std::string produced(const Node& node, std::uint64_t after) {
     std::string out{"["};
-    for (const auto& one : node.produced()) {
-        if (one.sequence <= after) continue;
+    for (const auto& entry : node.produced()) {
+        if (entry.sequence <= after) continue;
         JsonObject item;
-        item.number("seq", one.sequence);
-        item.number("number", one.number);
-        item.text("hash", to_hex(one.hash));
-        item.number("unix_ms", one.unix_ms);
+        item.number("seq", entry.sequence);
+        item.number("number", entry.number);
+        item.text("hash", to_hex(entry.hash));
+        item.number("unix_ms", entry.unix_ms);
         if (out.size() > 1) out += ',';
         out += item.done();
     }
     return out + "]";
 }
 
-Surface* surface_of(Controlled& all, const std::string& name) {
+RpcPort* surface_of(Controlled& all, const std::string& name) {
     if (name == "cl") return &all.consensus;
     return name == "el" ? &all.execution : nullptr;
 }
 
 Answer set_fault(Controlled& all, const std::string& name, const json::RawValue& spec) {
-    auto* const surface = surface_of(all, name);
-    if (surface == nullptr) return bad("no surface: " + name);
+    auto* const rpc_port = surface_of(all, name);
+    if (rpc_port == nullptr) return bad("no surface: " + name);
     auto fault = read_fault(spec);
     if (!fault) return bad(fault.error());
-    surface->faults.set(std::move(*fault));
+    rpc_port->faults.set(std::move(*fault));
     return done();
 }
 
@@ -119,27 +120,27 @@ Answer set_conductor(Node& node, const std::string& url) {
 }
 
 // Retries, because another socket may have taken the port while it was closed.
-asio::awaitable<Answer> open(Surface& surface) {
+asio::awaitable<Answer> open(RpcPort& rpc_port) {
     asio::steady_timer timer{co_await asio::this_coro::executor};
     std::string why;
-    for (int attempt = 0; attempt < 100 && !surface.is_open(); ++attempt) {
-        const auto opened = surface.open();
+    for (int attempt = 0; attempt < 100 && !rpc_port.is_open(); ++attempt) {
+        const auto opened = rpc_port.open();
         if (opened) break;
         why = opened.error().text;
         timer.expires_after(50ms);
         co_await timer.async_wait(asio::use_awaitable);
     }
-    if (!surface.is_open()) co_return rpc::application_error(why);
+    if (!rpc_port.is_open()) co_return rpc::application_error(why);
     co_return done();
 }
 
-asio::awaitable<Answer> set_listener(Surface* surface, bool listens) {
-    if (surface == nullptr) co_return bad("the surface is cl or el");
+asio::awaitable<Answer> set_listener(RpcPort* rpc_port, bool listens) {
+    if (rpc_port == nullptr) co_return bad("the surface is cl or el");
     if (!listens) {
-        co_await surface->close();
+        co_await rpc_port->close();
         co_return done();
     }
-    co_return co_await open(*surface);
+    co_return co_await open(*rpc_port);
 }
 
 asio::awaitable<Answer> restart(Controlled all, std::uint64_t down_ms) {
@@ -254,8 +255,8 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
 
 }  // namespace
 
-void add_control_methods(Surface& surface, Controlled& all) {
-    auto& table = surface.methods;
+void add_control_methods(RpcPort& rpc_port, Controlled& all) {
+    auto& table = rpc_port.methods;
     auto& node = all.node;
     add_faults(table, all, Access::write);
     add_node_commands(table, node, Access::write);
@@ -266,7 +267,7 @@ void add_control_methods(Surface& surface, Controlled& all) {
         const auto* const block = node.chain().at(number);
         return block == nullptr ? std::string{"null"} : payload::envelope_to_json(*block);
     });
-    surface.posts.emplace("/gossip", [&node](std::string_view body) { return gossip(node, body); });
+    rpc_port.posts.emplace("/gossip", [&node](std::string_view body) { return gossip(node, body); });
 }
 
 }  // namespace conductor::simnode

@@ -78,8 +78,8 @@ std::string peers_json(const Node& node) {
 
 }  // namespace
 
-void add_execution_methods(Surface& surface, Node& node) {
-    auto& table = surface.methods;
+void add_execution_methods(RpcPort& rpc_port, Node& node) {
+    auto& table = rpc_port.methods;
     const auto read = Access::read;
     table.add<json::RawValue, bool>("eth_getBlockByNumber", read,
                                     [&node](const json::RawValue& which, bool full) {

@@ -38,7 +38,7 @@ public:
     void clear_all() { faults_.clear(); }
 
     /// Returns the fault that applies to a request with these methods, and counts the use.
-    [[nodiscard]] std::optional<Fault> meet(const std::vector<std::string>& methods) {
+    [[nodiscard]] std::optional<Fault> match(const std::vector<std::string>& methods) {
         for (auto it = faults_.begin(); it != faults_.end(); ++it) {
             bool hit = false;
             for (const auto& method : methods) hit = hit || it->method == "*" || it->method == method;

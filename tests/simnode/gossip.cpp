@@ -33,7 +33,7 @@ void Gossip::set_peers(const std::vector<Endpoint>& peers) {
     peers_.clear();
     for (const auto& endpoint : peers) {
         peers_.push_back(std::make_shared<Peer>(executor_, endpoint));
-        tasks_->spawn(executor_, feed(peers_.back()));
+        tasks_->spawn(executor_, send_queued(peers_.back()));
     }
 }
 
@@ -50,7 +50,7 @@ void Gossip::publish(const Envelope& block) {
     }
 }
 
-asio::awaitable<void> Gossip::feed(std::shared_ptr<Peer> peer) {
+asio::awaitable<void> Gossip::send_queued(std::shared_ptr<Peer> peer) {
     auto to = peer->endpoint;
     to.target = "/gossip";
     while (!peer->gone) {

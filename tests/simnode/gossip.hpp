@@ -33,7 +33,7 @@ public:
 
 private:
     struct Peer;
-    boost::asio::awaitable<void> feed(std::shared_ptr<Peer> peer);
+    boost::asio::awaitable<void> send_queued(std::shared_ptr<Peer> peer);
 
     boost::asio::any_io_executor executor_;
     TaskGroup* tasks_{nullptr};

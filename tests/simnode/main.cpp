@@ -99,24 +99,24 @@ void take(Flags& flags, const std::string& flag, const std::string& value) {
 Flags read_flags(int argc, char** argv) {
     Flags flags;
     for (int i = 1; i < argc; ++i) {
-        const std::string word{argv[i]};
-        const auto equals = word.find('=');
+        const std::string argument{argv[i]};
+        const auto equals = argument.find('=');
         if (equals != std::string::npos) {
-            take(flags, word.substr(0, equals), word.substr(equals + 1));
+            take(flags, argument.substr(0, equals), argument.substr(equals + 1));
         } else if (i + 1 < argc) {
-            take(flags, word, argv[++i]);
+            take(flags, argument, argv[++i]);
         } else {
-            refuse(word + " lacks its value");
+            refuse(argument + " lacks its value");
         }
     }
     return flags;
 }
 
-asio::awaitable<void> close_all(TaskGroup& tasks, std::vector<Surface*> surfaces,
+asio::awaitable<void> close_all(TaskGroup& tasks, std::vector<RpcPort*> surfaces,
                                 std::optional<FlashblockStream>& stream) {
     co_await tasks.stop();
     if (stream) co_await stream->stop();
-    for (auto* const surface : surfaces) co_await surface->close();
+    for (auto* const rpc_port : surfaces) co_await rpc_port->close();
 }
 
 }  // namespace
@@ -129,14 +129,14 @@ int main(int argc, char** argv) {
 
     TaskGroup tasks;
     Node node{executor, flags.node};
-    SurfaceTraits as_op_node;
+    RpcPortTraits as_op_node;
     as_op_node.cors = true;
     as_op_node.healthz = true;
-    SurfaceTraits ours;
-    ours.body_limit = std::size_t{96} << 20U;
-    Surface consensus{context, flags.cl_port, as_op_node};
-    Surface execution{context, flags.el_port, {}};
-    Surface control{context, flags.control_port, ours};
+    RpcPortTraits control_traits;
+    control_traits.body_limit = std::size_t{96} << 20U;
+    RpcPort consensus{context, flags.cl_port, as_op_node};
+    RpcPort execution{context, flags.el_port, {}};
+    RpcPort control{context, flags.control_port, control_traits};
     Controlled controlled{node, consensus, execution};
     add_consensus_methods(consensus, node);
     add_execution_methods(execution, node);
@@ -147,8 +147,8 @@ int main(int argc, char** argv) {
     node.run(tasks);
     node.gossip.set_peers(flags.peers);
     bool listens = true;
-    for (auto* const surface : {&consensus, &execution, &control}) {
-        const auto opened = surface->open();
+    for (auto* const rpc_port : {&consensus, &execution, &control}) {
+        const auto opened = rpc_port->open();
         if (opened) continue;
         std::fprintf(stderr, "simnode: %s\n", opened.error().text.c_str());
         listens = false;

@@ -3,19 +3,19 @@
 #pragma once
 
 #include "tests/simnode/node.hpp"
-#include "tests/simnode/surface.hpp"
+#include "tests/simnode/rpc_port.hpp"
 
 namespace conductor::simnode {
 
-void add_consensus_methods(Surface& surface, Node& node);
-void add_p2p_methods(Surface& surface, Node& node);  ///< of the consensus node
-void add_execution_methods(Surface& surface, Node& node);
+void add_consensus_methods(RpcPort& rpc_port, Node& node);
+void add_p2p_methods(RpcPort& rpc_port, Node& node);  ///< of the consensus node
+void add_execution_methods(RpcPort& rpc_port, Node& node);
 
 struct Controlled {
     Node& node;
-    Surface& consensus;
-    Surface& execution;
+    RpcPort& consensus;
+    RpcPort& execution;
 };
-void add_control_methods(Surface& surface, Controlled& controlled);
+void add_control_methods(RpcPort& rpc_port, Controlled& controlled);
 
 }  // namespace conductor::simnode

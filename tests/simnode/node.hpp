@@ -28,7 +28,7 @@ struct Produced {
     std::uint64_t sequence{0};
     std::uint64_t number{0};
     BlockHash hash;
-    std::uint64_t unix_ms{0};  ///< when it became our head
+    std::uint64_t unix_ms{0};  ///< when it became the head
 };
 
 class Node {

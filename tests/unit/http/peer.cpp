@@ -30,18 +30,18 @@ sockaddr_in loopback(std::uint16_t port) {
 }
 
 Listening listen_on(std::uint16_t port) {
-    Listening made;
-    made.socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    Listening created;
+    created.socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int yes = 1;
-    setsockopt(made.socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+    setsockopt(created.socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
     auto place = loopback(port);
     socklen_t size = sizeof place;
     auto* address = reinterpret_cast<sockaddr*>(&place);
-    if (bind(made.socket, address, size) != 0 || listen(made.socket, 8) != 0 ||
-        getsockname(made.socket, address, &size) != 0)
+    if (bind(created.socket, address, size) != 0 || listen(created.socket, 8) != 0 ||
+        getsockname(created.socket, address, &size) != 0)
         throw std::runtime_error{"cannot listen"};
-    made.port = ntohs(place.sin_port);
-    return made;
+    created.port = ntohs(place.sin_port);
+    return created;
 }
 
 bool readable(int socket, int limit_ms) {
@@ -101,9 +101,9 @@ void Line::reset() {
 }
 
 Peer::Peer(std::vector<Script> scripts, std::uint16_t port) {
-    const auto made = listen_on(port);
-    listener_ = made.socket;
-    port_ = made.port;
+    const auto created = listen_on(port);
+    listener_ = created.socket;
+    port_ = created.port;
     thread_ = std::thread{[this, scripts = std::move(scripts)] {
         for (const auto& script : scripts) {
             while (!stopping_ && !readable(listener_, 20)) continue;
@@ -122,13 +122,13 @@ Peer::~Peer() {
 }
 
 BlackHole::BlackHole() {
-    const auto made = listen_on(0);
-    listen(made.socket, 0);
-    port_ = made.port;
-    sockets_.push_back(made.socket);
+    const auto created = listen_on(0);
+    listen(created.socket, 0);
+    port_ = created.port;
+    sockets_.push_back(created.socket);
     for (int i = 0; i < 4; ++i) {
         const int filler = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        const auto place = loopback(made.port);
+        const auto place = loopback(created.port);
         (void)connect(filler, reinterpret_cast<const sockaddr*>(&place), sizeof place);
         sockets_.push_back(filler);
     }

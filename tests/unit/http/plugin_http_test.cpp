@@ -162,10 +162,10 @@ TEST_CASE("a path cannot take the credentials to another host", "[plugin][http]"
 TEST_CASE("an invalid endpoint is named at the start", "[plugin][http]") {
     HttpEndpoint odd;
     odd.url = "gopher://node";
-    const auto made = BlockingHttp::make({{"el", odd}});
-    REQUIRE_FALSE(made.has_value());
-    CHECK(made.error().text.find("endpoints.el.url: ") == 0);
-    CHECK(made.error().text.find("must begin with http://") != std::string::npos);
+    const auto created = BlockingHttp::make({{"el", odd}});
+    REQUIRE_FALSE(created.has_value());
+    CHECK(created.error().text.find("endpoints.el.url: ") == 0);
+    CHECK(created.error().text.find("must begin with http://") != std::string::npos);
 }
 
 TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin][http]") {

@@ -28,9 +28,9 @@ const std::string yes{"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes"};
 std::shared_ptr<BlockingHttp> to(const std::string& url, const std::string& ca, Duration timeout = 5s) {
     ::signal(SIGPIPE, SIG_IGN);  // as the daemon does
     HttpEndpoint node{url, timeout, {{"Authorization", "Bearer secret"}}, ca};
-    auto made = BlockingHttp::make({{"node", node}});
-    if (!made) FAIL(made.error().text);
-    return *made;
+    auto created = BlockingHttp::make({{"node", node}});
+    if (!created) FAIL(created.error().text);
+    return *created;
 }
 
 Result<HttpReply, HttpError> ask(BlockingHttp& http, int cancel_fd = -1) {
@@ -42,25 +42,25 @@ Result<HttpReply, HttpError> ask(BlockingHttp& http, int cancel_fd = -1) {
     return http.post(call);
 }
 
-Result<HttpReply, HttpError> look(BlockingHttp& http) {
+Result<HttpReply, HttpError> send_get(BlockingHttp& http) {
     HttpCall call;
     call.endpoint = "node";
     call.limit = 1000;
     return http.get(call);
 }
 
-std::string said(const Result<HttpReply, HttpError>& reply) {
+std::string body_or_error(const Result<HttpReply, HttpError>& reply) {
     return reply ? reply->body : reply.error().text;
 }
 
-bool comes_true(const std::function<bool()>& what) {
-    for (int i = 0; i < 5000 && !what(); ++i) std::this_thread::sleep_for(1ms);
-    return what();
+bool eventually_true(const std::function<bool()>& condition) {
+    for (int i = 0; i < 5000 && !condition(); ++i) std::this_thread::sleep_for(1ms);
+    return condition();
 }
 
 std::string error_for(const std::string& url, const std::string& ca) {
-    const auto made = BlockingHttp::make({{"node", HttpEndpoint{url, 5s, {}, ca}}});
-    return made ? "taken" : made.error().text;
+    const auto created = BlockingHttp::make({{"node", HttpEndpoint{url, 5s, {}, ca}}});
+    return created ? "taken" : created.error().text;
 }
 
 }  // namespace
@@ -135,8 +135,8 @@ TEST_CASE("exchanges over TLS one after another share a connection", "[plugin][t
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes};
     const auto http = to(server.url(), certificate.file());
-    for (int i = 0; i < 5; ++i) CHECK(said(ask(*http)) == "yes");
-    CHECK(said(look(*http)) == "yes");
+    for (int i = 0; i < 5; ++i) CHECK(body_or_error(ask(*http)) == "yes");
+    CHECK(body_or_error(send_get(*http)) == "yes");
     CHECK(server.accepted == 1);
     CHECK(server.requests == 6);
 }
@@ -148,7 +148,7 @@ TEST_CASE("a connection that the server does not keep is not kept here", "[plugi
                                         "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes and more");
     TlsServer server{certificate, answer};
     const auto http = to(server.url(), certificate.file());
-    for (int i = 0; i < 2; ++i) CHECK(said(ask(*http)) == "yes");
+    for (int i = 0; i < 2; ++i) CHECK(body_or_error(ask(*http)) == "yes");
     CHECK(server.accepted == 2);
 }
 
@@ -157,8 +157,8 @@ TEST_CASE("an idle connection that the server closed is not reused", "[plugin][t
     TlsServer server{certificate, yes, {.answers = 1}};
     const auto http = to(server.url(), certificate.file());
     for (int i = 1; i <= 3; ++i) {
-        CHECK(said(ask(*http)) == "yes");
-        REQUIRE(comes_true([&] { return server.closed == i; }));
+        CHECK(body_or_error(ask(*http)) == "yes");
+        REQUIRE(eventually_true([&] { return server.closed == i; }));
     }
     CHECK(server.accepted == 3);
 }
@@ -167,13 +167,13 @@ TEST_CASE("after a reused connection fails, a GET is repeated and a POST is not"
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, yes, {.answers = 1, .drops_last_request = true}};
     const auto http = to(server.url(), certificate.file());
-    CHECK(said(ask(*http)) == "yes");
+    CHECK(body_or_error(ask(*http)) == "yes");
     const auto lost = ask(*http);  // taken, and not answered
     REQUIRE_FALSE(lost.has_value());
     CHECK(lost.error().kind == HttpError::Kind::unreachable);
     CHECK(server.requests == 2);
-    CHECK(said(look(*http)) == "yes");
-    CHECK(said(look(*http)) == "yes");  // the second time over a fresh one
+    CHECK(body_or_error(send_get(*http)) == "yes");
+    CHECK(body_or_error(send_get(*http)) == "yes");  // the second time over a fresh one
     CHECK(server.accepted == 3);
 }
 
@@ -184,11 +184,12 @@ TEST_CASE("the number of idle TLS connections to one server is limited", "[plugi
     const auto client = to(server.url(), certificate.file(), 20s);
     std::vector<std::thread> callers(parallel);
     std::atomic<int> good{0};
-    for (auto& caller : callers) caller = std::thread{[&] { good += said(ask(*client)) == "yes" ? 1 : 0; }};
+    for (auto& caller : callers)
+        caller = std::thread{[&] { good += body_or_error(ask(*client)) == "yes" ? 1 : 0; }};
     for (auto& caller : callers) caller.join();
     CHECK(good == parallel);
     CHECK(server.accepted == parallel);
-    CHECK(comes_true([&] { return server.closed == 2; }));
+    CHECK(eventually_true([&] { return server.closed == 2; }));
 }
 
 TEST_CASE("an endpoint with another CA does not reuse a verified connection", "[plugin][tls]") {
@@ -197,11 +198,11 @@ TEST_CASE("an endpoint with another CA does not reuse a verified connection", "[
     TlsServer server{certificate, yes};
     const auto client = to(server.url(), certificate.file());
     REQUIRE(client->renew({{"other", {server.url(), 5s, {}, other.file()}}}).has_value());
-    CHECK(said(ask(*client)) == "yes");
+    CHECK(body_or_error(ask(*client)) == "yes");
     HttpCall call;
     call.endpoint = "other";
-    CHECK(said(client->get(call)).starts_with("tls: failed to verify certificate: "));
-    CHECK(said(ask(*client)) == "yes");
+    CHECK(body_or_error(client->get(call)).starts_with("tls: failed to verify certificate: "));
+    CHECK(body_or_error(ask(*client)) == "yes");
     CHECK(server.accepted == 2);
 }
 

@@ -104,7 +104,7 @@ public:
     ~TlsServer() {
         eventfd_write(end_, 1);
         thread_.join();
-        for (auto& one : serving_) one.join();
+        for (auto& worker : serving_) worker.join();
         ::close(listener_);
         ::close(end_);
         SSL_CTX_free(context_);

@@ -312,13 +312,13 @@ TEST_CASE("the scrape is compressed for a client that prefers gzip", "[metrics][
 
 TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]") {
     struct Next final : rpc::RpcObserver {
-        int told{0};
-        void call_answered(const rpc::CallFacts&) override { ++told; }
-        void payload_transcoded(Duration) override { ++told; }
-        void commit_begins(BlockNumber, const BlockHash&) override { ++told; }
-        void commit_answered(const rpc::CommitFacts&) override { ++told; }
-        void body_refused(std::uint64_t, std::uint64_t) override { ++told; }
-        void connection_refused() override { ++told; }
+        int events{0};
+        void call_answered(const rpc::CallFacts&) override { ++events; }
+        void payload_transcoded(Duration) override { ++events; }
+        void commit_begins(BlockNumber, const BlockHash&) override { ++events; }
+        void commit_answered(const rpc::CommitFacts&) override { ++events; }
+        void body_refused(std::uint64_t, std::uint64_t) override { ++events; }
+        void connection_refused() override { ++events; }
     };
     Metrics metrics{"v1"};
     Next next;
@@ -335,7 +335,7 @@ TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]"
     observer.body_refused(9, 8);
     observer.connection_refused();
 
-    CHECK(next.told == 7);
+    CHECK(next.events == 7);
     auto scrape = scrape_of(metrics);
     CHECK(scrape[prefix + "rpc_server_responses_total"].value(
               {{"rpc", "main"}, {"method", "conductor_leader"}, {"error", "rpc_-32000"}}) == 1);

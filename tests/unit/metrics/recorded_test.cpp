@@ -90,12 +90,12 @@ const Family& family_of(const Scrape& scrape, const std::string& name) {
     return found == scrape.end() ? none : found->second;
 }
 
-std::string as_ours(const std::string& method) {
+std::string as_served(const std::string& method) {
     return method.empty() || methods.contains(method) ? method : "unknown";
 }
 
-TestLabels as_ours(TestLabels labels) {
-    if (labels.contains("method")) labels["method"] = as_ours(labels["method"]);
+TestLabels as_served(TestLabels labels) {
+    if (labels.contains("method")) labels["method"] = as_served(labels["method"]);
     return labels;
 }
 
@@ -117,7 +117,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         const auto& labels = requests.labels;
         const auto durations = observations(family_of(scrape, "rpc_server_request_duration_seconds"), labels);
         auto duration = durations.begin();
-        const auto method = as_ours(labels.at("method"));
+        const auto method = as_served(labels.at("method"));
         rpc::CallFacts call;
         call.method = method;
         call.params_bytes =
@@ -141,7 +141,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
     }
     for (const auto& sample : family_of(scrape, "rpc_client_notifications_received_total").samples) {
         rpc::CallFacts call;
-        const auto method = as_ours(sample.labels.at("method"));
+        const auto method = as_served(sample.labels.at("method"));
         call.method = method;
         call.notification = true;
         times(sample, [&] { observer.call_answered(call); });
@@ -193,7 +193,7 @@ void play(const Scrape& scrape, Metrics& metrics) {
 // Samples whose labels map to the same series of conductord are added up.
 std::map<std::pair<std::string, TestLabels>, double> summed(const Family& family) {
     std::map<std::pair<std::string, TestLabels>, double> sums;
-    for (const auto& sample : family.samples) sums[{sample.name, as_ours(sample.labels)}] += sample.value;
+    for (const auto& sample : family.samples) sums[{sample.name, as_served(sample.labels)}] += sample.value;
     return sums;
 }
 
@@ -206,19 +206,19 @@ TEST_CASE("after the events of a recorded op-conductor conductord serves the sam
                  "okx-steady-leader", "okx-steady-follower", "base-failover-leader", "base-failover-follower",
                  "base-fresh-leader", "base-steady-leader", "base-steady-follower");
     INFO(name);
-    const auto theirs = metrics::test::parse_scrape(metrics::test::recorded(name));
-    Metrics metrics{family_of(theirs, "info").samples.at(0).labels.at("version")};
-    play(theirs, metrics);
-    const auto ours = metrics::test::parse_scrape(metrics.scrape());
+    const auto recording = metrics::test::parse_scrape(metrics::test::recorded(name));
+    Metrics metrics{family_of(recording, "info").samples.at(0).labels.at("version")};
+    play(recording, metrics);
+    const auto actual = metrics::test::parse_scrape(metrics.scrape());
     const auto allowed = allowed_differences();
     REQUIRE(allowed.contains("method"));
 
     std::size_t compared = 0;
-    for (const auto& [family_name, family] : theirs) {
+    for (const auto& [family_name, family] : recording) {
         if (allowed.contains("go_*") && family_name.starts_with("go_")) continue;
         INFO(family_name);
-        const auto found = ours.find(family_name);
-        REQUIRE(found != ours.end());
+        const auto found = actual.find(family_name);
+        REQUIRE(found != actual.end());
         CHECK(found->second.help == family.help);
         CHECK(found->second.type == family.type);
         const bool counts = family_name.starts_with("op_conductor_");
@@ -254,9 +254,9 @@ TEST_CASE("after the events of a recorded op-conductor conductord serves the sam
 TEST_CASE("the scrape is sorted and spelled as Go's, line by line", "[metrics][recorded]") {
     // Everything but the order and the spelling differs from run to run; both show in a recorded text.
     const auto text = metrics::test::recorded("base-failover-leader");
-    const auto theirs = metrics::test::parse_scrape(text);
+    const auto recording = metrics::test::parse_scrape(text);
     Metrics metrics{"untagged"};
-    play(theirs, metrics);
+    play(recording, metrics);
     const auto heads_of = [](const std::string& scrape) {
         std::vector<std::string> heads;
         for (std::size_t at = 0; at < scrape.size();) {
@@ -273,7 +273,7 @@ TEST_CASE("the scrape is sorted and spelled as Go's, line by line", "[metrics][r
     auto at = heads.begin();
     for (const auto& head : recorded_heads) {
         INFO(head);
-        at = std::find(at, heads.end(), head);  // ours in the same order, with others between them
+        at = std::find(at, heads.end(), head);  // the same order, with others between them
         REQUIRE(at != heads.end());
     }
 }

@@ -12,8 +12,8 @@ namespace conductor::metrics::test {
 
 namespace {
 
-[[noreturn]] void wrong(std::string_view what, std::string_view line) {
-    throw std::runtime_error{std::string{what} + ": " + std::string{line}};
+[[noreturn]] void wrong(std::string_view problem, std::string_view line) {
+    throw std::runtime_error{std::string{problem} + ": " + std::string{line}};
 }
 
 std::string family_of(const std::string& name, const Scrape& scrape) {

@@ -43,12 +43,13 @@ TEST_CASE("the digest does not depend on how the bytes are handed over", "[paylo
 TEST_CASE("every recorded block has the hash that Go computes", "[payload][hash]") {
     std::size_t compared = 0;
     std::size_t matching = 0;
-    for (const auto& one : test::recorded("block_hashes")) {
-        INFO(one.need("name"));
-        const auto envelope = envelope_from_json(one.need("json"), {.strict = false});
+    for (const auto& recording : test::recorded("block_hashes")) {
+        INFO(recording.need("name"));
+        const auto envelope = envelope_from_json(recording.need("json"), {.strict = false});
         // V1 and V2 are rejected earlier. If SSZ drops the withdrawals root, Go still hashes the value from the
         // JSON.
-        if (!envelope || !one.ssz_input() || one.need("json").find("56e81f171bcc55a6ff") != std::string::npos)
+        if (!envelope || !recording.ssz_input() ||
+            recording.need("json").find("56e81f171bcc55a6ff") != std::string::npos)
             continue;
         const auto fields = fields_of(*envelope);
         bool empty_transaction = false;
@@ -63,12 +64,12 @@ TEST_CASE("every recorded block has the hash that Go computes", "[payload][hash]
         }
         ++compared;
         REQUIRE(computed.has_value());
-        CHECK(to_hex(*computed) == one.need("computed"));
-        CHECK(check_block_hash(*envelope).has_value() == one.flag("match"));
-        matching += one.flag("match") ? std::size_t{1} : 0;
+        CHECK(to_hex(*computed) == recording.need("computed"));
+        CHECK(check_block_hash(*envelope).has_value() == recording.flag("match"));
+        matching += recording.flag("match") ? std::size_t{1} : 0;
         const auto root =
             list_root(fields.transactions.size(), [&](std::size_t i) { return fields.transactions[i]; });
-        CHECK(hex_with_prefix(root) == one.need("transactions_root"));
+        CHECK(hex_with_prefix(root) == recording.need("transactions_root"));
     }
     CHECK(compared > 25);
     CHECK(matching > 8);
@@ -76,30 +77,30 @@ TEST_CASE("every recorded block has the hash that Go computes", "[payload][hash]
 
 TEST_CASE("large payloads have the recorded true hash", "[payload][hash][big]") {
     SszPool pool;
-    for (const auto& one : test::recorded("big")) {
-        if (one.raw("tx_lengths")->kind == json::Kind::array) continue;
-        INFO(one.need("name"));
-        const test::Recipe recipe{.seed = one.number("seed"),
-                                  .version = one.need("version") == "V4" ? 4U : 3U,
-                                  .size = static_cast<std::size_t>(one.number("size"))};
+    for (const auto& recording : test::recorded("big")) {
+        if (recording.raw("tx_lengths")->kind == json::Kind::array) continue;
+        INFO(recording.need("name"));
+        const test::Recipe recipe{.seed = recording.number("seed"),
+                                  .version = recording.need("version") == "V4" ? 4U : 3U,
+                                  .size = static_cast<std::size_t>(recording.number("size"))};
         const auto envelope = envelope_from_json(test::generated_json(recipe));
         REQUIRE(envelope.has_value());
-        CHECK(to_hex(*block_hash(*envelope)) == one.need("true_block_hash"));
+        CHECK(to_hex(*block_hash(*envelope)) == recording.need("true_block_hash"));
         const auto failure = check_block_hash(*envelope);
         REQUIRE(failure.has_error());
-        CHECK(failure.error().text == "payload has bad block hash: " + one.need("claimed_block_hash") +
-                                          ", actual block hash is: " + one.need("true_block_hash"));
+        CHECK(failure.error().text == "payload has bad block hash: " + recording.need("claimed_block_hash") +
+                                          ", actual block hash is: " + recording.need("true_block_hash"));
     }
 }
 
 TEST_CASE("the worked example has its recorded hash", "[payload][hash]") {
-    for (const auto& one : test::recorded("pairs")) {
-        if (one.need("kind") != "spec" || one.need("version") != "V4") continue;
-        const auto envelope = envelope_from_json(one.need("json"));
+    for (const auto& recording : test::recorded("pairs")) {
+        if (recording.need("kind") != "spec" || recording.need("version") != "V4") continue;
+        const auto envelope = envelope_from_json(recording.need("json"));
         REQUIRE(envelope.has_value());
         CHECK(to_hex(*block_hash(*envelope)) ==
               "0xefdfddd3bf33d81b35f08a5e58877f1aab3bb041af3e339a1fa32a989eedcf74");
-        CHECK(test::sha256(one.need("json")) ==
+        CHECK(test::sha256(recording.need("json")) ==
               "c02dbbc9ec1196818e419c80753f6d69d50bc04c94a424522fb07ec7c3051a7c");
         CHECK(test::sha256(as_text(envelope->ssz.span())) ==
               "d598b0a860b993d5fbe0fb2ecec06dfe8eab2545cb3835961016be2e2c3f18c1");

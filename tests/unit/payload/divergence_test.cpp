@@ -36,11 +36,11 @@ Page read_page() {
     std::ifstream in{conductor::checkout::sources() + "/docs/divergence.md"};
     REQUIRE(in.is_open());
     Page page;
-    bool ours = false;
+    bool in_section = false;
     std::string line;
     while (std::getline(in, line)) {
-        if (line.starts_with("## ")) ours = line == "## payload";
-        if (!ours || !line.starts_with("| ")) continue;
+        if (line.starts_with("## ")) in_section = line == "## payload";
+        if (!in_section || !line.starts_with("| ")) continue;
         const auto cells = cells_of(line);
         if (cells.size() == 3 && cells[0].starts_with("payload-")) {
             page.answers[cells[0]] = cells[1].substr(1, cells[1].size() - 2);
@@ -58,11 +58,12 @@ struct Taken {
 };
 std::vector<Taken> taken_by_go() {
     std::vector<Taken> out;
-    for (const auto& one : test::recorded("malformed_json")) {
-        if (!one.text("go_error")) out.push_back({"malformed_json/" + one.need("name"), one.json_input()});
+    for (const auto& recording : test::recorded("malformed_json")) {
+        if (!recording.text("go_error"))
+            out.push_back({"malformed_json/" + recording.need("name"), recording.json_input()});
     }
-    for (const auto& one : test::recorded("pairs"))
-        out.push_back({"pairs/" + one.need("name"), one.need("json")});
+    for (const auto& recording : test::recorded("pairs"))
+        out.push_back({"pairs/" + recording.need("name"), recording.need("json")});
     return out;
 }
 
@@ -98,18 +99,18 @@ TEST_CASE("the page of divergences lists every recording that only conductord re
 }
 
 TEST_CASE("without strictness only payloads that no follower can apply are rejected", "[payload][divergence]") {
-    for (const auto& one : test::recorded("malformed_json")) {
-        if (one.text("go_error")) continue;
-        INFO(one.need("name"));
-        CHECK(envelope_from_json(one.json_input(), {.strict = false}).has_value() ==
-              (one.need("stage") == "ok"));
+    for (const auto& recording : test::recorded("malformed_json")) {
+        if (recording.text("go_error")) continue;
+        INFO(recording.need("name"));
+        CHECK(envelope_from_json(recording.json_input(), {.strict = false}).has_value() ==
+              (recording.need("stage") == "ok"));
     }
 }
 
 TEST_CASE("exactly the SSZ that op-conductor's state machine rejects is rejected", "[payload][divergence]") {
-    for (const auto& one : test::recorded("malformed_ssz")) {
-        INFO(one.need("name"));
-        const auto ssz = Bytes::adopt(*one.ssz_input());
-        CHECK(envelope_from_ssz(ssz).has_value() == one.flag("fsm_accepted"));
+    for (const auto& recording : test::recorded("malformed_ssz")) {
+        INFO(recording.need("name"));
+        const auto ssz = Bytes::adopt(*recording.ssz_input());
+        CHECK(envelope_from_ssz(ssz).has_value() == recording.flag("fsm_accepted"));
     }
 }

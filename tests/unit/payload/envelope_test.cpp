@@ -14,8 +14,9 @@ namespace {
 
 // A V4 envelope with two transactions and one withdrawal, from the exact decoder.
 std::vector<std::uint8_t> example() {
-    for (const auto& one : test::recorded("pairs")) {
-        if (one.need("kind") == "spec" && one.need("version") == "V4") return test::bytes_of(one.need("ssz"));
+    for (const auto& recording : test::recorded("pairs")) {
+        if (recording.need("kind") == "spec" && recording.need("version") == "V4")
+            return test::bytes_of(recording.need("ssz"));
     }
     FAIL("the example of the specification is not among the recordings");
     return {};
@@ -36,13 +37,13 @@ SszError refusal_of(std::vector<std::uint8_t> ssz) {
 
 TEST_CASE("every recorded SSZ input gets the result and error text of op-conductor", "[payload][ssz]") {
     std::size_t accepted = 0;
-    for (const auto& one : test::recorded("malformed_ssz")) {
-        INFO(one.need("name"));
-        const auto ssz = one.ssz_input();
+    for (const auto& recording : test::recorded("malformed_ssz")) {
+        INFO(recording.need("name"));
+        const auto ssz = recording.ssz_input();
         REQUIRE(ssz.has_value());
         const auto envelope = envelope_from_ssz(Bytes::adopt(*ssz));
         // The state machine has its own error for an empty entry. Restore returns the decoder's error.
-        const auto expected = one.text("restore_error");
+        const auto expected = recording.text("restore_error");
         REQUIRE(envelope.has_value() == !expected.has_value());
         if (expected) {
             CHECK(envelope.error().text == *expected);
@@ -55,24 +56,24 @@ TEST_CASE("every recorded SSZ input gets the result and error text of op-conduct
 }
 
 TEST_CASE("the precise error belongs to the version that the offset indicates", "[payload][ssz]") {
-    for (const auto& one : test::recorded("malformed_ssz")) {
-        INFO(one.need("name"));
-        const auto ssz = *one.ssz_input();
+    for (const auto& recording : test::recorded("malformed_ssz")) {
+        INFO(recording.need("name"));
+        const auto ssz = *recording.ssz_input();
         const auto envelope = envelope_from_ssz(Bytes::adopt(ssz));
         if (envelope || ssz.size() < layout::extra_data_offset + 4) continue;
         const auto tag = layout::u32_at(ssz.data() + layout::extra_data_offset);
-        const auto by_version = test::Case{std::string{one.raw("by_version")->raw}};
+        const auto by_version = test::Case{std::string{recording.raw("by_version")->raw}};
         CHECK(envelope.error().precise == by_version.need(tag == 560 ? "V4" : "V3"));
     }
 }
 
 TEST_CASE("a decoded envelope prints as op-conductor's JSON", "[payload][ssz][json]") {
     std::size_t compared = 0;
-    for (const auto& one : test::recorded("malformed_ssz")) {
-        const auto envelope = envelope_from_ssz(Bytes::adopt(*one.ssz_input()));
-        if (!envelope || !one.raw("json_out")) continue;
-        INFO(one.need("name"));
-        const auto printed = test::Case{std::string{one.raw("json_out")->raw}}.text(
+    for (const auto& recording : test::recorded("malformed_ssz")) {
+        const auto envelope = envelope_from_ssz(Bytes::adopt(*recording.ssz_input()));
+        if (!envelope || !recording.raw("json_out")) continue;
+        INFO(recording.need("name"));
+        const auto printed = test::Case{std::string{recording.raw("json_out")->raw}}.text(
             envelope->version == Version::v4 ? "V4" : "V3");
         if (!printed) continue;
         CHECK(envelope_to_json(*envelope) == *printed);
@@ -82,19 +83,19 @@ TEST_CASE("a decoded envelope prints as op-conductor's JSON", "[payload][ssz][js
 }
 
 TEST_CASE("the facts of an envelope are those that Go reads", "[payload][ssz]") {
-    for (const auto& one : test::recorded("pairs")) {
-        INFO(one.need("name"));
-        const auto envelope = envelope_from_ssz(Bytes::adopt(test::bytes_of(one.need("ssz"))));
-        REQUIRE(envelope.has_value() == !one.text("fsm_error").has_value());
+    for (const auto& recording : test::recorded("pairs")) {
+        INFO(recording.need("name"));
+        const auto envelope = envelope_from_ssz(Bytes::adopt(test::bytes_of(recording.need("ssz"))));
+        REQUIRE(envelope.has_value() == !recording.text("fsm_error").has_value());
         if (!envelope) {
-            CHECK(envelope.error().text == one.need("fsm_error"));
+            CHECK(envelope.error().text == recording.need("fsm_error"));
             continue;
         }
-        CHECK(envelope->number.value() == one.number("number"));
-        CHECK(envelope->timestamp_s == one.number("timestamp"));
-        CHECK(to_hex(envelope->hash) == one.need("block_hash"));
-        CHECK(to_hex(envelope->parent) == one.need("parent"));
-        CHECK((envelope->version == Version::v4 ? "V4" : "V3") == one.need("version"));
+        CHECK(envelope->number.value() == recording.number("number"));
+        CHECK(envelope->timestamp_s == recording.number("timestamp"));
+        CHECK(to_hex(envelope->hash) == recording.need("block_hash"));
+        CHECK(to_hex(envelope->parent) == recording.need("parent"));
+        CHECK((envelope->version == Version::v4 ? "V4" : "V3") == recording.need("version"));
     }
 }
 

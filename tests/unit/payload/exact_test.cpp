@@ -13,9 +13,9 @@ constexpr Strictness as_go{.strict = false};
 const std::string prefix = "invalid argument 0: ";
 
 // Compares with op-conductor's result, or with its followers' error if it fails only after replication.
-void check_as_go(const test::Case& one) {
-    const auto body = test::commit_call(one.json_input());
-    const auto stage = one.need("stage");
+void check_as_go(const test::Case& recording) {
+    const auto body = test::commit_call(recording.json_input());
+    const auto stage = recording.need("stage");
     const auto frame = json::first_value(body);
     if (!frame) {
         CHECK(stage == "parse");
@@ -26,37 +26,38 @@ void check_as_go(const test::Case& one) {
     const auto answer = envelope_from_json(arguments[0].raw, as_go);
     if (stage == "ok") {
         REQUIRE(answer.has_value());
-        if (const auto ssz = one.ssz_input()) {
+        if (const auto ssz = recording.ssz_input()) {
             CHECK(hex(answer->ssz.span()) == hex(*ssz));
         } else {
-            CHECK(test::sha256(as_text(answer->ssz.span())) == one.need("ssz_sha256"));
+            CHECK(test::sha256(as_text(answer->ssz.span())) == recording.need("ssz_sha256"));
         }
         return;
     }
     REQUIRE(answer.has_error());
     if (stage == "fsm") {
-        CHECK(answer.error() == CommitRefusal{-32602, prefix + one.need("fsm_error")});
+        CHECK(answer.error() == CommitRefusal{-32602, prefix + recording.need("fsm_error")});
         return;
     }
     const bool payload_missing = answer.error() == missing_payload_refusal();
     if (stage == "crash" && payload_missing) return;  // a guard, not a matter of strictness
-    CHECK(std::to_string(answer.error().code) == one.raw("code")->raw);
-    CHECK(answer.error().message == one.need("go_error"));
+    CHECK(std::to_string(answer.error().code) == recording.raw("code")->raw);
+    CHECK(answer.error().message == recording.need("go_error"));
 }
 
 std::string spec_text(std::string_view version) {
-    for (const auto& one : test::recorded("pairs")) {
-        if (one.need("kind") == "spec" && one.need("version") == version) return one.need("json");
+    for (const auto& recording : test::recorded("pairs")) {
+        if (recording.need("kind") == "spec" && recording.need("version") == version)
+            return recording.need("json");
     }
     FAIL("the example of the specification is not among the recordings");
     return {};
 }
 
-std::string replaced(std::string text, std::string_view what, std::string_view by) {
-    const auto at = text.find(what);
-    INFO(what);
+std::string replaced(std::string text, std::string_view pattern, std::string_view by) {
+    const auto at = text.find(pattern);
+    INFO(pattern);
     REQUIRE(at != std::string::npos);
-    return text.replace(at, what.size(), by);
+    return text.replace(at, pattern.size(), by);
 }
 
 CommitRefusal refusal_of(const std::string& text, Strictness strictness = {}) {
@@ -68,25 +69,26 @@ CommitRefusal refusal_of(const std::string& text, Strictness strictness = {}) {
 }  // namespace
 
 TEST_CASE("without strictness every malformed envelope gets op-conductor's result", "[payload][json]") {
-    for (const auto& one : test::recorded("malformed_json")) {
-        INFO(one.need("name"));
-        check_as_go(one);
+    for (const auto& recording : test::recorded("malformed_json")) {
+        INFO(recording.need("name"));
+        check_as_go(recording);
     }
 }
 
 TEST_CASE("every well-formed envelope text becomes the bytes that Go writes", "[payload][json]") {
-    for (const auto& one : test::recorded("pairs")) {
-        INFO(one.need("name"));
-        const auto answer = envelope_from_json(one.need("json"), as_go);
-        if (const auto refused = one.text("fsm_error")) {
+    for (const auto& recording : test::recorded("pairs")) {
+        INFO(recording.need("name"));
+        const auto answer = envelope_from_json(recording.need("json"), as_go);
+        if (const auto refused = recording.text("fsm_error")) {
             REQUIRE(answer.has_error());
             CHECK(answer.error() == CommitRefusal{-32602, prefix + *refused});
             continue;
         }
         REQUIRE(answer.has_value());
-        CHECK(hex(answer->ssz.span()) == one.need("ssz"));
-        const auto printed = one.text("json_from_ssz") ? one.text("json_from_ssz") : one.text("json_out");
-        CHECK(envelope_to_json(*answer) == printed.value_or(one.need("json")));
+        CHECK(hex(answer->ssz.span()) == recording.need("ssz"));
+        const auto printed =
+            recording.text("json_from_ssz") ? recording.text("json_from_ssz") : recording.text("json_out");
+        CHECK(envelope_to_json(*answer) == printed.value_or(recording.need("json")));
     }
 }
 

@@ -44,14 +44,14 @@ std::string small_envelope(unsigned version = 4) {
 TEST_CASE("the fast decoder agrees with the exact one on every recording", "[payload][fast]") {
     SszPool pool;
     std::size_t accepted = 0;
-    for (const auto& one : test::recorded("pairs")) {
-        INFO(one.need("name"));
-        accepted += fast_agrees(test::commit_call(one.need("json")), pool) ? std::size_t{1} : 0;
+    for (const auto& recording : test::recorded("pairs")) {
+        INFO(recording.need("name"));
+        accepted += fast_agrees(test::commit_call(recording.need("json")), pool) ? std::size_t{1} : 0;
     }
     CHECK(accepted > 60);
-    for (const auto& one : test::recorded("malformed_json")) {
-        INFO(one.need("name"));
-        (void)fast_agrees(test::commit_call(one.json_input()), pool);
+    for (const auto& recording : test::recorded("malformed_json")) {
+        INFO(recording.need("name"));
+        (void)fast_agrees(test::commit_call(recording.json_input()), pool);
     }
 }
 
@@ -93,11 +93,11 @@ TEST_CASE("irregular commits are left to the exact decoder", "[payload][fast]") 
     const auto envelope = small_envelope();
     const std::string method = R"("method":"conductor_commitUnsafePayload")";
     const auto call = test::commit_call(envelope);
-    const auto with = [&](std::string_view what, std::string_view by) {
+    const auto with = [&](std::string_view pattern, std::string_view by) {
         auto text = call;
-        const auto at = text.find(what);
+        const auto at = text.find(pattern);
         REQUIRE(at != std::string::npos);
-        return text.replace(at, what.size(), by);
+        return text.replace(at, pattern.size(), by);
     };
     REQUIRE(fast_agrees(call, pool));
     const std::vector<std::string> irregular{
@@ -191,10 +191,11 @@ TEST_CASE("the two decoders agree on mutated calls", "[payload][fast]") {
 
 TEST_CASE("payloads of megabytes become the bytes that Go's digest names", "[payload][big]") {
     SszPool pool;
-    for (const auto& one : test::recorded("big")) {
-        INFO(one.need("name"));
-        test::Recipe recipe{.seed = one.number("seed"), .version = one.need("version") == "V4" ? 4U : 3U};
-        const auto lengths = *one.raw("tx_lengths");
+    for (const auto& recording : test::recorded("big")) {
+        INFO(recording.need("name"));
+        test::Recipe recipe{.seed = recording.number("seed"),
+                            .version = recording.need("version") == "V4" ? 4U : 3U};
+        const auto lengths = *recording.raw("tx_lengths");
         if (lengths.kind == json::Kind::array) {
             json::ElementCursor pairs{lengths};
             while (const auto pair = pairs.next()) {
@@ -204,15 +205,15 @@ TEST_CASE("payloads of megabytes become the bytes that Go's digest names", "[pay
                                       length);
             }
         } else {
-            recipe.size = one.number("size");
+            recipe.size = recording.number("size");
         }
         const auto text = test::generated_json(recipe);
-        REQUIRE(test::sha256(text) == one.need("json_sha256"));
+        REQUIRE(test::sha256(text) == recording.need("json_sha256"));
         JsonBuffer body{test::commit_call(text)};
         const auto call = fast_commit_call(body, pool);
         REQUIRE(call.has_value());
-        CHECK(call->envelope.ssz.size() == one.number("ssz_len"));
-        CHECK(test::sha256(as_text(call->envelope.ssz.span())) == one.need("ssz_sha256"));
+        CHECK(call->envelope.ssz.size() == recording.number("ssz_len"));
+        CHECK(test::sha256(as_text(call->envelope.ssz.span())) == recording.need("ssz_sha256"));
         CHECK(envelope_to_json(call->envelope) == text);
         CHECK(envelope_from_json(text)->ssz == call->envelope.ssz);
     }

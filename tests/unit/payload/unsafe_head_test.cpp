@@ -75,14 +75,15 @@ TEST_CASE("the head after every recorded commit is the one that Go holds", "[pay
     CHECK(steps > 50);
 }
 
-TEST_CASE("a recorded entry is applied or refused in the words of the Go state machine", "[payload][head]") {
-    for (const auto& one : test::recorded("malformed_ssz")) {
-        INFO(one.need("name"));
+TEST_CASE("a recorded entry is applied or refused with the error text of the Go state machine",
+          "[payload][head]") {
+    for (const auto& recording : test::recorded("malformed_ssz")) {
+        INFO(recording.need("name"));
         UnsafeHead state;
-        const auto verdict = state.apply(Bytes::adopt(*one.ssz_input()));
-        CHECK(verdict.accepted() == one.flag("fsm_accepted"));
-        CHECK(verdict.error == one.text("fsm_error").value_or(""));
-        CHECK(state.head().has_value() == verdict.accepted());
+        const auto applied = state.apply(Bytes::adopt(*recording.ssz_input()));
+        CHECK(applied.accepted() == recording.flag("fsm_accepted"));
+        CHECK(applied.error == recording.text("fsm_error").value_or(""));
+        CHECK(state.head().has_value() == applied.accepted());
     }
 }
 

@@ -115,7 +115,7 @@ TEST_CASE("a hanging commit times out before the write timeout", "[rpc][commit]"
 
 TEST_CASE("a page may read, and write only from a listed origin", "[rpc][origin]") {
     auto options = as_go();
-    options.routes.cors_origins = {"https://ours.example"};
+    options.routes.cors_origins = {"https://listed.example"};
     Node node{options};
     const auto read = ask(node, json_post(R"({"jsonrpc":"2.0","id":1,"method":"conductor_leader"})", page));
     CHECK(read.body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n");
@@ -128,8 +128,8 @@ TEST_CASE("a page may read, and write only from a listed origin", "[rpc][origin]
     CHECK(ask(node, binary_post(ssz_block(), page)).status == 403);
     CHECK(node.committer.taken().empty());
 
-    CHECK(ask(node, binary_post(ssz_block(), "Origin: https://ours.example\r\n")).status == 200);
-    CHECK(ask(node, json_post(write_call, "Origin: https://ours.example\r\n")).body ==
+    CHECK(ask(node, binary_post(ssz_block(), "Origin: https://listed.example\r\n")).status == 200);
+    CHECK(ask(node, json_post(write_call, "Origin: https://listed.example\r\n")).body ==
           "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
 }
 

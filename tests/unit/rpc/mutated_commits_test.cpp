@@ -28,11 +28,11 @@ TEST_CASE("mutated commits give the same response, payload and block hash as in 
         const auto taken = node.committer.taken();
         const auto expected = line.objects("payloads");
         REQUIRE(taken.size() == payloads + expected.size());
-        for (const auto& one : expected) {
+        for (const auto& recording : expected) {
             const auto& envelope = taken[payloads++];
-            CHECK(hex_with_prefix(payload::keccak256(envelope.ssz.span())) == one.need("ssz_keccak"));
+            CHECK(hex_with_prefix(payload::keccak256(envelope.ssz.span())) == recording.need("ssz_keccak"));
             const auto hash = payload::block_hash(envelope);
-            CHECK((hash ? std::optional{to_hex(*hash)} : std::nullopt) == one.text("block_hash"));
+            CHECK((hash ? std::optional{to_hex(*hash)} : std::nullopt) == recording.text("block_hash"));
         }
     }
     CHECK(payloads > 200);

@@ -59,11 +59,11 @@ std::vector<FakeUpstream::Question> FakeUpstream::asked() const {
     return asked_;
 }
 
-void FakeOperator::take(std::string what, control::OperatorDone done) {
+void FakeOperator::take(std::string operation, control::OperatorDone done) {
     std::string error;
     {
         const std::lock_guard lock{mutex_};
-        taken_.push_back(std::move(what));
+        taken_.push_back(std::move(operation));
         error = error_;
     }
     if (!silent_) done(error);

@@ -99,7 +99,7 @@ public:
     [[nodiscard]] std::string by() const;
 
 private:
-    void take(std::string what, control::OperatorDone done);
+    void take(std::string operation, control::OperatorDone done);
 
     mutable std::mutex mutex_;
     std::atomic<bool> silent_{false};

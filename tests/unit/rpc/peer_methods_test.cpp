@@ -33,7 +33,7 @@ public:
         REQUIRE(method != nullptr);
         CHECK(method->access == Access::read);
         boost::asio::co_spawn(context_, method->later(std::nullopt, {}),
-                              [this](const std::exception_ptr&, const Answer& answer) { said = *answer; });
+                              [this](const std::exception_ptr&, const Answer& answer) { result = *answer; });
         turn();
     }
     void turn() {
@@ -42,7 +42,7 @@ public:
     }
 
     Sitter sitter;
-    std::string said;
+    std::string result;
 
 private:
     MethodTable table_;
@@ -64,7 +64,7 @@ control::HealthReport::Check looked(const std::string& instance, control::CheckS
 TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
     PortraitTable table;
     table.ask("conductor_peerStatus");
-    CHECK(table.said.empty());
+    CHECK(table.result.empty());
     REQUIRE(table.sitter.status);
     peer_status::Status status;
     status.id = ServerId{"seq-1"};
@@ -72,7 +72,7 @@ TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
     status.paused = peer_status::Tristate::yes;
     table.sitter.status(status);
     table.turn();
-    CHECK(table.said ==
+    CHECK(table.result ==
           R"({"id":"seq-1","version":null,"protocol":"conductord","leaseTimeoutMs":null,"health":null,)"
           R"("paused":true,"overridden":null,"active":null,"ready":null,"head":null})");
 }
@@ -83,7 +83,7 @@ TEST_CASE("conductor_peers shows the table", "[rpc][peers]") {
     REQUIRE(table.sitter.view);
     table.sitter.view({});
     table.turn();
-    CHECK(table.said == "[]");
+    CHECK(table.result == "[]");
 }
 
 TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc][peers]") {
@@ -95,9 +95,9 @@ TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc]
     report.checks[0].report.instance = "sync";
     table.sitter.report(report);
     table.turn();
-    CHECK(table.said == R"({"verdict":null,"sinceUnixMs":null,"checks":[{"instance":"sync","plugin":null,)"
-                        R"("role":"gate","verdict":null,"class":null,"reason":null,"detail":null,)"
-                        R"("sinceUnixMs":null,"tookMs":null}]})");
+    CHECK(table.result == R"({"verdict":null,"sinceUnixMs":null,"checks":[{"instance":"sync","plugin":null,)"
+                          R"("role":"gate","verdict":null,"class":null,"reason":null,"detail":null,)"
+                          R"("sinceUnixMs":null,"tookMs":null}]})");
 }
 
 TEST_CASE("a health report has class and reason only for failing checks", "[rpc][peers]") {
@@ -136,11 +136,11 @@ TEST_CASE("conductor_plugins lists each instance with its path and state", "[rpc
                         "healthy",
                         {}}});
     table.turn();
-    CHECK(table.said == R"([{"instance":"disk","id":"org.example.disk","kind":"conductor.health-check/1",)"
-                        R"("version":"1.0.0","abi":"0.1","path":"/usr/local/lib/conductord/plugins/disk.so",)"
-                        R"("state":"healthy"}])");
+    CHECK(table.result == R"([{"instance":"disk","id":"org.example.disk","kind":"conductor.health-check/1",)"
+                          R"("version":"1.0.0","abi":"0.1","path":"/usr/local/lib/conductord/plugins/disk.so",)"
+                          R"("state":"healthy"}])");
     table.ask("conductor_plugins");
     table.sitter.rows({});
     table.turn();
-    CHECK(table.said == "[]");
+    CHECK(table.result == "[]");
 }

@@ -186,9 +186,9 @@ std::vector<AdmittedDifference> admitted_differences(std::string_view heading) {
         if (line.starts_with("#")) inside = line.ends_with(heading);
         if (!inside || !line.starts_with("| `")) continue;
         const auto case_end = line.find("` | `", 3);
-        const auto ours_end = line.find("` |", case_end + 5);
-        REQUIRE(ours_end != std::string::npos);
-        out.push_back({line.substr(3, case_end - 3), line.substr(case_end + 5, ours_end - case_end - 5)});
+        const auto response_end = line.find("` |", case_end + 5);
+        REQUIRE(response_end != std::string::npos);
+        out.push_back({line.substr(3, case_end - 3), line.substr(case_end + 5, response_end - case_end - 5)});
     }
     return out;
 }

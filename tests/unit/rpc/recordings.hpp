@@ -39,8 +39,8 @@ private:
 
 /// One row of the table `Recorded answers that differ` of docs/divergence.md.
 struct AdmittedDifference {
-    std::string cases;  ///< the name of a case, or its beginning and a star
-    std::string ours;   ///< conductord's response: `status` or `status code message`
+    std::string cases;     ///< the name of a case, or its beginning and a star
+    std::string response;  ///< conductord's response: `status` or `status code message`
     [[nodiscard]] bool covers(std::string_view name) const;
     mutable bool used{false};
 };

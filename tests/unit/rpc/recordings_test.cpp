@@ -19,20 +19,20 @@ namespace {
 
 using Fields = std::vector<std::pair<std::string, std::string>>;
 
-struct Got {
+struct Response {
     int status{0};
     Fields fields;  ///< without the values of Date and of a compressed body's length
     std::string body;
-    friend bool operator==(const Got&, const Got&) = default;
+    friend bool operator==(const Response&, const Response&) = default;
 };
 
-std::ostream& operator<<(std::ostream& out, const Got& got) {
+std::ostream& operator<<(std::ostream& out, const Response& got) {
     out << got.status;
     for (const auto& [name, value] : got.fields) out << " [" << name << ": " << value << "]";
     return out << " " << got.body.substr(0, 400);
 }
 
-void forget_what_varies(Got& got) {
+void forget_what_varies(Response& got) {
     bool packed = false;
     for (const auto& [name, value] : got.fields) packed = packed || name == "Content-Encoding";
     for (auto& [name, value] : got.fields) {
@@ -41,21 +41,21 @@ void forget_what_varies(Got& got) {
     }
 }
 
-Got ours(const RawAnswer& answer) {
-    Got got{answer.status, answer.fields, answer.body};
+Response from_server(const RawAnswer& answer) {
+    Response got{answer.status, answer.fields, answer.body};
     if (answer.field("Content-Encoding") && !answer.body.empty()) got.body = gunzip(answer.body);
     forget_what_varies(got);
     return got;
 }
 
-Got theirs(const Line& response) {
-    Got got{static_cast<int>(response.number("status")), response.headers(), response.bytes("body")};
+Response from_recording(const Line& response) {
+    Response got{static_cast<int>(response.number("status")), response.headers(), response.bytes("body")};
     forget_what_varies(got);
     return got;
 }
 
 // A response in the notation of docs/divergence.md.
-std::string summary(const Got& got) {
+std::string summary(const Response& got) {
     auto text = std::to_string(got.status);
     const auto frame = json::first_value(got.body);
     if (!frame || frame->kind != json::Kind::object) return text;
@@ -181,17 +181,17 @@ class Differences {
 public:
     explicit Differences(std::string_view heading) : admitted_{admitted_differences(heading)} {}
 
-    void compare(const std::string& name, const Got& got, const Got& expected) {
+    void compare(const std::string& name, const Response& got, const Response& expected) {
         ++compared;
         if (got == expected) return;
         for (const auto& row : admitted_) {
             if (!row.covers(name)) continue;
             INFO(name);
-            CHECK(summary(got) == row.ours);
+            CHECK(summary(got) == row.response);
             row.used = true;
             return;
         }
-        INFO(name << "\n ours   " << got << "\n theirs " << expected);
+        INFO(name << "\n actual   " << got << "\n recorded " << expected);
         CHECK(false);
     }
     void none_stale() const {
@@ -232,7 +232,7 @@ TEST_CASE("responses match those recorded from op-conductor", "[rpc][recordings]
             for (const auto& response : responses_of(line)) {
                 const auto answer = client.receive(to_head);
                 REQUIRE(answer);
-                differences.compare(name, ours(*answer), theirs(response));
+                differences.compare(name, from_server(*answer), from_recording(response));
                 CHECK(answer->version == response.need("version"));
             }
             if (line.text("then") == "server closed the connection") CHECK(client.closed_within(2s));
@@ -285,7 +285,7 @@ TEST_CASE("the recorded call sequences of op-node get the recorded responses", "
             REQUIRE(client.send(head + "\r\n" + body));
             const auto answer = client.receive();
             REQUIRE(answer);
-            CHECK(ours(*answer) == theirs(response));
+            CHECK(from_server(*answer) == from_recording(response));
         }
     }
     CHECK(questions > 15);
@@ -324,9 +324,9 @@ TEST_CASE("frames are answered as both op-conductors answer them", "[rpc][record
 
         const bool binary = line.need("path").starts_with("/commit-unsafe-payload");
         const auto expected = *line.object(binary ? "base" : "v119");
-        Got want{static_cast<int>(expected.number("status")), {}, expected.bytes("body")};
+        Response want{static_cast<int>(expected.number("status")), {}, expected.bytes("body")};
         if (const auto type = expected.text("content_type")) want.fields.emplace_back("Content-Type", *type);
-        auto got = ours(*answer);
+        auto got = from_server(*answer);
         std::erase_if(got.fields, [](const auto& field) { return field.first != "Content-Type"; });
         std::erase_if(want.fields, [](const auto& field) { return field.second.empty(); });
         differences.compare(name, got, want);
@@ -353,7 +353,7 @@ TEST_CASE("commit requests of real op-nodes are answered as they were", "[rpc][r
         REQUIRE(client.send(head + "\r\n" + body));
         const auto answer = client.receive();
         REQUIRE(answer);
-        CHECK(ours(*answer) == theirs(*line.object("response")));
+        CHECK(from_server(*answer) == from_recording(*line.object("response")));
 
         REQUIRE(node.committer.taken().size() == 1);
         const auto taken = node.committer.taken().front();

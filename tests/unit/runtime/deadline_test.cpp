@@ -38,11 +38,11 @@ asio::awaitable<int> polite() {
 }
 
 template <class T>
-T run(asio::awaitable<T> story) {
+T run(asio::awaitable<T> scenario) {
     asio::io_context context;
     std::optional<T> out;
     std::exception_ptr failure;
-    asio::co_spawn(context, std::move(story), [&](std::exception_ptr e, T value) {
+    asio::co_spawn(context, std::move(scenario), [&](std::exception_ptr e, T value) {
         failure = e;
         out = std::move(value);
     });
@@ -74,7 +74,7 @@ TEST_CASE("a coroutine that waits with a deadline can be cancelled", "[runtime][
     asio::io_context context;
     TaskGroup group;
     bool cancelled = false;
-    auto story = [](bool& flag) -> asio::awaitable<void> {
+    auto scenario = [](bool& flag) -> asio::awaitable<void> {
         try {
             (void)co_await within(60s, answer_after(60s, 1));
         } catch (const boost::system::system_error& error) {
@@ -82,7 +82,7 @@ TEST_CASE("a coroutine that waits with a deadline can be cancelled", "[runtime][
             throw;
         }
     };
-    group.spawn(context.get_executor(), story(cancelled));
+    group.spawn(context.get_executor(), scenario(cancelled));
     asio::co_spawn(context, group.stop(), [](std::exception_ptr) {});
     context.run();
     CHECK(cancelled);

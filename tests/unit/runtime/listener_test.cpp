@@ -50,20 +50,20 @@ TEST_CASE("the local port of an outgoing connection can be bound during and afte
           "[runtime][listener]") {
     // Use a separate address. Linux lets outgoing connections of one address share a port, and a connection of
     // another process without SO_REUSEADDR would block the listener.
-    const auto ours = make_address("127.0.49.1");
+    const auto loopback = make_address("127.0.49.1");
     boost::asio::io_context context;
     tcp::acceptor far{context};
-    REQUIRE_FALSE(listen_at(far, {ours, 0}));
+    REQUIRE_FALSE(listen_at(far, {loopback, 0}));
     tcp::socket caller{context};
     open_outgoing(caller, far.local_endpoint());
-    caller.bind({ours, 0});
+    caller.bind({loopback, 0});
     caller.connect(far.local_endpoint());
     const auto port = caller.local_endpoint().port();
     const auto called = far.accept();
     const bool alive = GENERATE(true, false);
     if (!alive) caller.close();
     tcp::acceptor acceptor{context};
-    CHECK_FALSE(listen_at(acceptor, {ours, port}));
+    CHECK_FALSE(listen_at(acceptor, {loopback, port}));
 }
 
 TEST_CASE("the first IPv4 address of a name is preferred", "[runtime][listener]") {

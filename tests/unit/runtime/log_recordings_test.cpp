@@ -161,10 +161,10 @@ TEST_CASE("lines recorded from op-conductor are written byte for byte", "[loggin
                 parse_json(parsed, recorded);
             else
                 parse_logfmt(parsed, recorded);
-            std::string ours;
-            render(ours, Line{parsed.time, parsed.level, parsed.message, parsed.fields},
+            std::string rendered;
+            render(rendered, Line{parsed.time, parsed.level, parsed.message, parsed.fields},
                    Style{format, false, 0}, padding);
-            if (ours != recorded + "\n" && wrong.empty()) wrong = ours + recorded;
+            if (rendered != recorded + "\n" && wrong.empty()) wrong = rendered + recorded;
         }
         CHECK(wrong == "");
         CHECK(lines > 15);

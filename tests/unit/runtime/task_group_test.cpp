@@ -44,11 +44,11 @@ TEST_CASE("stop cancels every task and waits for the last", "[runtime][task_grou
     CHECK(group.size() == 4);
 
     int seen_at_stop = 0;
-    auto story = [&]() -> asio::awaitable<void> {
+    auto scenario = [&]() -> asio::awaitable<void> {
         co_await group.stop();
         seen_at_stop = ended;
     };
-    asio::co_spawn(context, story(), [](std::exception_ptr) {});
+    asio::co_spawn(context, scenario(), [](std::exception_ptr) {});
     context.run();
     CHECK(seen_at_stop == 4);
 }
@@ -57,12 +57,12 @@ TEST_CASE("a stopped group takes no more tasks, and stops again at once", "[runt
     asio::io_context context;
     TaskGroup group;
     std::atomic<int> ended{0};
-    auto story = [&]() -> asio::awaitable<void> {
+    auto scenario = [&]() -> asio::awaitable<void> {
         co_await group.stop();
         co_await group.stop();
         CHECK_FALSE(group.spawn(context.get_executor(), sleep_long(ended)));
     };
-    asio::co_spawn(context, story(), [](std::exception_ptr) {});
+    asio::co_spawn(context, scenario(), [](std::exception_ptr) {});
     context.run();
     CHECK(ended == 0);
 }
@@ -73,13 +73,13 @@ TEST_CASE("two callers may wait for the same stop", "[runtime][task_group]") {
     std::atomic<int> ended{0};
     int stopped = 0;
     group.spawn(context.get_executor(), slow_to_end(ended));
-    auto story = [&]() -> asio::awaitable<void> {
+    auto scenario = [&]() -> asio::awaitable<void> {
         co_await group.stop();
         CHECK(ended == 1);
         ++stopped;
     };
-    asio::co_spawn(context, story(), [](std::exception_ptr) {});
-    asio::co_spawn(context, story(), [](std::exception_ptr) {});
+    asio::co_spawn(context, scenario(), [](std::exception_ptr) {});
+    asio::co_spawn(context, scenario(), [](std::exception_ptr) {});
     context.run();
     CHECK(stopped == 2);
 }

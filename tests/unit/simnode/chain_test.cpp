@@ -135,21 +135,21 @@ TEST_CASE("a fault applies the given number of times and replaces one for the sa
     Faults faults;
     faults.set(*fault_from(R"({"method":"a","kind":"error","text":"first"})"));
     faults.set(*fault_from(R"({"method":"a","kind":"error","text":"second","code":-32601,"times":2})"));
-    CHECK_FALSE(faults.meet({"b"}).has_value());
-    const auto met = faults.meet({"b", "a"});
+    CHECK_FALSE(faults.match({"b"}).has_value());
+    const auto met = faults.match({"b", "a"});
     REQUIRE(met.has_value());
     CHECK(met->text == "second");
     CHECK(met->code == -32601);
-    CHECK(faults.meet({"a"}).has_value());
-    CHECK_FALSE(faults.meet({"a"}).has_value());
+    CHECK(faults.match({"a"}).has_value());
+    CHECK_FALSE(faults.match({"a"}).has_value());
 
     faults.set(*fault_from(R"({"kind":"hang","ms":20,"effect":true})"));
-    const auto any = faults.meet({"whatever"});
+    const auto any = faults.match({"whatever"});
     REQUIRE(any.has_value());
     CHECK(any->delay == std::chrono::milliseconds{20});
     CHECK(any->takes_effect);
     faults.clear_all();
-    CHECK_FALSE(faults.meet({"whatever"}).has_value());
+    CHECK_FALSE(faults.match({"whatever"}).has_value());
 }
 
 TEST_CASE("the error for an invalid fault names the key", "[simnode][fault]") {

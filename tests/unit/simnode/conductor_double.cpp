@@ -10,8 +10,8 @@ namespace conductor::simnode::test {
 
 namespace {
 
-SurfaceTraits traits() {
-    SurfaceTraits as_conductor;
+RpcPortTraits traits() {
+    RpcPortTraits as_conductor;
     as_conductor.cors = true;
     as_conductor.body_limit = std::size_t{64} << 20U;
     return as_conductor;
@@ -19,22 +19,22 @@ SurfaceTraits traits() {
 
 }  // namespace
 
-ConductorDouble::ConductorDouble(Role role) : surface_{net_, 0, traits()} {
-    surface_.methods.add<>("conductor_leader", rpc::Access::read, [role]() -> rpc::Answer {
+ConductorDouble::ConductorDouble(Role role) : rpc_port_{net_, 0, traits()} {
+    rpc_port_.methods.add<>("conductor_leader", rpc::Access::read, [role]() -> rpc::Answer {
         return std::string{role == Role::leader ? "true" : "false"};
     });
-    surface_.methods.add<json::RawValue>(
+    rpc_port_.methods.add<json::RawValue>(
         "conductor_commitUnsafePayload", rpc::Access::write,
         [this](const json::RawValue& envelope) -> rpc::Answer { return commit(envelope.raw); });
-    surface_.posts.emplace("/commit-unsafe-payload",
-                           [this](std::string_view bytes) { return commit_ssz(bytes); });
-    if (const auto opened = surface_.open(); !opened) throw std::runtime_error(opened.error().text);
-    url_ = surface_.url();
+    rpc_port_.posts.emplace("/commit-unsafe-payload",
+                            [this](std::string_view bytes) { return commit_ssz(bytes); });
+    if (const auto opened = rpc_port_.open(); !opened) throw std::runtime_error(opened.error().text);
+    url_ = rpc_port_.url();
     thread_ = std::thread{[this] { net_.run(); }};
 }
 
 ConductorDouble::~ConductorDouble() {
-    boost::asio::co_spawn(net_, surface_.close(), boost::asio::use_future).get();
+    boost::asio::co_spawn(net_, rpc_port_.close(), boost::asio::use_future).get();
     work_.reset();
     thread_.join();
 }
@@ -67,11 +67,11 @@ void ConductorDouble::refuse_commits(const std::string& text) {
 }
 
 void ConductorDouble::set_fault(const Fault& fault) {
-    there([&] { surface_.faults.set(fault); });
+    there([&] { rpc_port_.faults.set(fault); });
 }
 
 void ConductorDouble::clear_faults() {
-    there([&] { surface_.faults.clear_all(); });
+    there([&] { rpc_port_.faults.clear_all(); });
 }
 
 std::vector<payload::Envelope> ConductorDouble::committed() {
@@ -84,8 +84,8 @@ std::vector<payload::Envelope> ConductorDouble::refused() {
 
 std::uint64_t ConductorDouble::calls(const std::string& method) {
     return there([&] {
-        const auto found = surface_.calls().find(method);
-        return found == surface_.calls().end() ? std::uint64_t{0} : found->second;
+        const auto found = rpc_port_.calls().find(method);
+        return found == rpc_port_.calls().end() ? std::uint64_t{0} : found->second;
     });
 }
 

@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/payload/envelope.hpp"
-#include "tests/simnode/surface.hpp"
+#include "tests/simnode/rpc_port.hpp"
 
 namespace conductor::simnode::test {
 
@@ -50,7 +50,7 @@ private:
 
     boost::asio::io_context net_{1};
     boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_{net_.get_executor()};
-    Surface surface_;
+    RpcPort rpc_port_;
     std::string refusal_;
     std::vector<payload::Envelope> committed_, refused_;
     std::string url_;

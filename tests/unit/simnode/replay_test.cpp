@@ -190,7 +190,7 @@ HttpAnswer replay(const Pair& nodes, std::string_view line) {
 }
 
 /// Texts that are specific to a fork or network, each with simnode's equivalent.
-const std::vector<std::pair<std::string, std::string>> own_words{
+const std::vector<std::pair<std::string, std::string>> different_texts{
     {",\"xlayer\":\"1.0\"", ""},
     {"\"protocol_versions_address\":\"0x0000000000000000000000000000000000000000\",", ""},
     {"\"untagged-dev\"", "\"v1.19.0-dev\""},
@@ -200,9 +200,9 @@ const std::vector<std::pair<std::string, std::string>> own_words{
 
 std::string expected_body(std::string_view line) {
     auto body = text_at(line, {"response", "body"});
-    for (const auto& [theirs, ours] : own_words)
-        if (const auto found = body.find(theirs); found != std::string::npos)
-            body.replace(found, theirs.size(), ours);
+    for (const auto& [real_text, simulated_text] : different_texts)
+        if (const auto found = body.find(real_text); found != std::string::npos)
+            body.replace(found, real_text.size(), simulated_text);
     return body;
 }
 
@@ -363,7 +363,7 @@ TEST_CASE("flows between op-conductors and their nodes are answered by simnode i
             CAPTURE(flow, link, method, at(line, {"t"}).raw);
             const auto body = at(line, {"response", "body"});
             if (method == "admin_postUnsafePayload") lone.fall_behind();
-            // An operator starts the first sequencer of a new group.
+            // An operator starts the first sequencer of a new cluster.
             if (method == "admin_sequencerActive" && flow.ends_with("start-up"))
                 lone.by_hand(body.raw.find("true") != std::string_view::npos);
 
@@ -372,8 +372,9 @@ TEST_CASE("flows between op-conductors and their nodes are answered by simnode i
                 asked_again(consensus ? lone.node.cl_port() : lone.node.el_port(), line, lone.body_of(line));
             CHECK(std::to_string(answer.status) == at(line, {"response", "status"}).raw);
             CHECK(comparable(answer.headers) == comparable(headers_at(line, {"response", "headers"})));
-            const auto row = std::ranges::find_if(
-                admitted, [&](const auto& one) { return one.covers(flow + " " + link + " " + method); });
+            const auto row = std::ranges::find_if(admitted, [&](const auto& candidate) {
+                return candidate.covers(flow + " " + link + " " + method);
+            });
             const bool as_recorded = body.kind != json::Kind::string ||
                                      comparable(method, answer.body) == comparable(method, expected_body(line));
             if (row != admitted.end()) row->used = true;

@@ -15,19 +15,19 @@
 namespace conductor::simnode {
 
 /// The differences between the three ports.
-struct SurfaceTraits {
+struct RpcPortTraits {
     bool cors{false};     ///< sends `Vary: Origin`, which op-node does and op-geth does not
     bool healthz{false};  ///< serves op-node's /healthz
     std::size_t body_limit{std::size_t{5} << 20U};
 };
 
-class Surface final : public http::HttpHandler {
+class RpcPort final : public http::HttpHandler {
 public:
     /// Handles a POST to a path other than `/`. The body is complete.
     using Post = std::function<http::HttpResponse(std::string_view body)>;
 
     /// One thread runs `net`.
-    Surface(boost::asio::io_context& net, std::uint16_t port, SurfaceTraits traits);
+    RpcPort(boost::asio::io_context& net, std::uint16_t port, RpcPortTraits traits);
 
     rpc::MethodTable methods;  ///< complete before open()
     Faults faults;
@@ -47,11 +47,11 @@ public:
 
 private:
     boost::asio::awaitable<http::HttpResponse> answer_rpc(http::HttpRequest& request);
-    [[nodiscard]] std::vector<std::string> arrive(const json::RawValue& frame);
+    [[nodiscard]] std::vector<std::string> count_calls(const json::RawValue& frame);
 
     boost::asio::io_context& net_;
     std::uint16_t port_;
-    SurfaceTraits traits_;
+    RpcPortTraits traits_;
     rpc::RpcObserver observer_;
     rpc::Dispatcher dispatcher_;
     std::map<std::string, std::uint64_t> calls_;

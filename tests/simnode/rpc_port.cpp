@@ -1,4 +1,4 @@
-#include "tests/simnode/surface.hpp"
+#include "tests/simnode/rpc_port.hpp"
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/strand.hpp>
@@ -46,7 +46,7 @@ asio::awaitable<bool> pause(Duration wanted, Instant until) {
     co_return wanted <= left;
 }
 
-http::HttpResponse spoilt(const Fault& fault, const json::RawValue& frame) {
+http::HttpResponse faulty_response(const Fault& fault, const json::RawValue& frame) {
     if (fault.kind == Fault::Kind::error)
         return json_response(rpc::error_text(id_of(frame), {fault.code, fault.text, {}}) + "\n");
     auto response = json_response(fault.text);
@@ -60,10 +60,10 @@ http::HttpResponse too_late(const json::RawValue& frame) {
 
 }  // namespace
 
-Surface::Surface(asio::io_context& net, std::uint16_t port, SurfaceTraits traits)
+RpcPort::RpcPort(asio::io_context& net, std::uint16_t port, RpcPortTraits traits)
     : net_{net}, port_{port}, traits_{traits}, dispatcher_{methods, observer_, {}} {}
 
-Result<void, ErrorText> Surface::open() {
+Result<void, ErrorText> RpcPort::open() {
     http::HttpServerOptions options;
     options.address = "127.0.0.1";
     options.port = port_;
@@ -78,12 +78,12 @@ Result<void, ErrorText> Surface::open() {
     return {};
 }
 
-asio::awaitable<void> Surface::close() {
+asio::awaitable<void> RpcPort::close() {
     const auto server = std::exchange(server_, nullptr);
     if (server) co_await server->stop();
 }
 
-http::Admission Surface::admit(const http::RequestHead& head) {
+http::Admission RpcPort::admit(const http::RequestHead& head) {
     http::Admission admission;
     const auto refuse = [&](int status, std::string_view text) {
         admission.at_once = http::text_response(status, text);
@@ -113,7 +113,7 @@ http::Admission Surface::admit(const http::RequestHead& head) {
     return admission;
 }
 
-asio::awaitable<http::HttpResponse> Surface::answer(http::HttpRequest& request) {
+asio::awaitable<http::HttpResponse> RpcPort::answer(http::HttpRequest& request) {
     if (const auto post = posts.find(request.head.path); post != posts.end()) {
         if (request.body_end != http::BodyEnd::complete) co_return http::text_response(400, "incomplete body");
         co_return post->second(request.body.buffer().text());
@@ -128,7 +128,7 @@ asio::awaitable<http::HttpResponse> Surface::answer(http::HttpRequest& request) 
     co_return response;
 }
 
-std::vector<std::string> Surface::arrive(const json::RawValue& frame) {
+std::vector<std::string> RpcPort::count_calls(const json::RawValue& frame) {
     std::vector<std::string> names;
     if (frame.kind == json::Kind::array) {
         json::ElementCursor elements{frame};
@@ -141,7 +141,7 @@ std::vector<std::string> Surface::arrive(const json::RawValue& frame) {
     return names;
 }
 
-asio::awaitable<http::HttpResponse> Surface::answer_rpc(http::HttpRequest& request) {
+asio::awaitable<http::HttpResponse> RpcPort::answer_rpc(http::HttpRequest& request) {
     const auto frame = json::first_value(request.body.buffer().text());
     if (!frame) {
         const bool complete = request.body_end == http::BodyEnd::complete;
@@ -152,16 +152,16 @@ asio::awaitable<http::HttpResponse> Surface::answer_rpc(http::HttpRequest& reque
         response.plain = true;
         co_return response;
     }
-    const auto fault = faults.meet(arrive(*frame));
+    const auto fault = faults.match(count_calls(*frame));
     const bool hangs = fault && fault->kind == Fault::Kind::hang;
     if (fault && !fault->takes_effect) {
-        if (!hangs) co_return spoilt(*fault, *frame);
+        if (!hangs) co_return faulty_response(*fault, *frame);
         if (!co_await pause(fault->delay, request.answer_by)) co_return too_late(*frame);
     }
     const rpc::Caller caller{true, request.answer_by, request.peer};
     auto answer = co_await dispatcher_.dispatch(*frame, caller);
     if (fault && fault->takes_effect) {
-        if (!hangs) co_return spoilt(*fault, *frame);
+        if (!hangs) co_return faulty_response(*fault, *frame);
         if (!co_await pause(fault->delay, request.answer_by)) co_return too_late(*frame);
     }
     auto response = json_response(std::move(answer.body));
