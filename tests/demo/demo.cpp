@@ -5,8 +5,8 @@
 #include <map>
 #include <string>
 
-#include "tests/demo/acts.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/parts.hpp"
+#include "tests/demo/steps.hpp"
 
 int main(int argc, char** argv) {
     using namespace conductor::demo;
@@ -21,10 +21,10 @@ int main(int argc, char** argv) {
         "conductord keeps a rollup's sequencer available. It stores each block before the node may publish "
         "it,\nchecks the node's health, and starts and stops it. This demo runs real processes in real time.");
     try {
-        sequencing_act(flags["--daemon"], flags["--simnode"]);
-        recorded_act(flags["--daemon"], flags["--blocks"]);
-        group_act(flags["--daemon"], flags["--simnode"]);
-        flashblocks_act(flags["--daemon"], flags["--simnode"]);
+        sequencing_part(flags["--daemon"], flags["--simnode"]);
+        recorded_part(flags["--daemon"], flags["--blocks"]);
+        cluster_part(flags["--daemon"], flags["--simnode"]);
+        flashblocks_part(flags["--daemon"], flags["--simnode"]);
     } catch (const Failed& failed) {
         title("FAILED: " + failed.why);
         return 1;

@@ -7,16 +7,16 @@
 namespace conductor::demo {
 
 /// conductord beside a node: bootstrap, resume, SIGKILL under load, an engine that stops and comes back.
-void sequencing_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
+void sequencing_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
 /// One conductord gets recorded blocks and is killed under load. No acknowledged block is lost.
-void recorded_act(const std::filesystem::path& conductord, const std::filesystem::path& blocks);
+void recorded_part(const std::filesystem::path& conductord, const std::filesystem::path& blocks);
 
 /// A cluster of three: the leader is killed, transfers leadership, is cut off, and loses its quorum. At the end
 /// every block is verified.
-void group_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
+void cluster_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
 /// A reader of flashblocks follows the leader through a failover and counts the flashblocks that it missed.
-void flashblocks_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
+void flashblocks_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode);
 
 }  // namespace conductor::demo

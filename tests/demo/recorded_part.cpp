@@ -4,8 +4,8 @@
 #include <atomic>
 #include <thread>
 
-#include "tests/demo/acts.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/parts.hpp"
+#include "tests/demo/steps.hpp"
 #include "tests/support/commit_account.hpp"
 
 namespace conductor::demo {
@@ -31,10 +31,10 @@ void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, Account& acc
         const Stopwatch all;
         for (const auto& block : blocks) {
             if (block.json != json) continue;
-            const Stopwatch one;
+            const Stopwatch commit_time;
             if (const auto why = account.commit(*client, block); !why.empty())
                 throw Failed{block.name + " was not acknowledged: " + why};
-            slowest_ms = std::max(slowest_ms, one.ms());
+            slowest_ms = std::max(slowest_ms, commit_time.ms());
             smallest = std::min(smallest, block.body.size());
             largest = std::max(largest, block.body.size());
             ++count;
@@ -124,7 +124,7 @@ void audit(const ConductorDaemon& daemon, const Account& account) {
 
 }  // namespace
 
-void recorded_act(const std::filesystem::path& conductord, const std::filesystem::path& data) {
+void recorded_part(const std::filesystem::path& conductord, const std::filesystem::path& data) {
     title("Part 2: no acknowledged block is lost. This program acts as op-node and sends recorded blocks.");
     const TempDir work{"conductord-demo"};
     const auto blocks = recorded_blocks(data);

@@ -1,4 +1,4 @@
-#include "tests/demo/story.hpp"
+#include "tests/demo/steps.hpp"
 
 #include <signal.h>
 

@@ -2,8 +2,8 @@
 #include <set>
 
 #include "core/base/json_view.hpp"
-#include "tests/demo/acts.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/parts.hpp"
+#include "tests/demo/steps.hpp"
 #include "tests/support/sites.hpp"
 #include "tests/support/websocket_client.hpp"
 
@@ -72,7 +72,7 @@ private:
 
 }  // namespace
 
-void flashblocks_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
+void flashblocks_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
     title(
         "Part 4: flashblocks. The active builder publishes one every 200 ms, and only the leader forwards "
         "them.");

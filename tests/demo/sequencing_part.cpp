@@ -4,8 +4,8 @@
 #include <map>
 
 #include "core/payload/transcode.hpp"
-#include "tests/demo/acts.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/parts.hpp"
+#include "tests/demo/steps.hpp"
 #include "tests/support/commit_account.hpp"
 #include "tests/support/simnode_process.hpp"
 
@@ -31,7 +31,7 @@ std::string ask(const ConductorDaemon& daemon, const char* method) {
 
 void expect(const ConductorDaemon& daemon, const char* method, const char* wanted) {
     const auto got = ask(daemon, method);
-    if (got != wanted) throw Failed{std::string{method} + " says " + got + " instead of " + wanted};
+    if (got != wanted) throw Failed{std::string{method} + " returns " + got + " instead of " + wanted};
 }
 
 /// Blocks that the node has made its head, each acknowledged by conductord before.
@@ -141,7 +141,7 @@ void end(ConductorDaemon& daemon, SimnodeProcess& node) {
 
 }  // namespace
 
-void sequencing_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
+void sequencing_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
     title("Part 1: one conductord beside a sequencer (a simulated op-node with its execution engine).");
     const TempDir work{"conductord-demo"};
     SimnodeProcess node{{simnode,

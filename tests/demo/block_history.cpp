@@ -1,4 +1,4 @@
-#include "tests/demo/chronicle.hpp"
+#include "tests/demo/block_history.hpp"
 
 #include <algorithm>
 #include <chrono>
@@ -7,7 +7,7 @@
 #include <set>
 
 #include "core/payload/transcode.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/steps.hpp"
 
 namespace conductor::demo {
 
@@ -40,23 +40,23 @@ std::string in_seconds(double seconds) {
 
 }  // namespace
 
-void Chronicle::chapter(const std::string& name) {
-    chapters_.push_back({name, unix_ms()});
+void BlockHistory::phase(const std::string& name) {
+    phases_.push_back({name, unix_ms()});
 }
 
-void Chronicle::handed_over(double seconds) {
-    chapters_.back().hand_over_s = seconds;
+void BlockHistory::handed_over(double seconds) {
+    phases_.back().hand_over_s = seconds;
 }
 
-void Chronicle::without_raft(bool on) {
+void BlockHistory::without_raft(bool on) {
     collect();
     without_raft_ = on;
 }
 
-void Chronicle::collect() {
+void BlockHistory::collect() {
     for (std::size_t site = 0; site < sites_.size(); ++site) {
         if (!sites_.at(site).node.process().running()) {
-            seen_.erase(site);  // started again it counts anew
+            seen_.erase(site);  // a restarted node counts from the beginning
             continue;
         }
         const auto list = sites_.at(site).node.sim("sim_produced", "[" + std::to_string(seen_[site]) + "]");
@@ -70,36 +70,36 @@ void Chronicle::collect() {
     std::ranges::stable_sort(published_, {}, [](const auto& block) { return block.unix_ms; });
 }
 
-void Chronicle::print() {
+void BlockHistory::print() {
     std::printf("\n  %-42s %-14s %6s %7s  %-13s %s\n", "", "sequenced by", "blocks", "missing", "longest pause",
                 "hand-over");
     std::uint64_t before = 0;
-    for (std::size_t i = 0; i < chapters_.size(); ++i) {
-        const auto& chapter = chapters_[i];
-        const auto until = i + 1 < chapters_.size() ? chapters_[i + 1].from_unix_ms : UINT64_MAX;
+    for (std::size_t i = 0; i < phases_.size(); ++i) {
+        const auto& phase = phases_[i];
+        const auto until = i + 1 < phases_.size() ? phases_[i + 1].from_unix_ms : UINT64_MAX;
         std::string sequencers;
         std::uint64_t blocks = 0;
         std::uint64_t pause_ms = 0;
         std::uint64_t highest = before;
         for (std::size_t k = 0; k < published_.size(); ++k) {
             const auto& block = published_[k];
-            if (block.unix_ms < chapter.from_unix_ms || block.unix_ms >= until) continue;
+            if (block.unix_ms < phase.from_unix_ms || block.unix_ms >= until) continue;
             ++blocks;
             highest = std::max(highest, block.number);
             if (k > 0) pause_ms = std::max(pause_ms, block.unix_ms - published_[k - 1].unix_ms);
             const auto& id = sites_.at(block.site).id;
             if (!sequencers.ends_with(id)) sequencers += (sequencers.empty() ? "" : ", ") + id;
         }
-        std::printf("  %-42s %-14s %6llu %7llu  %-13s %s\n", chapter.name.c_str(), sequencers.c_str(),
+        std::printf("  %-42s %-14s %6llu %7llu  %-13s %s\n", phase.name.c_str(), sequencers.c_str(),
                     printable(blocks), printable(highest - before - blocks),
                     in_seconds(static_cast<double>(pause_ms) / 1000).c_str(),
-                    chapter.hand_over_s > 0 ? in_seconds(chapter.hand_over_s).c_str() : "-");
+                    phase.hand_over_s > 0 ? in_seconds(phase.hand_over_s).c_str() : "-");
         before = highest;
     }
     std::fflush(stdout);
 }
 
-void Chronicle::check_engines() {
+void BlockHistory::check_engines() {
     std::uint64_t head = 0;
     for (std::size_t i = 0; i < sites_.size(); ++i) head = std::max(head, sites_.at(i).node.head_number());
     await("every engine to have the newest block", [&] {
@@ -139,7 +139,7 @@ void Chronicle::check_engines() {
 
 // Blocks of the override bypass Raft. Afterwards the log has the newest of them, and possibly the block that
 // was being committed when the quorum was lost.
-void Chronicle::check_logs() {
+void BlockHistory::check_logs() {
     std::string newest;  // of the override
     for (const auto& block : published_)
         if (block.without_raft) newest = block.hash;

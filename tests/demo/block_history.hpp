@@ -1,4 +1,4 @@
-// Records the blocks that three nodes publish in each chapter of the demo, and verifies at the end that every
+// Records the blocks that three nodes publish in each phase of the demo, and verifies at the end that every
 // engine and every Raft log has them. One thread.
 #pragma once
 
@@ -11,19 +11,19 @@
 
 namespace conductor::demo {
 
-class Chronicle {
+class BlockHistory {
 public:
-    explicit Chronicle(test::Sites& sites) : sites_{sites} {}
+    explicit BlockHistory(test::Sites& sites) : sites_{sites} {}
 
-    /// Starts a new chapter.
-    void chapter(const std::string& name);
-    /// Records the time until the new leader's first block in this chapter.
+    /// Starts a new phase.
+    void phase(const std::string& name);
+    /// Records the time until the new leader's first block in this phase.
     void handed_over(double seconds);
     /// Sets whether the following blocks are published without a commit.
     void without_raft(bool on);
     /// Fetches the published blocks from the running nodes. Call it before a node is killed.
     void collect();
-    /// Prints one row for each chapter.
+    /// Prints one row for each phase.
     void print();
 
     /// Call it after sequencing has stopped. Throws Failed unless all engines have the same chain, without a
@@ -41,14 +41,14 @@ private:
         std::size_t site{0};
         bool without_raft{false};
     };
-    struct Chapter {
+    struct Phase {
         std::string name;
         std::uint64_t from_unix_ms{0};
         double hand_over_s{0};
     };
 
     test::Sites& sites_;
-    std::vector<Chapter> chapters_;
+    std::vector<Phase> phases_;
     std::vector<Published> published_;
     std::map<std::size_t, std::uint64_t> seen_;  ///< of each site: the last `seq`
     bool without_raft_{false};

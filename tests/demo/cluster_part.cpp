@@ -2,9 +2,9 @@
 
 #include <ctime>
 
-#include "tests/demo/acts.hpp"
-#include "tests/demo/chronicle.hpp"
-#include "tests/demo/story.hpp"
+#include "tests/demo/block_history.hpp"
+#include "tests/demo/parts.hpp"
+#include "tests/demo/steps.hpp"
 
 namespace conductor::demo {
 
@@ -16,12 +16,12 @@ namespace {
 constexpr std::uint64_t some_blocks = 15;
 
 /// Three hosts and the record of their blocks.
-class Group {
+class DemoCluster {
 public:
-    explicit Group(const SitesSetup& setup) : sites{setup}, chronicle{sites} {}
+    explicit DemoCluster(const SitesSetup& setup) : sites{setup}, history{sites} {}
 
     Sites sites;
-    Chronicle chronicle;
+    BlockHistory history;
 
     [[nodiscard]] const char* id(std::size_t which) { return sites.at(which).id.c_str(); }
     SimnodeProcess& node(std::size_t which) { return sites.at(which).node; }
@@ -76,7 +76,7 @@ public:
     void watch_first(std::size_t successor, std::uint64_t head, const Stopwatch& since, const char* what) {
         await("the next block",
               [&] { return node(successor).flag("active") && node(successor).head_number() > head; });
-        chronicle.handed_over(since.seconds());
+        history.handed_over(since.seconds());
         step("%s has started its node on the newest stored block and published block %llu, %.1f s after %s",
              id(successor), printable(head + 1), since.seconds(), what);
         watch(successor);
@@ -99,197 +99,198 @@ public:
     }
 };
 
-void form(Group& group) {
+void form(DemoCluster& cluster) {
     step("three hosts, each with a node and a conductord; their traffic goes through a proxy in this program");
-    group.start(0);
-    await("a leader", [&] { return group.sites.leads(0); });
+    cluster.start(0);
+    await("a leader", [&] { return cluster.sites.leads(0); });
     step("seq-1 starts on an empty directory with raft.bootstrap: it leads a cluster of one and is paused");
-    for (const std::size_t i : {1U, 2U}) group.start(i);
+    for (const std::size_t i : {1U, 2U}) cluster.start(i);
     step("seq-2 and seq-3 start on empty directories and wait to be added");
     for (const std::size_t i : {1U, 2U}) {
         const Stopwatch watch;
-        if (const auto refusal = group.sites.add_voter(0, i); !refusal.empty()) throw Failed{refusal};
+        if (const auto refusal = cluster.sites.add_voter(0, i); !refusal.empty()) throw Failed{refusal};
         step("conductor_addServerAsVoter at seq-1: %s receives the log and becomes a voter (%.1f s)",
-             group.id(i), watch.seconds());
+             cluster.id(i), watch.seconds());
     }
-    group.await_peer_status();
-    for (std::size_t i = 0; i < group.sites.size(); ++i) (void)group.ask(i, "conductor_resume");
+    cluster.await_peer_status();
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i) (void)cluster.ask(i, "conductor_resume");
     step("conductor_resume on all three: the conductors may now start and stop their nodes");
     const Stopwatch watch;
-    await("seq-1 to start its node", [&] { return group.node(0).flag("active"); });
+    await("seq-1 to start its node", [&] { return cluster.node(0).flag("active"); });
     step("seq-1 starts its node %.1f s later: no block is stored yet, and no other node is ahead",
          watch.seconds());
-    group.watch(0, 25);
+    cluster.watch(0, 25);
 }
 
-void kill_the_leader(Group& group) {
-    group.chronicle.chapter("SIGKILL of the leader's conductord");
-    const auto old = group.leader();
+void kill_the_leader(DemoCluster& cluster) {
+    cluster.history.phase("SIGKILL of the leader's conductord");
+    const auto old = cluster.leader();
     const Stopwatch watch;
-    group.sites.kill(old);
+    cluster.sites.kill(old);
     step("SIGKILL for the conductord of the leader, %s. Its node cannot commit blocks, so it publishes none",
-         group.id(old));
-    const auto successor = group.successor_of(old);
-    const auto head = group.node(old).head_number();
-    step("the two remaining members elect %s, %.2f s after the SIGKILL", group.id(successor), watch.seconds());
-    group.watch_first(successor, head, watch, "the SIGKILL");
+         cluster.id(old));
+    const auto successor = cluster.successor_of(old);
+    const auto head = cluster.node(old).head_number();
+    step("the two remaining members elect %s, %.2f s after the SIGKILL", cluster.id(successor),
+         watch.seconds());
+    cluster.watch_first(successor, head, watch, "the SIGKILL");
 
-    group.start(old);
-    group.await_follower(old, successor);
+    cluster.start(old);
+    cluster.await_follower(old, successor);
     step("%s is started again: it follows %s, has stopped its node, and has the blocks that it missed",
-         group.id(old), group.id(successor));
-    group.await_peer_status();
+         cluster.id(old), cluster.id(successor));
+    cluster.await_peer_status();
 }
 
-void hand_over(Group& group) {
-    group.chronicle.chapter("planned leadership transfer");
-    const auto old = group.leader();
+void hand_over(DemoCluster& cluster) {
+    cluster.history.phase("planned leadership transfer");
+    const auto old = cluster.leader();
     const Stopwatch watch;
     await("the transfer to be accepted",
-          [&] { return !result_of(group.sites.call(old, "conductor_transferLeader")).empty(); });
-    step("conductor_transferLeader at %s, as before maintenance", group.id(old));
-    const auto successor = group.successor_of(old);
-    const auto head = group.node(old).head_number();
-    step("%s leads, %.2f s after the call", group.id(successor), watch.seconds());
-    group.watch_first(successor, head, watch, "the call");
-    group.await_follower(old, successor);
-    group.await_peer_status();
+          [&] { return !result_of(cluster.sites.call(old, "conductor_transferLeader")).empty(); });
+    step("conductor_transferLeader at %s, as before maintenance", cluster.id(old));
+    const auto successor = cluster.successor_of(old);
+    const auto head = cluster.node(old).head_number();
+    step("%s leads, %.2f s after the call", cluster.id(successor), watch.seconds());
+    cluster.watch_first(successor, head, watch, "the call");
+    cluster.await_follower(old, successor);
+    cluster.await_peer_status();
 }
 
-void cut_off(Group& group) {
-    group.chronicle.chapter("leader's host cut off, and back");
-    const auto old = group.leader();
+void cut_off(DemoCluster& cluster) {
+    cluster.history.phase("leader's host cut off, and back");
+    const auto old = cluster.leader();
     const Stopwatch watch;
-    group.sites.network().cut_off(group.id(old));
-    step("the proxy silently blocks all traffic to and from the leader, %s", group.id(old));
-    await("the leader to step down", [&] { return !group.sites.leads(old); });
-    const auto head = group.node(old).head_number();
+    cluster.sites.network().cut_off(cluster.id(old));
+    step("the proxy silently blocks all traffic to and from the leader, %s", cluster.id(old));
+    await("the leader to step down", [&] { return !cluster.sites.leads(old); });
+    const auto head = cluster.node(old).head_number();
     step(
         "%s reports conductor_leader: false after %.2f s, because its lease has expired. Its node stays at "
         "block %llu",
-        group.id(old), watch.seconds(), printable(head));
-    const auto successor = group.successor_of(old);
-    step("the two connected members elect %s, %.2f s after the cut", group.id(successor), watch.seconds());
-    group.watch_first(successor, head, watch, "the cut");
-    if (group.node(old).head_number() > head + 1) throw Failed{"the isolated host has published blocks"};
-    step("%s, still cut off, has published nothing meanwhile: its newest block is %llu", group.id(old),
-         printable(group.node(old).head_number()));
-    group.sites.network().heal();
-    group.await_follower(old, successor);
-    step("the network works again: %s follows %s and has the blocks that it missed", group.id(old),
-         group.id(successor));
-    group.await_peer_status();
+        cluster.id(old), watch.seconds(), printable(head));
+    const auto successor = cluster.successor_of(old);
+    step("the two connected members elect %s, %.2f s after the cut", cluster.id(successor), watch.seconds());
+    cluster.watch_first(successor, head, watch, "the cut");
+    if (cluster.node(old).head_number() > head + 1) throw Failed{"the isolated host has published blocks"};
+    step("%s, still cut off, has published nothing meanwhile: its newest block is %llu", cluster.id(old),
+         printable(cluster.node(old).head_number()));
+    cluster.sites.network().heal();
+    cluster.await_follower(old, successor);
+    step("the network works again: %s follows %s and has the blocks that it missed", cluster.id(old),
+         cluster.id(successor));
+    cluster.await_peer_status();
 }
 
 /// Returns the surviving member.
-std::size_t disaster(Group& group) {
-    group.chronicle.chapter("two hosts lost: override on the third");
-    group.chronicle.collect();
-    const auto last = group.leader();
+std::size_t disaster(DemoCluster& cluster) {
+    cluster.history.phase("two hosts lost: override on the third");
+    cluster.history.collect();
+    const auto last = cluster.leader();
     const std::size_t lost[]{(last + 1) % 3, (last + 2) % 3};
-    for (const auto i : lost) group.sites.kill_with_node(i);
+    for (const auto i : lost) cluster.sites.kill_with_node(i);
     const Stopwatch watch;
-    step("disaster: the hosts of %s and %s lose power, including their nodes", group.id(lost[0]),
-         group.id(lost[1]));
+    step("disaster: the hosts of %s and %s lose power, including their nodes", cluster.id(lost[0]),
+         cluster.id(lost[1]));
     await("the leader to step down",
-          [&] { return !group.sites.leads(last) && !group.node(last).flag("active"); });
+          [&] { return !cluster.sites.leads(last) && !cluster.node(last).flag("active"); });
     step(
         "%s has no quorum: %.1f s later it has stepped down and stopped its node. The chain halts and cannot "
         "fork",
-        group.id(last), watch.seconds());
-    auto& node = group.node(last);
+        cluster.id(last), watch.seconds());
+    auto& node = cluster.node(last);
     const auto start = [&] { return node.cl("admin_startSequencer", "[\"" + node.head_hash() + "\"]"); };
     if (start().find("sequencer is not the leader") == std::string::npos)
         throw Failed{"the node starts without a leader"};
     step("admin_startSequencer on its node is refused: sequencer is not the leader, aborting");
 
-    (void)group.ask(last, "conductor_pause");
-    (void)group.ask(last, "conductor_overrideLeader", "[true]");
-    group.chronicle.without_raft(true);
+    (void)cluster.ask(last, "conductor_pause");
+    (void)cluster.ask(last, "conductor_overrideLeader", "[true]");
+    cluster.history.without_raft(true);
     (void)node.cl("admin_overrideLeader");
     if (result_of(start()).empty()) throw Failed{"the node does not start under the override"};
     step(
         "the runbook's last resort, by hand: conductor_pause and conductor_overrideLeader at %s, "
         "admin_overrideLeader and admin_startSequencer at its node",
-        group.id(last));
-    group.watch(last);
+        cluster.id(last));
+    cluster.watch(last);
     step("these blocks are published without Raft; the operator must ensure that no other sequencer runs");
     return last;
 }
 
-void undo(Group& group, std::size_t last) {
-    group.chronicle.chapter("hosts back, override undone");
+void undo(DemoCluster& cluster, std::size_t last) {
+    cluster.history.phase("hosts back, override undone");
     const auto lost = (last + 1) % 3;
-    for (std::size_t i = 0; i < group.sites.size(); ++i) {
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i) {
         if (i == last) continue;
-        if (!group.sites.start_node(i)) throw Failed{"a node does not start"};
+        if (!cluster.sites.start_node(i)) throw Failed{"a node does not start"};
     }
-    for (std::size_t i = 0; i < group.sites.size(); ++i)
-        if (i != last) group.start(i);
-    const auto leads = group.leader_seen_by(lost);
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+        if (i != last) cluster.start(i);
+    const auto leads = cluster.leader_seen_by(lost);
     step("the other two hosts are back, and %s is elected. The Raft logs lack the blocks of the override",
-         group.id(leads));
+         cluster.id(leads));
     std::this_thread::sleep_for(2s);
-    for (std::size_t i = 0; i < group.sites.size(); ++i)
-        if (i != last && group.node(i).flag("active")) throw Failed{"a second sequencer beside the override"};
-    step("2 s later neither has started its node, because %s reports its override", group.id(last));
-    group.watch(last, 5);
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+        if (i != last && cluster.node(i).flag("active")) throw Failed{"a second sequencer beside the override"};
+    step("2 s later neither has started its node, because %s reports its override", cluster.id(last));
+    cluster.watch(last, 5);
 
-    auto& node = group.node(last);
+    auto& node = cluster.node(last);
     const Stopwatch watch;
     (void)node.cl("admin_stopSequencer");
-    group.chronicle.without_raft(false);
+    cluster.history.without_raft(false);
     const auto head = node.head_number();
     (void)node.sim("sim_restart", "[0]");
-    (void)group.ask(last, "conductor_overrideLeader", "[false]");
-    (void)group.ask(last, "conductor_resume");
+    (void)cluster.ask(last, "conductor_overrideLeader", "[false]");
+    (void)cluster.ask(last, "conductor_resume");
     step(
         "the override ends: its node is stopped at block %llu and restarted; then conductor_overrideLeader "
         "[false] and conductor_resume at %s",
-        printable(head), group.id(last));
+        printable(head), cluster.id(last));
     await("sequencing to go on", [&] {
-        for (std::size_t i = 0; i < group.sites.size(); ++i)
-            if (group.node(i).flag("active") && group.node(i).head_number() > head) return true;
+        for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+            if (cluster.node(i).flag("active") && cluster.node(i).head_number() > head) return true;
         return false;
     });
-    const auto successor = group.leader();
+    const auto successor = cluster.leader();
     step("%s leads, has replicated block %llu, and continues from it %.1f s after the stop",
-         group.id(successor), printable(head), watch.seconds());
-    group.watch(successor);
+         cluster.id(successor), printable(head), watch.seconds());
+    cluster.watch(successor);
 }
 
-void end(Group& group) {
-    const auto last = group.leader();
-    for (std::size_t i = 0; i < group.sites.size(); ++i) (void)group.ask(i, "conductor_pause");
-    if (result_of(group.node(last).cl("admin_stopSequencer")).empty()) throw Failed{"the node does not stop"};
+void end(DemoCluster& cluster) {
+    const auto last = cluster.leader();
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i) (void)cluster.ask(i, "conductor_pause");
+    if (result_of(cluster.node(last).cl("admin_stopSequencer")).empty()) throw Failed{"the node does not stop"};
     step("conductor_pause on all three, admin_stopSequencer on the active node. Now all blocks are verified:");
-    group.chronicle.check_engines();
-    if (!group.sites.all_reach(group.node(last).head_number())) throw Failed{"a conductor lags behind"};
-    for (std::size_t i = 0; i < group.sites.size(); ++i)
-        if (group.sites.stop(i) != 0)
-            throw Failed{std::string{group.id(i)} + " did not end cleanly after SIGTERM"};
-    group.chronicle.check_logs();
-    group.chronicle.print();
+    cluster.history.check_engines();
+    if (!cluster.sites.all_reach(cluster.node(last).head_number())) throw Failed{"a conductor lags behind"};
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+        if (cluster.sites.stop(i) != 0)
+            throw Failed{std::string{cluster.id(i)} + " did not end cleanly after SIGTERM"};
+    cluster.history.check_logs();
+    cluster.history.print();
 }
 
 }  // namespace
 
-void group_act(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
+void cluster_part(const std::filesystem::path& conductord, const std::filesystem::path& simnode) {
     title("Part 3: a cluster of three conductord and three nodes. The active node seals a block every 200 ms.");
     SitesSetup setup{conductord, simnode, "conductord-demo"};
     setup.networked = true;
     setup.node_flags = {"--block-time-ms=200", "--payload-bytes=20000"};
     setup.more = {{"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "20"}};
-    Group group{setup};
-    group.chronicle.chapter("three voters, no fault");
-    form(group);
-    for (std::size_t i = 0; i < group.sites.size(); ++i)
-        group.sites.at(i).daemon.set("OP_CONDUCTOR_PAUSED", "false");
-    kill_the_leader(group);
-    hand_over(group);
-    cut_off(group);
-    undo(group, disaster(group));
-    end(group);
+    DemoCluster cluster{setup};
+    cluster.history.phase("three voters, no fault");
+    form(cluster);
+    for (std::size_t i = 0; i < cluster.sites.size(); ++i)
+        cluster.sites.at(i).daemon.set("OP_CONDUCTOR_PAUSED", "false");
+    kill_the_leader(cluster);
+    hand_over(cluster);
+    cut_off(cluster);
+    undo(cluster, disaster(cluster));
+    end(cluster);
 }
 
 }  // namespace conductor::demo
