@@ -2,8 +2,8 @@
 // help text and buckets are the same here.
 //
 // To add a metric, declare it here and update it where the event happens: `metrics.start_failures.add()`.
-// Create the series of a counter or histogram at zero in the constructor of Metrics. Describe it in
-// docs/monitoring.md.
+// Create the series of a counter or histogram at zero in the constructor of Metrics. If operators need it, list
+// it in docs/monitoring.md.
 #pragma once
 
 #include "core/metrics/families.hpp"

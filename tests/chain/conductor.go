@@ -16,7 +16,7 @@ func (h *Host) raftAddress() string  { return address(h.raft) }
 
 // startConductor: both kinds take the same variables.
 func (h *Host) startConductor(paused bool, more ...string) {
-	program, environment := h.stage.program(opConductor), []string{
+	program, environment := h.testbed.program(opConductor), []string{
 		"OP_CONDUCTOR_CONSENSUS_ADDR=127.0.0.1",
 		fmt.Sprintf("OP_CONDUCTOR_CONSENSUS_PORT=%d", h.raft),
 		"OP_CONDUCTOR_RPC_ADDR=127.0.0.1",
@@ -28,14 +28,14 @@ func (h *Host) startConductor(paused bool, more ...string) {
 		fmt.Sprintf("OP_CONDUCTOR_PAUSED=%t", paused),
 		"OP_CONDUCTOR_NODE_RPC=" + h.nodeURL(),
 		"OP_CONDUCTOR_EXECUTION_RPC=" + h.engineURL(),
-		"OP_CONDUCTOR_ROLLUP_CONFIG=" + h.stage.path("rollup.json"),
+		"OP_CONDUCTOR_ROLLUP_CONFIG=" + h.testbed.path("rollup.json"),
 		"OP_CONDUCTOR_HEALTHCHECK_INTERVAL=1",
 		"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL=5",
 		"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT=1",
 		"OP_CONDUCTOR_LOG_FORMAT=logfmt",
 	}
 	if h.kind == conductord {
-		program, more = h.stage.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers)
+		program, more = h.testbed.conductord, append(more, "OP_CONDUCTOR_PEERS_RPC="+h.peers)
 		if h.mixed {
 			more = append(more, "OP_CONDUCTOR_COMPAT=go")
 		}
@@ -43,18 +43,22 @@ func (h *Host) startConductor(paused bool, more ...string) {
 	if err := os.MkdirAll(h.raftFolder(), 0o755); err != nil {
 		fail("%v", err)
 	}
-	h.conductor = h.stage.start(h.kind+"-"+h.id, program, append(environment, more...))
-	h.stage.await(h.kind+" of "+h.id, time.Minute, func() bool { return answers(h.conductorURL(), "conductor_leader") })
+	h.conductor = h.testbed.start(h.kind+"-"+h.id, program, append(environment, more...))
+	h.testbed.await(h.kind+" of "+h.id, time.Minute, func() bool { return answers(h.conductorURL(), "conductor_leader") })
 }
 
-func (h *Host) raftFolder() string { return h.stage.path("raft-" + h.id) }
+func (h *Host) raftFolder() string { return h.testbed.path("raft-" + h.id) }
 
-func (h *Host) leads() bool { return h.conductor.runs() && says(h.conductorURL(), "conductor_leader") }
-
-// tell makes an operator's call to the conductor.
-func (h *Host) tell(order string, params ...any) {
-	ask[any](h.conductorURL(), "conductor_"+order, params...)
+func (h *Host) leads() bool {
+	return h.conductor.runs() && returnsTrue(h.conductorURL(), "conductor_leader")
 }
 
-// takeIn gives another host's conductor a vote.
-func (h *Host) takeIn(other *Host) { h.tell("addServerAsVoter", other.id, other.raftAddress(), 0) }
+// callConductor makes an operator's call to the conductor.
+func (h *Host) callConductor(method string, params ...any) {
+	mustCall[any](h.conductorURL(), "conductor_"+method, params...)
+}
+
+// addVoter gives another host's conductor a vote.
+func (h *Host) addVoter(other *Host) {
+	h.callConductor("addServerAsVoter", other.id, other.raftAddress(), 0)
+}

@@ -10,7 +10,7 @@ import (
 
 // ctl runs conductorctl with only the address of this host's conductor.
 func (h *Host) ctl(line string) {
-	command := exec.Command(filepath.Join(filepath.Dir(h.stage.conductord), "conductorctl"), strings.Fields(line)...)
+	command := exec.Command(filepath.Join(filepath.Dir(h.testbed.conductord), "conductorctl"), strings.Fields(line)...)
 	command.Env = []string{"CONDUCTORCTL_RPC=" + h.conductorURL()}
 	if output, err := command.CombinedOutput(); err != nil {
 		fail("conductorctl %s: %v\n%s", line, err, output)
@@ -18,35 +18,35 @@ func (h *Host) ctl(line string) {
 }
 
 // operate runs those commands of the manual whose outcome depends on the real op-node.
-func (g *Group) operate() {
-	g.step("conductorctl: rolling restart with drain and undrain", func() {
-		for _, h := range g.hosts {
+func (c *Cluster) operate() {
+	c.step("conductorctl: rolling restart with drain and undrain", func() {
+		for _, h := range c.hosts {
 			h.ctl("drain " + h.id)
 			h.conductor.stop()
 			h.startConductor(true)
 			h.ctl("undrain " + h.id)
 		}
 	})
-	last := g.hosts[(slices.Index(g.hosts, g.sequencer())+1)%len(g.hosts)]
-	g.step("conductorctl: sequencer move to "+last.id, func() {
+	last := c.hosts[(slices.Index(c.hosts, c.sequencer())+1)%len(c.hosts)]
+	c.step("conductorctl: sequencer move to "+last.id, func() {
 		last.ctl("pause --all")
 		last.ctl("sequencer move " + last.id)
 		last.ctl("resume --all")
 	})
 
-	say("conductorctl: two conductors are killed, override on %s", last.id)
-	lost := slices.DeleteFunc(slices.Clone(g.hosts), func(h *Host) bool { return h == last })
+	report("conductorctl: two conductors are killed, override on %s", last.id)
+	lost := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == last })
 	for _, h := range lost {
 		h.conductor.kill()
 	}
 	time.Sleep(3 * blockTime * time.Second) // op-node now holds a block that it could not commit
 	last.ctl("override on " + last.id)
-	g.revive(lost...)
-	g.grow(last)
-	g.step("  they are back: override off, restart of op-node, undrain", func() {
+	c.revive(lost...)
+	c.grow(last)
+	c.step("  they are back: override off, restart of op-node, undrain", func() {
 		last.ctl("override off " + last.id)
 		last.node.stop()
-		g.revive(last)
+		c.revive(last)
 		last.ctl("undrain " + last.id)
 	})
 }

@@ -8,9 +8,9 @@ import (
 )
 
 // disaster: two of three hosts are gone, and the third continues alone under an override. Then they come back.
-func (g *Group) disaster() {
-	last := g.sequencer()
-	lost := slices.DeleteFunc(slices.Clone(g.hosts), func(h *Host) bool { return h == last })
+func (c *Cluster) disaster() {
+	last := c.sequencer()
+	lost := slices.DeleteFunc(slices.Clone(c.hosts), func(h *Host) bool { return h == last })
 	// Just before a block is due: it will be in the log of the last one alone, and another block will take its place.
 	const due = blockTime * time.Second
 	time.Sleep(time.Until(time.Now().Truncate(due).Add(due - 150*time.Millisecond)))
@@ -22,61 +22,61 @@ func (g *Group) disaster() {
 			p.kill()
 		}
 	}
-	say("disaster: %s and %s are gone, conductors, op-node and op-geth", lost[0].id, lost[1].id)
+	report("disaster: %s and %s are gone, conductors, op-node and op-geth", lost[0].id, lost[1].id)
 	begin := time.Now()
-	g.stage.await(last.id+" to give up", timeLimit, func() bool { return !last.leads() && !last.sequences() })
-	say("  %s has no quorum: after %.1f s it leads no more and has stopped its node", last.id, time.Since(begin).Seconds())
+	c.testbed.await(last.id+" to give up", timeLimit, func() bool { return !last.leads() && !last.sequences() })
+	report("  %s has no quorum: after %.1f s it leads no more and has stopped its node", last.id, time.Since(begin).Seconds())
 	last.engine.stop() // it remembers the refused block, and would make the same again
 	last.startEngine()
-	g.override(last)
+	c.override(last)
 
-	g.revive(lost...)
-	say("  %s and %s are back", lost[0].id, lost[1].id)
-	g.grow(last)
+	c.revive(lost...)
+	report("  %s and %s are back", lost[0].id, lost[1].id)
+	c.grow(last)
 	for _, h := range lost {
 		if h.sequences() {
 			fail("%s sequences beside %s, which is overridden", h.id, last.id)
 		}
 	}
-	say("  neither has started its node beside it")
-	g.undo(last)
+	report("  neither has started its node beside it")
+	c.undo(last)
 }
 
-func (g *Group) override(h *Host) {
+func (c *Cluster) override(h *Host) {
 	head := h.newest()
 	_, err := try[any](time.Second, h.nodeURL(), "admin_startSequencer", head.Hash)
 	if err == nil || !strings.Contains(err.Error(), "sequencer is not the leader") {
 		fail("admin_startSequencer without a leader: %v", err)
 	}
-	h.tell("pause")
-	h.tell("overrideLeader", true)
-	ask[any](h.nodeURL(), "admin_overrideLeader")
-	ask[any](h.nodeURL(), "admin_startSequencer", head.Hash)
-	say("  conductor_pause and conductor_overrideLeader at %s, admin_overrideLeader and admin_startSequencer at its op-node",
+	h.callConductor("pause")
+	h.callConductor("overrideLeader", true)
+	mustCall[any](h.nodeURL(), "admin_overrideLeader")
+	mustCall[any](h.nodeURL(), "admin_startSequencer", head.Hash)
+	report("  conductor_pause and conductor_overrideLeader at %s, admin_overrideLeader and admin_startSequencer at its op-node",
 		h.id)
-	g.grow(h)
+	c.grow(h)
 }
 
-func (g *Group) undo(h *Host) {
-	head := ask[string](h.nodeURL(), "admin_stopSequencer")
-	g.step("  undone: its op-node is started again; conductor_overrideLeader [false] and conductor_resume", func() {
+func (c *Cluster) undo(h *Host) {
+	head := mustCall[string](h.nodeURL(), "admin_stopSequencer")
+	c.step("  undone: its op-node is started again; conductor_overrideLeader [false] and conductor_resume", func() {
 		h.node.stop() // only a restart ends its override
-		g.revive(h)
-		h.tell("overrideLeader", false)
-		h.tell("resume")
+		c.revive(h)
+		h.callConductor("overrideLeader", false)
+		h.callConductor("resume")
 	})
-	for _, other := range g.hosts {
-		if ask[*Block](other.engineURL(), "eth_getBlockByHash", head, false) == nil {
+	for _, other := range c.hosts {
+		if mustCall[*Block](other.engineURL(), "eth_getBlockByHash", head, false) == nil {
 			fail("%s lacks the last block that was made under the override", other.id)
 		}
 	}
-	say("  the chain goes on above what was made under the override")
+	report("  the chain continues from the blocks produced under the override")
 }
 
 // grow awaits blocks of a sequencer that runs without a cluster.
-func (g *Group) grow(h *Host) {
+func (c *Cluster) grow(h *Host) {
 	const blocks = 5
 	from := h.height()
-	g.stage.await("blocks of "+h.id, timeLimit, func() bool { return h.height() >= from+blocks })
-	say("  %s sequences: blocks %d to %d", h.id, from+1, from+blocks)
+	c.testbed.await("blocks of "+h.id, timeLimit, func() bool { return h.height() >= from+blocks })
+	report("  %s sequences: blocks %d to %d", h.id, from+1, from+blocks)
 }

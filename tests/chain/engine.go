@@ -10,16 +10,16 @@ import (
 
 const smallCache = "--cache=64" // MB; its share for writes is reserved on the disk as well
 
-func (s *Stage) createChain(folder string, genesis object) {
-	made, err := exec.Command(s.program("op-geth"), "init", "--state.scheme=hash", "--datadir="+s.path(folder),
+func (s *Testbed) createChain(folder string, genesis object) {
+	output, err := exec.Command(s.program("op-geth"), "init", "--state.scheme=hash", "--datadir="+s.path(folder),
 		s.write(folder+"-genesis.json", genesis)).CombinedOutput()
 	if err != nil {
-		fail("op-geth init: %v\n%s", err, made)
+		fail("op-geth init: %v\n%s", err, output)
 	}
 }
 
 // startL1 returns the url of a chain with a block every two seconds.
-func (s *Stage) startL1() string {
+func (s *Testbed) startL1() string {
 	s.createChain("l1", l1Genesis(time.Now().Unix()-4))
 	rpc := s.port()
 	s.start("l1", s.program("op-geth"), nil, "--dev", "--dev.period=2", "--datadir="+s.path("l1"), "--http",
@@ -33,22 +33,22 @@ func (s *Stage) startL1() string {
 }
 
 func (h *Host) startEngine() {
-	h.engine = h.stage.start("op-geth-"+h.id, h.stage.program("op-geth"), nil, "--datadir="+h.stage.path("engine-"+h.id),
+	h.engine = h.testbed.start("op-geth-"+h.id, h.testbed.program("op-geth"), nil, "--datadir="+h.testbed.path("engine-"+h.id),
 		"--http", fmt.Sprintf("--http.port=%d", h.engineRPC), "--http.api=eth,net,web3,debug,miner,txpool,admin",
-		fmt.Sprintf("--authrpc.port=%d", h.engineAuth), "--authrpc.jwtsecret="+h.stage.path("jwt"),
+		fmt.Sprintf("--authrpc.port=%d", h.engineAuth), "--authrpc.jwtsecret="+h.testbed.path("jwt"),
 		fmt.Sprintf("--port=%d", h.engineP2P), "--networkid=901", "--nat=none", "--nodiscover", "--ipcdisable", smallCache,
 		"--syncmode=full", "--gcmode=archive", "--rollup.disabletxpoolgossip=true")
-	h.stage.await("op-geth of "+h.id, time.Minute, func() bool { return answers(h.engineURL(), "eth_chainId") })
+	h.testbed.await("op-geth of "+h.id, time.Minute, func() bool { return answers(h.engineURL(), "eth_chainId") })
 }
 
 func (h *Host) engineURL() string { return url(h.engineRPC) }
 
 func (h *Host) block(height uint64) Block {
-	return ask[Block](h.engineURL(), "eth_getBlockByNumber", fmt.Sprintf("%#x", height), false)
+	return mustCall[Block](h.engineURL(), "eth_getBlockByNumber", fmt.Sprintf("%#x", height), false)
 }
 
 func (h *Host) newest() Block {
-	return ask[Block](h.engineURL(), "eth_getBlockByNumber", "latest", false)
+	return mustCall[Block](h.engineURL(), "eth_getBlockByNumber", "latest", false)
 }
 
 func (h *Host) height() uint64 { return uint64(h.newest().Number) }

@@ -90,7 +90,7 @@ func rollupConfig(l1, l2 Block) object {
 	return config
 }
 
-func (s *Stage) write(name string, content any) string {
+func (s *Testbed) write(name string, content any) string {
 	text, err := json.Marshal(content)
 	if err == nil {
 		err = os.WriteFile(s.path(name), text, 0o644)

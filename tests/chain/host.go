@@ -8,20 +8,20 @@ import (
 
 // Host is one machine: a sequencer, that is op-node above its op-geth, and its conductor.
 type Host struct {
-	id, kind  string // of the conductor
-	mixed     bool   // whether op-conductors are in the group, or will be
-	stage     *Stage
-	l1        string
-	peers     string // where each conductor answers
-	witnessed string // the URL that its op-node uses for the conductor
+	id, kind string // of the conductor
+	mixed    bool   // whether op-conductors are in the cluster, or will be
+	testbed  *Testbed
+	l1       string
+	peers    string // where each conductor answers
+	proxyURL string // the URL that its op-node uses for the conductor
 
 	engine, node, conductor                            *Process
 	engineRPC, engineAuth, engineP2P, nodeRPC, nodeP2P int
 	raft, conductorRPC                                 int
 }
 
-func (s *Stage) host(id, l1 string) *Host {
-	return &Host{id: id, stage: s, l1: l1, engineRPC: s.port(), engineAuth: s.port(), engineP2P: s.port(),
+func (s *Testbed) host(id, l1 string) *Host {
+	return &Host{id: id, testbed: s, l1: l1, engineRPC: s.port(), engineAuth: s.port(), engineP2P: s.port(),
 		nodeRPC: s.port(), nodeP2P: s.port(), raft: s.port(), conductorRPC: s.port()}
 }
 
@@ -31,31 +31,31 @@ func (h *Host) startNode() {
 	// Without a boot node op-node takes those of OP Mainnet; this one does not exist.
 	const unusedBootNode = "enode://79be667ef9dcbbac55a06295ce870b07029bfcdb2dce28d959f2815b16f81798" +
 		"483ada7726a3c4655da4fbfc0e1108a8fd17b448a68554199c47d08ffb10d4b8@127.0.0.1:1"
-	own := h.stage.path("node-" + h.id)
+	own := h.testbed.path("node-" + h.id)
 	if err := os.MkdirAll(own, 0o755); err != nil {
 		fail("%v", err)
 	}
-	h.node = h.stage.start("op-node-"+h.id, h.stage.program("op-node"), nil,
+	h.node = h.testbed.start("op-node-"+h.id, h.testbed.program("op-node"), nil,
 		"--l1="+h.l1, "--l1.beacon.ignore", "--l1.trustrpc", "--l1.http-poll-interval=1s", "--l1.epoch-poll-interval=5s",
-		"--rollup.l1-chain-config="+h.stage.path("l1.json"), "--rollup.config="+h.stage.path("rollup.json"),
-		"--l2="+url(h.engineAuth), "--l2.jwt-secret="+h.stage.path("jwt"), "--l2.enginekind=geth",
+		"--rollup.l1-chain-config="+h.testbed.path("l1.json"), "--rollup.config="+h.testbed.path("rollup.json"),
+		"--l2="+url(h.engineAuth), "--l2.jwt-secret="+h.testbed.path("jwt"), "--l2.enginekind=geth",
 		"--rpc.addr=127.0.0.1", fmt.Sprintf("--rpc.port=%d", h.nodeRPC), "--rpc.enable-admin",
 		"--p2p.listen.ip=127.0.0.1", fmt.Sprintf("--p2p.listen.tcp=%d", h.nodeP2P), "--p2p.no-discovery",
 		"--p2p.bootnodes="+unusedBootNode, "--p2p.ban.peers=false", "--p2p.priv.path="+own+"/p2p-key",
 		"--p2p.discovery.path="+own+"/discovery", "--p2p.peerstore.path="+own+"/peers", "--p2p.sequencer.key="+signerKey,
 		"--sequencer.enabled", "--sequencer.stopped", "--sequencer.l1-confs=0",
-		"--conductor.enabled", "--conductor.rpc="+h.witnessed,
+		"--conductor.enabled", "--conductor.rpc="+h.proxyURL,
 		"--conductor.rpc-timeout=3s", // instead of 1: an op-conductor on a busy machine needs it for large blocks
 		"--metrics.enabled=false", "--log.format=logfmt")
-	h.stage.await("op-node of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
+	h.testbed.await("op-node of "+h.id, time.Minute, func() bool { return answers(h.nodeURL(), "optimism_syncStatus") })
 }
 
-func (h *Host) sequences() bool { return says(h.nodeURL(), "admin_sequencerActive") }
+func (h *Host) sequences() bool { return returnsTrue(h.nodeURL(), "admin_sequencerActive") }
 
 func (h *Host) everything() []*Process { return []*Process{h.conductor, h.node, h.engine} }
 
 // revive starts the stopped processes of these hosts.
-func (g *Group) revive(hosts ...*Host) {
+func (c *Cluster) revive(hosts ...*Host) {
 	for _, h := range hosts {
 		if !h.engine.runs() {
 			h.startEngine()
@@ -67,5 +67,5 @@ func (g *Group) revive(hosts ...*Host) {
 			h.startConductor(false)
 		}
 	}
-	g.connect()
+	c.connect()
 }

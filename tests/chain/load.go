@@ -2,10 +2,10 @@ package main
 
 import "time"
 
-// load keeps some transactions in every engine's pool. Each gets all of them from here: pools do not tell each other, and
+// load keeps some transactions in every engine's pool. Each gets all of them from here: pools are not shared, and
 // the next leader needs those that the last one has not included.
-func (g *Group) load() {
-	for _, h := range g.hosts {
+func (c *Cluster) load() {
+	for _, h := range c.hosts {
 		go func() {
 			for ; ; time.Sleep(500 * time.Millisecond) {
 				h.fill(5, 100)
@@ -15,13 +15,13 @@ func (g *Group) load() {
 }
 
 // burst fills a block, and begins the next.
-func (g *Group) burst() {
-	for _, h := range g.hosts {
+func (c *Cluster) burst() {
+	for _, h := range c.hosts {
 		h.fill(20, 100_000) // a node takes 128 KiB at most
 	}
 }
 
-// fill sees to it that so many transactions wait; new ones have so many bytes. The next call repeats a failed one.
+// fill adds transactions of size `bytes` until `waiting` are pending. The next call repeats a failed one.
 func (h *Host) fill(waiting uint64, bytes int) {
 	included, err := h.transactions("latest")
 	sent, missing := h.transactions("pending")

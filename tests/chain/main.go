@@ -1,5 +1,5 @@
 // Chain runs conductord beside three real op-node with their op-geth, on a chain of its
-// own above an L1 of its own, in one group with op-conductor. It prints a line for each event, and ends with 0
+// own above an L1 of its own, in one cluster with op-conductor. It prints a line for each event, and ends with 0
 // only if every wait was short enough and all nodes have one and the same chain.
 package main
 
@@ -22,8 +22,8 @@ func parse() settings {
 	flag.StringVar(&s.conductord, "conductord", "build/release/bin/conductord", "the program")
 	flag.StringVar(&s.programs, "programs", "build/chain", "where op-geth, op-node and op-conductor are")
 	flag.BoolVar(&s.keep, "keep", false, "keep logs and data of a run that succeeds")
-	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the group to begin with")
-	become := flag.String("become", "conductord,conductord,conductord", "what is put in their place, one after another")
+	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the cluster to begin with")
+	become := flag.String("become", "conductord,conductord,conductord", "the conductors that replace them, one after another")
 	flag.Parse()
 	s.members, s.become = kinds("members", *members), kinds("become", *become)
 	s.conductord, _ = filepath.Abs(s.conductord)
@@ -42,38 +42,38 @@ func kinds(option, text string) []string {
 	return list
 }
 
-func play(stage *Stage) {
-	group := newChain(stage)
-	group.found()
-	group.load()
-	group.upgradeLeader()
-	group.migrate(stage.become)
-	group.upgradeLeader()
-	group.handRound()
-	group.loseTheLeader()
-	group.surprise()
-	if group.has(opConductor) {
-		say("no disaster beside op-conductor: it does not ask whether another member is overridden")
+func runSteps(testbed *Testbed) {
+	cluster := newChain(testbed)
+	cluster.bootstrap()
+	cluster.load()
+	cluster.upgradeLeader()
+	cluster.migrate(testbed.become)
+	cluster.upgradeLeader()
+	cluster.rotateLeadership()
+	cluster.loseTheLeader()
+	cluster.injectFaults()
+	if cluster.has(opConductor) {
+		report("no disaster beside op-conductor: it does not ask whether another member is overridden")
 	} else {
-		group.disaster()
-		group.operate()
+		cluster.disaster()
+		cluster.operate()
 	}
-	group.account()
+	cluster.finalCheck()
 }
 
 func main() {
 	s := parse()
-	stage := &Stage{settings: s}
+	testbed := &Testbed{settings: s}
 	failed := catch(func() {
-		stage.open()
-		play(stage)
+		testbed.open()
+		runSteps(testbed)
 	})
-	stage.close(s.keep || failed != "")
+	testbed.close(s.keep || failed != "")
 	if s.keep || failed != "" {
-		fmt.Printf("\nlogs and data: %s\n", stage.dir)
+		fmt.Printf("\nlogs and data: %s\n", testbed.dir)
 	}
 	if failed != "" {
-		stage.printLogs()
+		testbed.printLogs()
 		fmt.Printf("\nfailed: %s\n", failed)
 		os.Exit(1)
 	}

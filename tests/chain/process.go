@@ -16,10 +16,10 @@ type Process struct {
 	asked bool // to end
 }
 
-// Children die with the thread that started them (Pdeathsig), so it has to be one that lasts as long as we do.
+// Children die with the thread that started them (Pdeathsig), so that thread must last as long as the process.
 func init() { runtime.LockOSThread() }
 
-func (s *Stage) start(name, program string, environment []string, arguments ...string) *Process {
+func (s *Testbed) start(name, program string, environment []string, arguments ...string) *Process {
 	log, err := os.OpenFile(s.path(name+".log"), os.O_CREATE|os.O_APPEND|os.O_WRONLY, 0o644)
 	if err != nil {
 		fail("%v", err)
@@ -56,7 +56,7 @@ func (p *Process) kill() {
 	<-p.ended
 }
 
-// stop: it has to end in order.
+// stop fails unless the process exits cleanly.
 func (p *Process) stop() {
 	p.asked = true
 	_ = p.cmd.Process.Signal(syscall.SIGTERM)
@@ -66,6 +66,6 @@ func (p *Process) stop() {
 		fail("%s does not end", p.name)
 	}
 	if !p.cmd.ProcessState.Success() {
-		fail("%s did not end in order: %v", p.name, p.cmd.ProcessState)
+		fail("%s did not exit cleanly: %v", p.name, p.cmd.ProcessState)
 	}
 }

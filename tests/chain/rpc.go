@@ -17,12 +17,12 @@ func try[T any](limit time.Duration, url, method string, params ...any) (T, erro
 	if params == nil {
 		params = []any{}
 	}
-	question, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
+	request, err := json.Marshal(map[string]any{"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
 	if err != nil {
 		return answer.Result, err
 	}
 	client := http.Client{Timeout: limit}
-	response, err := client.Post(url, "application/json", bytes.NewReader(question))
+	response, err := client.Post(url, "application/json", bytes.NewReader(request))
 	if err != nil {
 		return answer.Result, err
 	}
@@ -36,8 +36,8 @@ func try[T any](limit time.Duration, url, method string, params ...any) (T, erro
 	return answer.Result, nil
 }
 
-// ask is a call that has to succeed; to take a member in may take 25 s.
-func ask[T any](url, method string, params ...any) T {
+// mustCall is a call that has to succeed; adding a member may take 25 s.
+func mustCall[T any](url, method string, params ...any) T {
 	result, err := try[T](30*time.Second, url, method, params...)
 	if err != nil {
 		fail("%s at %s: %v", method, url, err)
@@ -45,8 +45,8 @@ func ask[T any](url, method string, params ...any) T {
 	return result
 }
 
-// says: whether the answer is there, and true.
-func says(url, method string) bool {
+// returnsTrue is true if the call succeeds and returns true.
+func returnsTrue(url, method string) bool {
 	yes, err := try[bool](time.Second, url, method)
 	return err == nil && yes
 }

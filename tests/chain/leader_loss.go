@@ -6,7 +6,7 @@ import (
 )
 
 // loseTheLeader kills parts of the leading host with SIGKILL, and restarts them.
-func (g *Group) loseTheLeader() {
+func (c *Cluster) loseTheLeader() {
 	for _, loss := range []struct {
 		what string
 		of   func(*Host) []*Process
@@ -15,15 +15,15 @@ func (g *Group) loseTheLeader() {
 		{"conductor", func(h *Host) []*Process { return []*Process{h.conductor} }},
 		{"conductor, op-node and op-geth", (*Host).everything},
 	} {
-		old := g.sequencer()
-		g.step(fmt.Sprintf("SIGKILL: %s of %s, which leads", loss.what, old.id), func() {
+		old := c.sequencer()
+		c.step(fmt.Sprintf("SIGKILL: %s of %s, which leads", loss.what, old.id), func() {
 			begin := time.Now()
 			for _, p := range loss.of(old) {
 				p.kill()
 			}
-			heir := g.leaderBut(old)
-			say("  %s leads %.2f s later", heir.id, time.Since(begin).Seconds())
+			successor := c.leaderOtherThan(old)
+			report("  %s leads %.2f s later", successor.id, time.Since(begin).Seconds())
 		})
-		g.step(old.id+" comes back", func() { g.revive(old) })
+		c.step(old.id+" comes back", func() { c.revive(old) })
 	}
 }

@@ -9,24 +9,24 @@ import (
 	"time"
 )
 
-// Stage is where everything runs: a folder, programs, ports, and the processes that must be gone at the end.
-type Stage struct {
+// Testbed owns the folder, the ports and the processes of one run.
+type Testbed struct {
 	settings
 	dir       string
 	processes []*Process
 	lastPort  int
 }
 
-func (s *Stage) open() {
+func (s *Testbed) open() {
 	var err error
 	if s.dir, err = os.MkdirTemp(s.programs, "run-"); err != nil {
 		fail("%v", err)
 	}
-	s.lastPort = 10000 + os.Getpid()*31%20000 // runs beside each other look in different places
+	s.lastPort = 10000 + os.Getpid()*31%20000 // concurrent runs search different ranges
 }
 
 // close ends everything; later output is discarded.
-func (s *Stage) close(keep bool) {
+func (s *Testbed) close(keep bool) {
 	for _, p := range s.processes {
 		p.kill()
 	}
@@ -35,9 +35,8 @@ func (s *Stage) close(keep bool) {
 	}
 }
 
-// port: a free one below those that Linux gives to outgoing connections, or a process that was killed might not get its
-// own back.
-func (s *Stage) port() int {
+// port returns a free port below the range of outgoing connections, so that a killed process can bind it again.
+func (s *Testbed) port() int {
 	for s.lastPort++; s.lastPort < 32000; s.lastPort++ {
 		if listener, err := net.Listen("tcp", address(s.lastPort)); err == nil {
 			listener.Close()
@@ -51,11 +50,11 @@ func (s *Stage) port() int {
 func address(port int) string { return fmt.Sprintf("127.0.0.1:%d", port) }
 func url(port int) string     { return "http://" + address(port) }
 
-func (s *Stage) path(name string) string    { return filepath.Join(s.dir, name) }
-func (s *Stage) program(name string) string { return filepath.Join(s.programs, name) }
+func (s *Testbed) path(name string) string    { return filepath.Join(s.dir, name) }
+func (s *Testbed) program(name string) string { return filepath.Join(s.programs, name) }
 
 // await fails when `done` does not come true in time, or a process ends unexpectedly.
-func (s *Stage) await(what string, limit time.Duration, done func() bool) {
+func (s *Testbed) await(what string, limit time.Duration, done func() bool) {
 	for end := time.Now().Add(limit); !done(); time.Sleep(50 * time.Millisecond) {
 		for _, p := range s.processes {
 			if !p.asked && !p.runs() {
@@ -69,7 +68,7 @@ func (s *Stage) await(what string, limit time.Duration, done func() bool) {
 }
 
 // printLogs prints the last log lines of the conductors and op-nodes.
-func (s *Stage) printLogs() {
+func (s *Testbed) printLogs() {
 	const lines, columns = 6, 240
 	logs, _ := filepath.Glob(s.path("*-seq-?.log"))
 	for _, log := range logs {

@@ -8,8 +8,8 @@ import (
 	"sync"
 )
 
-// Witness stands between every op-node and its conductor, and remembers which blocks a conductor has acknowledged.
-type Witness struct {
+// CommitProxy stands between every op-node and its conductor, and remembers which blocks a conductor has acknowledged.
+type CommitProxy struct {
 	mutex  sync.Mutex
 	blocks []acknowledged
 }
@@ -21,25 +21,25 @@ type acknowledged struct {
 }
 
 // listen returns the url that the host's op-node takes for its conductor's.
-func (w *Witness) listen(h *Host) string {
-	port := h.stage.port()
+func (w *CommitProxy) listen(h *Host) string {
+	port := h.testbed.port()
 	server := &http.Server{Addr: address(port), Handler: http.HandlerFunc(func(out http.ResponseWriter, in *http.Request) {
-		question, err := io.ReadAll(in.Body)
+		request, err := io.ReadAll(in.Body)
 		if err != nil {
 			return
 		}
-		onward, _ := http.NewRequestWithContext(in.Context(), in.Method, h.conductorURL(), bytes.NewReader(question))
+		onward, _ := http.NewRequestWithContext(in.Context(), in.Method, h.conductorURL(), bytes.NewReader(request))
 		onward.Header.Set("Content-Type", "application/json")
 		response, err := http.DefaultClient.Do(onward)
 		if err != nil {
-			panic(http.ErrAbortHandler) // hangs up, as a conductor does that is gone
+			panic(http.ErrAbortHandler) // closes the connection, like a killed conductor
 		}
 		defer response.Body.Close()
 		answer, err := io.ReadAll(response.Body)
 		if err != nil {
 			panic(http.ErrAbortHandler)
 		}
-		go w.hear(h, question, answer) // which takes its time with a large block
+		go w.record(h, request, answer) // parsing a large block is slow
 		out.Header().Set("Content-Type", "application/json")
 		out.WriteHeader(response.StatusCode)
 		_, _ = out.Write(answer)
@@ -48,15 +48,15 @@ func (w *Witness) listen(h *Host) string {
 	return url(port)
 }
 
-func (w *Witness) hear(h *Host, question, answer []byte) {
-	if !bytes.Contains(question, []byte("conductor_commitUnsafePayload")) {
+func (w *CommitProxy) record(h *Host, request, answer []byte) {
+	if !bytes.Contains(request, []byte("conductor_commitUnsafePayload")) {
 		return
 	}
 	var asked struct {
 		Params []struct{ ExecutionPayload acknowledged }
 	}
-	var said struct{ Error any }
-	if json.Unmarshal(answer, &said) != nil || said.Error != nil || json.Unmarshal(question, &asked) != nil {
+	var reply struct{ Error any }
+	if json.Unmarshal(answer, &reply) != nil || reply.Error != nil || json.Unmarshal(request, &asked) != nil {
 		return
 	}
 	block := asked.Params[0].ExecutionPayload
@@ -66,8 +66,8 @@ func (w *Witness) hear(h *Host, question, answer []byte) {
 	w.blocks = append(w.blocks, block)
 }
 
-// check compares the acknowledged blocks, up to this height, with the chain of a host, and returns how many blocks it was.
-func (w *Witness) check(h *Host, height uint64) int {
+// check compares the acknowledged blocks, up to this height, with the chain of a host, and returns their number.
+func (w *CommitProxy) check(h *Host, height uint64) int {
 	w.mutex.Lock()
 	defer w.mutex.Unlock()
 	different := map[string]bool{}

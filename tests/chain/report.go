@@ -7,7 +7,7 @@ import (
 
 var began = time.Now()
 
-func say(format string, arguments ...any) {
+func report(format string, arguments ...any) {
 	fmt.Printf("%6.1f s  %s\n", time.Since(began).Seconds(), fmt.Sprintf(format, arguments...))
 }
 
@@ -16,17 +16,17 @@ type failure string
 
 func fail(format string, arguments ...any) { panic(failure(fmt.Sprintf(format, arguments...))) }
 
-// catch returns why `story` did not come to its end, or nothing.
-func catch(story func()) (why string) {
+// catch returns the failure of `steps`, or an empty string.
+func catch(steps func()) (why string) {
 	defer func() {
 		if thrown := recover(); thrown != nil {
-			reason, ours := thrown.(failure)
-			if !ours {
+			reason, isFailure := thrown.(failure)
+			if !isFailure {
 				panic(thrown)
 			}
 			why = string(reason)
 		}
 	}()
-	story()
+	steps()
 	return ""
 }

@@ -4,12 +4,12 @@ import "time"
 
 // oldestHead is the greatest age that the newest block of the chain had while `during` ran, for a client that asks every
 // node. In a healthy chain that is one block's time.
-func (g *Group) oldestHead(during func()) time.Duration {
+func (c *Cluster) oldestHead(during func()) time.Duration {
 	end, oldest := make(chan struct{}), make(chan time.Duration)
 	go func() {
 		worst := time.Duration(0)
 		for {
-			worst = max(worst, g.ageOfHead())
+			worst = max(worst, c.ageOfHead())
 			select {
 			case <-end:
 				oldest <- worst
@@ -23,9 +23,9 @@ func (g *Group) oldestHead(during func()) time.Duration {
 	return <-oldest
 }
 
-func (g *Group) ageOfHead() time.Duration {
+func (c *Cluster) ageOfHead() time.Duration {
 	newest := time.Time{}
-	for _, h := range g.hosts {
+	for _, h := range c.hosts {
 		block, err := try[Block](time.Second, h.engineURL(), "eth_getBlockByNumber", "latest", false)
 		if err == nil && block.time().After(newest) {
 			newest = block.time()
