@@ -29,6 +29,10 @@ std::string shown_url(const http::Endpoint& builder) {
     return (builder.trust ? "wss://" : "ws://") + builder.url.place();
 }
 
+asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
+    found = co_await resolve_among(builder_lookups, url.host, url.port);
+}
+
 }  // namespace
 
 Result<http::Endpoint, ErrorText> read_builder_url(const std::string& url, const std::string& ca) {
@@ -93,9 +97,9 @@ asio::awaitable<void> BuilderLink::run() {
 }
 
 asio::awaitable<std::string> BuilderLink::connect(const http::Endpoint& builder) {
-    auto lookup = resolve_among(builder_lookups, builder.url.host, builder.url.port);
-    const auto in_time = co_await within(connect_limit, std::move(lookup));
-    const auto endpoints = in_time ? *in_time : Result<Endpoints>{in_time.error()};
+    Result<Endpoints> endpoints;
+    const auto in_time = co_await within(connect_limit, look_up(builder.url, endpoints));
+    if (!in_time) endpoints = in_time.error();
     if (!endpoints) co_return "lookup " + builder.url.host + ": " + endpoints.error().message();
     auto connected = co_await connect_any(*endpoints, connect_limit);
     if (!connected) co_return "dial tcp " + builder.url.place() + ": " + connected.error().code.message();
