@@ -1,6 +1,6 @@
 // A leveldb::Env on the store's FileSystem, so that crash tests cover the index and a bad sector gives an error
 // instead of SIGBUS. It has no thread and no clock: background work waits for run_background(). It takes no
-// lock, because the store locks the whole directory. Only leveldb_index.cpp includes it. Not thread-safe.
+// lock, because the store locks the whole directory. Not thread-safe.
 #pragma once
 
 #include <leveldb/env.h>

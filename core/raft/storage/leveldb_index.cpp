@@ -1,12 +1,11 @@
 #include "core/raft/storage/leveldb_index.hpp"
 
-#include <leveldb/db.h>
 #include <leveldb/write_batch.h>
 
 #include <algorithm>
+#include <boost/endian/conversion.hpp>
 
 #include "core/raft/storage/crc32c.hpp"
-#include "core/raft/storage/leveldb_env.hpp"
 #include "core/raft/storage/little_endian.hpp"
 
 namespace conductor::storage {
@@ -21,89 +20,77 @@ constexpr char table_key = 't';
 // Big-endian, so that the order of keys is the order of segments.
 std::string key_of(SegmentId segment) {
     std::string key(9, table_key);
-    for (std::size_t i = 0; i < 8; ++i) key[1 + i] = static_cast<char>(segment.value() >> (56U - 8U * i));
+    boost::endian::store_big_u64(reinterpret_cast<std::uint8_t*>(key.data()) + 1, segment.value());
     return key;
 }
 
 std::optional<SegmentId> segment_of(const leveldb::Slice& key) {
     if (key.size() != 9 || key[0] != table_key) return std::nullopt;
-    std::uint64_t value = 0;
-    for (std::size_t i = 1; i < 9; ++i) value = value << 8U | static_cast<std::uint8_t>(key[i]);
-    return SegmentId{value};
+    return SegmentId{boost::endian::load_big_u64(reinterpret_cast<const std::uint8_t*>(key.data()) + 1)};
+}
+
+leveldb::ReadOptions verified_read() {
+    leveldb::ReadOptions options;
+    options.verify_checksums = true;
+    return options;
 }
 
 }  // namespace
 
-struct LeveldbIndex::Database {
-    explicit Database(FileSystem& files) : env{files} {}
-    // LevelDB's destructor would wait for ever for scheduled work.
-    ~Database() { env.run_background(); }
+leveldb::Status LeveldbIndex::open_database() {
+    leveldb::Options options;
+    options.env = &env_;
+    options.create_if_missing = true;
+    options.compression = leveldb::kNoCompression;
+    // Otherwise LevelDB trusts a corrupt block, and its assertions abort the process.
+    options.paranoid_checks = true;
+    options.write_buffer_size = 4UL << 20U;
+    leveldb::DB* opened = nullptr;
+    auto status = leveldb::DB::Open(options, directory_, &opened);
+    db_.reset(opened);
+    env_.run_background();
+    return status;
+}
 
-    leveldb::Status open(const std::string& directory) {
-        leveldb::Options options;
-        options.env = &env;
-        options.create_if_missing = true;
-        options.compression = leveldb::kNoCompression;
-        // Otherwise LevelDB trusts a corrupt block, and its assertions abort the process.
-        options.paranoid_checks = true;
-        options.write_buffer_size = 4UL << 20U;
-        leveldb::DB* opened = nullptr;
-        auto status = leveldb::DB::Open(options, directory, &opened);
-        db.reset(opened);
-        env.run_background();
-        return status;
-    }
-
-    [[nodiscard]] StoreError failure(const leveldb::Status& status, const std::string& directory) {
-        if (const auto cause = env.take_failure()) return store_error(*cause);
-        return {status.IsCorruption() ? StoreErrc::corrupt_record : StoreErrc::io, directory,
-                directory + ": the index failed: " + status.ToString()};
-    }
-
-    LeveldbEnv env;
-    std::unique_ptr<leveldb::DB> db;
-};
+StoreError LeveldbIndex::error_of(const leveldb::Status& status) {
+    if (const auto cause = env_.take_failure()) return store_error(*cause);
+    return {status.IsCorruption() ? StoreErrc::corrupt_record : StoreErrc::io, directory_,
+            directory_ + ": the index failed: " + status.ToString()};
+}
 
 LeveldbIndex::LeveldbIndex(FileSystem& files, std::string directory)
     : files_{files}, directory_{std::move(directory)} {}
 
-LeveldbIndex::~LeveldbIndex() = default;
-
 Result<std::unique_ptr<LeveldbIndex>, StoreError> LeveldbIndex::open(FileSystem& files, std::string directory) {
     std::unique_ptr<LeveldbIndex> index{new LeveldbIndex{files, std::move(directory)}};
     if (const auto made = files.make_directory(index->directory_); !made) return store_error(made.error());
-    index->database_ = std::make_unique<Database>(files);
-    if (index->database_->open(index->directory_).ok()) return index;
+    if (index->open_database().ok()) return index;
     if (const auto begun = index->reset(); !begun) return begun.error();
     return index;
 }
 
 Result<void, StoreError> LeveldbIndex::reset() {
-    database_.reset();
+    env_.run_background();
+    db_.reset();
+    static_cast<void>(env_.take_failure());  // it belongs to the old database
     const auto names = files_.list(directory_);
     if (!names) return store_error(names.error());
     for (const auto& name : *names)
         if (const auto gone = files_.unlink(directory_ + "/" + name); !gone) return store_error(gone.error());
-    database_ = std::make_unique<Database>(files_);
-    const auto status = database_->open(directory_);
-    if (!status.ok()) return database_->failure(status, directory_);
+    if (const auto status = open_database(); !status.ok()) return error_of(status);
     return {};
 }
 
 std::optional<SegmentTable> LeveldbIndex::find(SegmentId segment) {
-    leveldb::ReadOptions options;
-    options.verify_checksums = true;
     std::string bytes;
-    const auto status = database_->db->Get(options, key_of(segment), &bytes);
-    database_->env.run_background();
+    const auto status = db_->Get(verified_read(), key_of(segment), &bytes);
+    env_.run_background();
     if (!status.ok()) return std::nullopt;
     return decode_table(byte_view(bytes), segment);
 }
 
 std::optional<SegmentId> LeveldbIndex::newest() const {
-    leveldb::ReadOptions options;
-    options.verify_checksums = true;
-    const std::unique_ptr<leveldb::Iterator> at{database_->db->NewIterator(options)};
+    const std::unique_ptr<leveldb::Iterator> at{db_->NewIterator(verified_read())};
     for (at->SeekToLast(); at->Valid(); at->Prev()) {
         const auto segment = segment_of(at->key());
         const auto bytes = at->value();
@@ -116,15 +103,15 @@ std::optional<SegmentId> LeveldbIndex::newest() const {
 Result<void, StoreError> LeveldbIndex::put(SegmentId segment, const SegmentTable& table) {
     leveldb::WriteOptions options;
     options.sync = true;
-    return outcome(database_->db->Put(options, key_of(segment), encode_table(table)));
+    return outcome(db_->Put(options, key_of(segment), encode_table(table)));
 }
 
 // After corruption LevelDB rejects all writes, even after a restart. The index is then recreated, because the
 // segments hold the same information.
 Result<void, StoreError> LeveldbIndex::outcome(const leveldb::Status& status) {
-    database_->env.run_background();
+    env_.run_background();
     if (status.ok()) return {};
-    const auto failure = database_->failure(status, directory_);
+    const auto failure = error_of(status);
     return status.IsCorruption() && failure.code == StoreErrc::corrupt_record ? reset() : failure;
 }
 
@@ -132,16 +119,14 @@ Result<void, StoreError> LeveldbIndex::forget(const std::vector<SegmentId>& segm
     if (segments.empty()) return {};
     leveldb::WriteBatch batch;
     for (const auto segment : segments) batch.Delete(key_of(segment));
-    return outcome(database_->db->Write({}, &batch));
+    return outcome(db_->Write({}, &batch));
 }
 
 Result<void, StoreError> LeveldbIndex::keep_only(const std::vector<SegmentId>& present) {
-    leveldb::ReadOptions options;
-    options.verify_checksums = true;
     std::vector<SegmentId> gone;
     leveldb::Status read;
     {
-        const std::unique_ptr<leveldb::Iterator> at{database_->db->NewIterator(options)};
+        const std::unique_ptr<leveldb::Iterator> at{db_->NewIterator(verified_read())};
         for (at->SeekToFirst(); at->Valid(); at->Next())
             if (const auto segment = segment_of(at->key()); segment && !std::ranges::count(present, *segment))
                 gone.push_back(*segment);
@@ -178,11 +163,8 @@ std::optional<SegmentTable> decode_table(ByteSpan bytes, SegmentId segment) {
         const auto place = bytes.subspan(4 + i * record_bytes_in_table, record_bytes_in_table);
         const auto header = decode_header(place.first(record_header_bytes), segment);
         if (!header) return std::nullopt;
-        LocatedRecord record;
-        record.header = *header;
-        record.offset = get<std::uint64_t>(place.data() + record_header_bytes);
-        record.body_good = place[record_header_bytes + 8] == good_body;
-        table.push_back(std::move(record));
+        const auto offset = get<std::uint64_t>(place.data() + record_header_bytes);
+        table.push_back({*header, offset, place[record_header_bytes + 8] == good_body});
     }
     return table;
 }

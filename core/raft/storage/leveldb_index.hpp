@@ -3,18 +3,16 @@
 // Tables never change and segment ids are never reused, so a readable table is never stale. Not thread-safe.
 #pragma once
 
+#include <leveldb/db.h>
+
 #include <memory>
 #include <optional>
 #include <string>
 #include <vector>
 
-#include "core/raft/storage/file.hpp"
+#include "core/raft/storage/leveldb_env.hpp"
 #include "core/raft/storage/segment_scan.hpp"
 #include "core/raft/storage/store_error.hpp"
-
-namespace leveldb {
-class Status;
-}
 
 namespace conductor::storage {
 
@@ -26,7 +24,7 @@ public:
     /// Recreates the index if LevelDB cannot open it.
     [[nodiscard]] static Result<std::unique_ptr<LeveldbIndex>, StoreError> open(FileSystem& files,
                                                                                 std::string directory);
-    ~LeveldbIndex();
+    ~LeveldbIndex() { env_.run_background(); }  // LevelDB's destructor would wait for ever for scheduled work
     LeveldbIndex(const LeveldbIndex&) = delete;
     LeveldbIndex& operator=(const LeveldbIndex&) = delete;
 
@@ -41,13 +39,15 @@ public:
     [[nodiscard]] Result<void, StoreError> reset();
 
 private:
-    struct Database;
     LeveldbIndex(FileSystem& files, std::string directory);
+    [[nodiscard]] leveldb::Status open_database();
+    [[nodiscard]] StoreError error_of(const leveldb::Status& status);
     [[nodiscard]] Result<void, StoreError> outcome(const leveldb::Status& status);
 
     FileSystem& files_;
     std::string directory_;
-    std::unique_ptr<Database> database_;
+    LeveldbEnv env_{files_};
+    std::unique_ptr<leveldb::DB> db_;
 };
 
 [[nodiscard]] std::string encode_table(const SegmentTable& table);

@@ -1,23 +1,20 @@
 // Reads and writes the little-endian numbers of the store's files. Pure.
 #pragma once
 
+#include <boost/endian/conversion.hpp>
 #include <concepts>
-#include <cstddef>
 #include <cstdint>
 
 namespace conductor::storage {
 
 template <std::unsigned_integral T>
 void put(std::uint8_t* at, T value) noexcept {
-    for (std::size_t i = 0; i < sizeof(T); ++i) at[i] = static_cast<std::uint8_t>(value >> (8U * i));
+    boost::endian::endian_store<T, sizeof(T), boost::endian::order::little>(at, value);
 }
 
 template <std::unsigned_integral T>
 [[nodiscard]] T get(const std::uint8_t* at) noexcept {
-    T value{0};
-    for (std::size_t i = 0; i < sizeof(T); ++i)
-        value = static_cast<T>(value | static_cast<T>(T{at[i]} << (8U * i)));
-    return value;
+    return boost::endian::endian_load<T, sizeof(T), boost::endian::order::little>(at);
 }
 
 }  // namespace conductor::storage
