@@ -3,8 +3,6 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
-
 #include "core/raft/consensus/membership.hpp"
 #include "core/raft/storage/posix_files.hpp"
 #include "core/raft/storage/volume.hpp"

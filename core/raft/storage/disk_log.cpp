@@ -24,17 +24,18 @@ StoreError unreadable(const std::string& directory, LogIndex index) {
 
 }  // namespace
 
-DiskLog::DiskLog(FileSystem& files, StoreOptions options, Parts parts)
+DiskLog::DiskLog(FileSystem& files, StoreOptions options, std::unique_ptr<File> lock, VoteFile vote,
+                 Recovered log, std::optional<SegmentFile> tail, std::unique_ptr<Housekeeper> housekeeper)
     : files_{files},
       options_{std::move(options)},
-      lock_{std::move(parts.lock)},
-      vote_{std::move(parts.vote)},
-      view_{std::move(parts.log.view)},
-      segments_{std::move(parts.log.segments)},
-      tail_{std::move(parts.tail)},
-      tail_table_{std::move(parts.log.tail_table)},
+      lock_{std::move(lock)},
+      vote_{std::move(vote)},
+      view_{std::move(log.view)},
+      segments_{std::move(log.segments)},
+      tail_{std::move(tail)},
+      tail_table_{std::move(log.tail_table)},
       reader_{files, segment_directory()},
-      housekeeper_{std::move(parts.housekeeper)} {}
+      housekeeper_{std::move(housekeeper)} {}
 
 Result<void, StoreError> DiskLog::settle() {
     recovered_.hard_state = vote_.state();
@@ -190,7 +191,7 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     const auto front = tail_ ? 2 * block_bytes : block_bytes;
     const auto capacity = std::max(aligned(bytes, block_bytes) + front, options_.segment_bytes);
     const SegmentName name{housekeeper_->draw_id(), view_.last().index.next()};
-    const auto path = segment_directory() + "/" + to_file_name(name);
+    const auto path = reader_.path_of(name);
 
     const auto spare = take_file(name.id, capacity);
     if (!spare) return spare.error();
@@ -230,7 +231,7 @@ void DiskLog::retire_segments() {
     if (!snapshot) return;
     std::vector<Housekeeper::Retired> gone;
     while (segments_.size() > 1 && segments_.front().max_index < view_.first() &&
-           segments_.front().name.id != snapshot->segment) {
+           segments_.front().name.id != snapshot->header.segment) {
         gone.push_back({segments_.front().name, segments_.front().bytes});
         reader_.forget(segments_.front().name.id);
         segments_.erase(segments_.begin());
@@ -241,7 +242,7 @@ void DiskLog::retire_segments() {
 Result<Bytes, StoreError> DiskLog::snapshot_payload() {
     const auto snapshot = view_.snapshot();  // a copy, because the snapshot may be rewritten below
     if (!snapshot || snapshot->header.data_bytes == 0) return Bytes{};
-    const RecordPlace place{name_of(snapshot->segment), snapshot->offset, RecordKind::snapshot,
+    const RecordPlace place{name_of(snapshot->header.segment), snapshot->offset, RecordKind::snapshot,
                             snapshot->header.position, snapshot->header.body_bytes};
     auto record = reader_.read(place);
     if (record) return record->body.slice(record->header.data_at, record->header.data_bytes);
@@ -298,7 +299,7 @@ Result<consensus::Entry, StoreError> DiskLog::read_slot(const LogSlot& slot) {
     if (!record) return record.error();
     auto entry = wire::decode_entry(record->body);
     if (!entry || entry->position != slot.position) {
-        const auto path = segment_directory() + "/" + to_file_name(name_of(slot.segment));
+        const auto path = reader_.path_of(name_of(slot.segment));
         return StoreError{StoreErrc::corrupt_record, path,
                           path + ": the entry at index " + std::to_string(slot.position.index.value()) +
                               " cannot be decoded" + (entry ? std::string{} : ": " + entry.error().text)};

@@ -20,16 +20,8 @@ namespace conductor::storage {
 
 class DiskLog final : public LogStore {
 public:
-    /// The results of LogStore::open().
-    struct Parts {
-        std::unique_ptr<File> lock;
-        VoteFile vote;
-        Recovered log;
-        std::optional<SegmentFile> tail;
-        std::unique_ptr<Housekeeper> housekeeper;
-    };
-
-    DiskLog(FileSystem& files, StoreOptions options, Parts parts);
+    DiskLog(FileSystem& files, StoreOptions options, std::unique_ptr<File> lock, VoteFile vote, Recovered log,
+            std::optional<SegmentFile> tail, std::unique_ptr<Housekeeper> housekeeper);
 
     /// The last step of opening: reads the configuration entries and retires obsolete segments.
     [[nodiscard]] Result<void, StoreError> settle();

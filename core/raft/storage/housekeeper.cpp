@@ -22,7 +22,7 @@ constexpr std::array<std::uint8_t, zero_bytes> spare_zeros{};
 }  // namespace
 
 Housekeeper::Housekeeper(FileSystem& files, StoreOptions settings, std::unique_ptr<LeveldbIndex> index,
-                         std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal)
+                         std::vector<SegmentId> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal)
     : files_{files},
       settings_{std::move(settings)},
       index_{std::move(index)},
@@ -51,7 +51,7 @@ std::optional<std::string> Housekeeper::take_spare() {
     const std::lock_guard lock{mutex_};
     spare_wanted_ = true;
     if (spares_.empty()) return std::nullopt;
-    auto path = path_of(spare_file_name(spares_.front().name.id));
+    auto path = path_of(spare_file_name(spares_.front()));
     spares_.pop_front();
     due_.notify_one();
     return path;
@@ -154,7 +154,7 @@ void Housekeeper::recycle(const Retired& segment) {
 
     const std::lock_guard lock{mutex_};
     if (fits)
-        spares_.push_back(segment);
+        spares_.push_back(segment.name.id);
     else
         bytes_on_disk_ -= segment.bytes;
 }
@@ -162,17 +162,17 @@ void Housekeeper::recycle(const Retired& segment) {
 void Housekeeper::remove_surplus() {
     const auto bound = settings_.retain_bytes + settings_.retain_bytes / 20 + 4 * settings_.segment_bytes;
     for (;;) {
-        Retired surplus;
+        SegmentId surplus;
         {
             const std::lock_guard lock{mutex_};
             if (spares_.size() <= ready_spares || bytes_on_disk_ <= bound) return;
             surplus = spares_.back();
             spares_.pop_back();
         }
-        const auto gone = files_.unlink(path_of(spare_file_name(surplus.name.id)));
+        const auto gone = files_.unlink(path_of(spare_file_name(surplus)));
         if (!gone) return fail(store_error(gone.error()));
         const std::lock_guard lock{mutex_};
-        bytes_on_disk_ -= surplus.bytes;
+        bytes_on_disk_ -= settings_.segment_bytes;
     }
 }
 
@@ -234,7 +234,7 @@ void Housekeeper::make_spare() {
         return;
     }
     const std::lock_guard lock{mutex_};
-    spares_.push_back({SegmentName{id, LogIndex{}}, settings_.segment_bytes});
+    spares_.push_back(id);
     bytes_on_disk_ += settings_.segment_bytes;
 }
 

@@ -31,7 +31,7 @@ public:
 
     /// `spares` were found at the start. `next_ordinal` exceeds the ordinal of every existing file.
     Housekeeper(FileSystem& files, StoreOptions settings, std::unique_ptr<LeveldbIndex> index,
-                std::vector<Retired> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal);
+                std::vector<SegmentId> spares, std::uint64_t bytes_on_disk, std::uint64_t next_ordinal);
     ~Housekeeper();
     Housekeeper(const Housekeeper&) = delete;
     Housekeeper& operator=(const Housekeeper&) = delete;
@@ -79,7 +79,7 @@ private:
     std::condition_variable due_;
     std::deque<Sealed> sealed_;
     std::deque<Retired> retired_;
-    std::deque<Retired> spares_;  // ready; oldest first
+    std::deque<SegmentId> spares_;  // ready, each of segment_bytes; oldest first
     std::uint64_t bytes_on_disk_;
     std::uint64_t next_ordinal_;
     std::uint64_t spare_failures_{0};

@@ -1,6 +1,5 @@
 #include "core/raft/storage/log_store.hpp"
 
-#include <algorithm>
 #include <cerrno>
 #include <utility>
 
@@ -12,23 +11,12 @@ namespace conductor::storage {
 
 namespace {
 
-StoreError vote_missing(const std::string& directory) {
-    const auto path = directory + "/vote";
-    return {StoreErrc::vote_lost, path,
-            path +
-                ": missing beside a log, so this member may have lost a vote that it gave; replace "
-                "the member: remove it from the cluster, wipe its directory, add it again"};
-}
-
 // A member that has lost acknowledged entries must not vote. Two things reveal the loss. The vote file names
 // the newest segment, and `segments/` is created before the first vote. The index gets a segment's table only
 // after the next segment exists.
 StoreError log_missing(const std::string& segments, const std::string& what) {
-    return {
-        StoreErrc::log_lost, segments,
-        segments + ": " + what +
-            ", so this member has lost entries that it acknowledged; replace the member: remove it from the "
-            "cluster, wipe its directory, add it again"};
+    return data_lost(StoreErrc::log_lost, segments,
+                     what + ", so this member has lost entries that it acknowledged");
 }
 
 std::uint64_t newest_ordinal(const Inventory& inventory) {
@@ -47,11 +35,9 @@ Result<void, StoreError> refuse_lost_log(FileSystem& files, const std::string& s
 }
 
 // Deletes unfinished spares and spares of another size, and returns the rest.
-Result<std::vector<Housekeeper::Retired>, StoreError> sort_out_spares(FileSystem& files,
-                                                                      const std::string& directory,
-                                                                      const Inventory& inventory,
-                                                                      std::uint64_t bytes) {
-    std::vector<Housekeeper::Retired> spares;
+Result<std::vector<SegmentId>, StoreError> sort_out_spares(FileSystem& files, const std::string& directory,
+                                                           const Inventory& inventory, std::uint64_t bytes) {
+    std::vector<SegmentId> spares;
     auto surplus = inventory.unfinished;
     for (const auto id : inventory.spares) {
         const auto path = directory + "/" + spare_file_name(id);
@@ -60,7 +46,7 @@ Result<std::vector<Housekeeper::Retired>, StoreError> sort_out_spares(FileSystem
         const auto size = (*file)->size();
         if (!size) return store_error(size.error());
         if (*size == bytes)
-            spares.push_back({SegmentName{id, LogIndex{}}, bytes});
+            spares.push_back(id);
         else
             surplus.push_back(path);
     }
@@ -86,7 +72,9 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (!vote_found) return vote_found.error();
     const auto inventory = list_segments(files, segments);
     if (!inventory) return inventory.error();
-    if (!*vote_found && !inventory->segments.empty()) return vote_missing(directory);
+    if (!*vote_found && !inventory->segments.empty())
+        return data_lost(StoreErrc::vote_lost, directory + "/vote",
+                         "missing beside a log, so this member may have lost a vote that it gave");
     if (*vote_found)
         if (const auto there = refuse_lost_log(files, segments, **vote_found, *inventory); !there)
             return there.error();
@@ -129,9 +117,8 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     auto housekeeper = std::make_unique<Housekeeper>(files, options, std::move(*index), std::move(*spares),
                                                      on_disk, inventory->next_ordinal);
 
-    auto store = std::make_unique<DiskLog>(files, std::move(options),
-                                           DiskLog::Parts{std::move(*lock), std::move(*vote), std::move(*log),
-                                                          std::move(tail), std::move(housekeeper)});
+    auto store = std::make_unique<DiskLog>(files, std::move(options), std::move(*lock), std::move(*vote),
+                                           std::move(*log), std::move(tail), std::move(housekeeper));
     if (const auto settled = store->settle(); !settled) return settled.error();
     return std::unique_ptr<LogStore>{std::move(store)};
 }

@@ -13,10 +13,10 @@ constexpr std::uint64_t max_lost = 1ULL << 20U;
 
 }  // namespace
 
-const LogSlot& LogView::slot(LogIndex index) const {
+std::size_t LogView::offset_of(LogIndex index) const {
     CONDUCTOR_CHECK(index > base_.index);
     CONDUCTOR_CHECK(index <= last().index);
-    return slots_[index.value() - base_.index.value() - 1];
+    return index.value() - base_.index.value() - 1;
 }
 
 consensus::Position LogView::last_known() const noexcept {
@@ -138,7 +138,7 @@ void LogView::apply_entry(const LocatedRecord& record) {
 
     const auto index = header.position.index;
     if (index > base_.index && index <= last().index) {
-        const auto at = index.value() - base_.index.value() - 1;
+        const auto at = offset_of(index);
         if (term_fits(header.position.term, at)) {  // refetched: later entries stay valid
             slots_[at] = slot;
             return;
@@ -150,8 +150,7 @@ void LogView::apply_entry(const LocatedRecord& record) {
         if (index <= base_.index) before_ = Before{std::move(slots_), base_};
         const auto covered = snapshot_ && snapshot_->mark.last.index.next() == index;
         restart_behind(covered ? snapshot_->mark.last
-                               : consensus::Position{header.previous.term,
-                                                     LogIndex{std::max<std::uint64_t>(index.value(), 1) - 1}});
+                               : consensus::Position{header.previous.term, index_before(index)});
     }
     slots_.push_back(slot);
 }
@@ -159,7 +158,7 @@ void LogView::apply_entry(const LocatedRecord& record) {
 bool LogView::apply_snapshot(const LocatedRecord& record) {
     if (!record.snapshot) return false;  // unreadable: the previous snapshot applies if the log reaches it
     const auto& mark = record.snapshot->mark;
-    snapshot_ = SnapshotSlot{mark, record.header.segment, record.offset, record.header};
+    snapshot_ = SnapshotSlot{mark, record.offset, record.header};
     if (record.snapshot->discard_log || last().index < mark.last.index) {
         restart_behind(mark.last);
         return true;
@@ -178,7 +177,7 @@ bool LogView::apply_truncation(LogIndex from) {
 
 void LogView::cut(LogIndex from) {
     if (from <= base_.index) {
-        restart_behind({base_.term, LogIndex{std::max<std::uint64_t>(from.value(), 1) - 1}});
+        restart_behind({base_.term, index_before(from)});
         return;
     }
     while (!slots_.empty() && slots_.back().position.index >= from) slots_.pop_back();
@@ -195,12 +194,6 @@ void LogView::drop_below(LogIndex index) {
 void LogView::restart_behind(consensus::Position position) {
     slots_.clear();
     base_ = position;
-}
-
-void LogView::mark_unreadable(LogIndex index) {
-    CONDUCTOR_CHECK(index > base_.index);
-    CONDUCTOR_CHECK(index <= last().index);
-    slots_[index.value() - base_.index.value() - 1].readable = false;
 }
 
 }  // namespace conductor::storage

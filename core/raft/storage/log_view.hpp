@@ -5,7 +5,6 @@
 #include <deque>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "core/raft/consensus/types.hpp"
 #include "core/raft/storage/segment_scan.hpp"
@@ -28,14 +27,17 @@ struct LogSlot {
 /// The newest snapshot and where it is.
 struct SnapshotSlot {
     consensus::SnapshotMark mark;
-    SegmentId segment;
     std::uint64_t offset{0};
     RecordHeader header;
 };
 
+/// The previous index; 0 for 0.
+[[nodiscard]] inline LogIndex index_before(LogIndex index) noexcept {
+    return index == LogIndex{} ? index : LogIndex{index.value() - 1};
+}
+
 class LogView {
 public:
-    [[nodiscard]] bool empty() const noexcept { return slots_.empty(); }
     [[nodiscard]] LogIndex first() const noexcept { return base_.index.next(); }
     [[nodiscard]] consensus::Position last() const noexcept {
         return slots_.empty() ? base_ : slots_.back().position;
@@ -45,7 +47,7 @@ public:
     /// The entry before first(). Its term may be a guess if recovery started after it.
     [[nodiscard]] consensus::Position base() const noexcept { return base_; }
     [[nodiscard]] const std::deque<LogSlot>& slots() const noexcept { return slots_; }
-    [[nodiscard]] const LogSlot& slot(LogIndex index) const;
+    [[nodiscard]] const LogSlot& slot(LogIndex index) const { return slots_[offset_of(index)]; }
     [[nodiscard]] const std::optional<SnapshotSlot>& snapshot() const noexcept { return snapshot_; }
     [[nodiscard]] std::uint64_t next_sequence() const noexcept { return next_sequence_; }
 
@@ -56,11 +58,12 @@ public:
     bool apply(const LocatedRecord& record);
     /// The log is known to end at `last`: removes later entries and marks missing ones as lost.
     void reconcile(LogIndex last);
-    void mark_unreadable(LogIndex index);
+    void mark_unreadable(LogIndex index) { slots_[offset_of(index)].readable = false; }
     /// The highest index found lost since the previous call, or 0.
     [[nodiscard]] LogIndex take_missed() noexcept { return std::exchange(missed_, LogIndex{}); }
 
 private:
+    [[nodiscard]] std::size_t offset_of(LogIndex index) const;
     void reconcile(consensus::Position previous, std::uint64_t lost_records);
     /// Whether the entry of slots_[at] can have had this term.
     [[nodiscard]] bool term_fits(Term term, std::size_t at) const;

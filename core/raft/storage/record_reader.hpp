@@ -37,15 +37,15 @@ public:
     /// Reads `body_bytes` of the body and verifies only the header.
     [[nodiscard]] Result<StoredRecord, StoreError> fetch(const RecordPlace& place, std::size_t body_bytes);
     void forget(SegmentId segment);
+    [[nodiscard]] std::string path_of(const SegmentName& segment) const {
+        return directory_ + "/" + to_file_name(segment);
+    }
 
 private:
     struct OpenSegment {
         SegmentId id;
         std::unique_ptr<File> file;
     };
-    [[nodiscard]] std::string path_of(const SegmentName& segment) const {
-        return directory_ + "/" + to_file_name(segment);
-    }
     [[nodiscard]] FileResult<File*> open(const SegmentName& segment);
 
     FileSystem& files_;

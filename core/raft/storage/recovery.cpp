@@ -7,7 +7,6 @@
 #include <cerrno>
 #include <new>
 
-#include "core/base/check.hpp"
 #include "core/raft/storage/batch.hpp"
 #include "core/raft/storage/record_reader.hpp"
 #include "core/raft/storage/segment_scan.hpp"
@@ -106,10 +105,6 @@ private:
     enum class Source : std::uint8_t { index, segments };
     using Tables = std::vector<SegmentTable>;
 
-    [[nodiscard]] std::string path_of(const SegmentName& name) const {
-        return directory_ + "/" + to_file_name(name);
-    }
-
     Result<Tables, StoreError> load(Source source) {
         Tables tables;
         from_index_ = 0;
@@ -155,7 +150,7 @@ private:
     }
 
     Result<SegmentScan, StoreError> scan_of(const SegmentName& name, SegmentRole role) {
-        const auto contents = read_contents(files_, path_of(name));
+        const auto contents = read_contents(files_, reader_.path_of(name));
         if (!contents) return store_error(contents.error());
         auto scan = scan_segment(contents->span(), name, role);
         if (role == SegmentRole::tail && hides_end(scan, contents->refused)) return store_error(contents->why);
@@ -172,11 +167,11 @@ private:
 
     Result<void, StoreError> replay(Tables& tables) {
         auto& view = recovered_.view;
-        view.begin_behind(last_before(recovered_.segments.front().name));
+        view.begin_behind(index_before(recovered_.segments.front().name.first));
         for (std::size_t i = 0; i < tables.size(); ++i) {
             auto& segment = recovered_.segments[i];
             // The name records the end of the log when the segment was created.
-            if (tables[i].empty()) view.reconcile(last_before(segment.name));
+            if (tables[i].empty()) view.reconcile(index_before(segment.name.first));
             keep_for_missed(i);
             for (auto& record : tables[i]) {
                 if (record.header.kind == RecordKind::snapshot && !record.snapshot)
@@ -195,8 +190,11 @@ private:
         const auto& snapshot = view.snapshot();
         const auto reach = snapshot ? snapshot->mark.last.index : LogIndex{0};
         if (view.base().index > reach)
-            return gone("the entries from " + std::to_string(reach.value() + 1) + " to " +
-                        std::to_string(view.base().index.value()) + ", or the snapshot that covers them");
+            return data_lost(
+                StoreErrc::corrupt_record, directory_,
+                "the entries from " + std::to_string(reach.value() + 1) + " to " +
+                    std::to_string(view.base().index.value()) +
+                    ", or the snapshot that covers them cannot be read, so the log has no beginning");
         return {};
     }
 
@@ -207,10 +205,6 @@ private:
         if (missed == LogIndex{}) return;
         for (std::size_t i = 0; i <= newest; ++i)
             recovered_.segments[i].max_index = std::max(recovered_.segments[i].max_index, missed);
-    }
-
-    [[nodiscard]] static LogIndex last_before(const SegmentName& name) {
-        return LogIndex{std::max<std::uint64_t>(name.first.value(), 1) - 1};
     }
 
     // Reads a snapshot's metadata, which the index does not store. A transient error fails the start, because
@@ -230,17 +224,10 @@ private:
         return {};
     }
 
-    [[nodiscard]] StoreError gone(const std::string& what) const {
-        return {StoreErrc::corrupt_record, directory_,
-                directory_ + ": " + what +
-                    " cannot be read, so the log has no beginning; replace the member: remove it from the "
-                    "cluster, wipe its directory, add it again"};
-    }
-
     // Prepares the last segment for appends: erases the headers of a torn batch and flushes the rest.
     Result<void, StoreError> settle_tail(std::uint64_t segment_bytes) {
         auto& state = recovered_.segments.back();
-        auto file = files_.open(path_of(state.name), OpenMode::update);
+        auto file = files_.open(reader_.path_of(state.name), OpenMode::update);
         if (!file) return store_error(file.error());
         if (tail_.lost_up_to)
             if (const auto recorded = seal_lost_entries(**file); !recorded)
@@ -251,10 +238,7 @@ private:
                 return store_error(put.error());
         if (const auto done = (*file)->sync(); !done) return store_error(done.error());
 
-        SegmentFile::Place place;
-        place.end = tail_.end;
-        place.capacity = std::max(state.bytes, segment_bytes);
-        place.header_due = !tail_.header_good;
+        SegmentFile::Place place{tail_.end, std::max(state.bytes, segment_bytes), !tail_.header_good};
         if (place.header_due && place.end != block_bytes) {
             // Rewrite a damaged segment header. Only the check of the format version depends on it.
             SegmentFile damaged{state.name, std::move(*file), place};
@@ -316,7 +300,7 @@ Result<Inventory, StoreError> list_segments(FileSystem& files, const std::string
             std::array<std::uint8_t, preamble_bytes> bytes{};
             const auto got = read_all(**file, 0, bytes);  // an unreadable header is harmless
             if (!got && is_transient(got.error())) return store_error(got.error());
-            if (got && segment_preamble(ByteSpan{bytes}.first(*got)) == Preamble::newer)
+            if (got && check_preamble(ByteSpan{bytes}.first(*got), segment_magic) == Preamble::newer)
                 return newer_format(path);
             const auto size = (*file)->size();
             if (!size) return store_error(size.error());

@@ -8,11 +8,9 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr FileMagic segment_magic{'C', 'N', 'D', 'S', 'E', 'G', 'M', '\n'};
+using HeaderBlock = std::array<std::uint8_t, block_bytes>;
 constexpr std::size_t preamble_crc_at = 32;
 constexpr std::array<std::uint8_t, block_bytes> block_zeros{};
-
-}  // namespace
 
 HeaderBlock encode_segment_header(const SegmentName& name) {
     HeaderBlock block{};
@@ -23,13 +21,11 @@ HeaderBlock encode_segment_header(const SegmentName& name) {
     return block;
 }
 
+}  // namespace
+
 bool is_segment_header(ByteSpan bytes, const SegmentName& name) {
     const auto expected = encode_segment_header(name);
     return as_text(bytes).starts_with(as_text(ByteSpan{expected}.first(preamble_crc_at + 4)));
-}
-
-Preamble segment_preamble(ByteSpan bytes) {
-    return check_preamble(bytes, segment_magic);
 }
 
 FileResult<std::uint64_t> SegmentFile::append(std::vector<ByteSpan> records) {

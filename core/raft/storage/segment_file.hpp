@@ -13,12 +13,10 @@ namespace conductor::storage {
 
 /// The alignment of batches and the size of the header.
 inline constexpr std::uint64_t block_bytes = 4096;
+inline constexpr FileMagic segment_magic{'C', 'N', 'D', 'S', 'E', 'G', 'M', '\n'};
 
-using HeaderBlock = std::array<std::uint8_t, block_bytes>;
-[[nodiscard]] HeaderBlock encode_segment_header(const SegmentName& name);
 /// Whether `bytes` start with the intact header of `name`.
 [[nodiscard]] bool is_segment_header(ByteSpan bytes, const SegmentName& name);
-[[nodiscard]] Preamble segment_preamble(ByteSpan bytes);
 
 class SegmentFile {
 public:

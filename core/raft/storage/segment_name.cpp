@@ -1,7 +1,6 @@
 #include "core/raft/storage/segment_name.hpp"
 
 #include <charconv>
-#include <cstdio>
 
 namespace conductor::storage {
 

@@ -7,21 +7,19 @@
 namespace conductor::storage {
 
 StoreError store_error(const FileError& error) {
-    switch (error.code) {
-        case ENOSPC:
-        case EDQUOT:
-            return {StoreErrc::no_space, error.path, to_string(error)};
-        case EACCES:
-        case EPERM:
-        case EROFS:
-            return {StoreErrc::not_permitted, error.path, to_string(error)};
-        default:
-            return {StoreErrc::io, error.path, to_string(error)};
-    }
+    auto code = StoreErrc::io;
+    if (error.code == ENOSPC || error.code == EDQUOT) code = StoreErrc::no_space;
+    if (error.code == EACCES || error.code == EPERM || error.code == EROFS) code = StoreErrc::not_permitted;
+    return {code, error.path, to_string(error)};
 }
 
 bool is_transient(const FileError& error) {
     return error.code == EMFILE || error.code == ENFILE || error.code == ENOMEM;
+}
+
+StoreError data_lost(StoreErrc code, const std::string& path, const std::string& cause) {
+    constexpr auto remedy = "replace the member: remove it from the cluster, wipe its directory, add it again";
+    return {code, path, path + ": " + cause + "; " + remedy};
 }
 
 StoreError newer_format(const std::string& path) {

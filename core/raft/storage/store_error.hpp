@@ -31,6 +31,8 @@ struct StoreError {
 [[nodiscard]] StoreError store_error(const FileError& error);
 /// Whether the process lacked descriptors or memory, so that a retry may succeed.
 [[nodiscard]] bool is_transient(const FileError& error);
+/// The store has lost data for good. The text asks the operator to replace the member.
+[[nodiscard]] StoreError data_lost(StoreErrc code, const std::string& path, const std::string& cause);
 [[nodiscard]] StoreError newer_format(const std::string& path);
 
 }  // namespace conductor::storage

@@ -58,15 +58,11 @@ std::optional<VoteFile::Found> decode_slot(ByteSpan slot) {
     return decoded;
 }
 
-std::string path_in(const std::string& directory) {
-    return directory + "/vote";
-}
-
 }  // namespace
 
 Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& files,
                                                                   const std::string& directory) {
-    const auto path = path_in(directory);
+    const auto path = directory + "/vote";
     const auto file = files.open(path, OpenMode::read);
     if (!file) {
         if (file.error().code == ENOENT) return std::optional<Found>{};
@@ -88,11 +84,9 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
     const auto b = decode_slot(second);
     if (!a && !b && refused) return store_error(*refused);
     if (!a && !b)
-        return StoreError{StoreErrc::vote_lost, path,
-                          path +
-                              ": both copies of term and vote are damaged, so this member may have lost "
-                              "a vote that it gave; replace the member: remove it from the cluster, "
-                              "wipe its directory, add it again"};
+        return data_lost(
+            StoreErrc::vote_lost, path,
+            "both copies of term and vote are damaged, so this member may have lost a vote that it gave");
 
     auto found = a && (!b || a->sequence >= b->sequence) ? *a : *b;
     if (!a || a->sequence < found.sequence) found.stale_slot = 0;
@@ -102,19 +96,18 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
 
 Result<VoteFile, StoreError> VoteFile::open(FileSystem& files, const std::string& directory,
                                             std::optional<Found> found) {
-    const auto path = path_in(directory);
+    const auto path = directory + "/vote";
     if (!found) {
         // Create under another name and rename, so that `vote` never exists without two valid slots.
         const auto fresh = path + ".new";
         auto made = files.open(fresh, OpenMode::create_new);
         if (!made) return store_error(made.error());
-        VoteFile vote{std::move(*made), Found{{}, 1, 0, std::nullopt}};
-        for (const auto slot : {0, 1})
-            if (const auto written = vote.write_slot(slot); !written) return store_error(written.error());
+        VoteFile vote{std::move(*made), Found{}};
+        if (const auto written = vote.write({}); !written) return written.error();
         vote.file_.reset();
         if (const auto done = files.rename(fresh, path); !done) return store_error(done.error());
         if (const auto done = files.sync_directory(directory); !done) return store_error(done.error());
-        found = Found{{}, 1, 0, std::nullopt};
+        found = Found{{}, vote.sequence_, 0, std::nullopt};
     }
     auto file = files.open(path, OpenMode::update);
     if (!file) return store_error(file.error());
