@@ -153,8 +153,7 @@ void NodeLoop::apply_committed() {
         apply_cached(*cached);
         applied_ = next;
     }
-    if (applied_ == before) return;
-    report_applied();
+    if (applied_ != before) report_applied();
 }
 
 void NodeLoop::report_applied() {
@@ -203,12 +202,7 @@ void NodeLoop::replayed(LogIndex index, LogIndex to,
         report_unreadable(index, read.error());
         return apply_committed();
     }
-    if (!read) {
-        replay_timer_.expires_after(replay_pause);
-        return replay_timer_.async_wait([this](const auto& failed) {
-            if (!failed && life_ == Life::running) apply_committed();
-        });
-    }
+    if (!read) return schedule(replay_timer_, replay_pause, [this] { apply_committed(); });
     if (machine_.apply(index, read->data)) {
         applied_ = to;
         report_applied();

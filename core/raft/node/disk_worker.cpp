@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "core/base/check.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::raft_node {
@@ -23,9 +22,8 @@ struct DiskWorker::Shared {
     std::deque<Item> queue;
     bool at_work{false};
     bool stopping{false};
-    bool drop_queue{false};
+    bool drop_queue{false};  // also set when a write fails: the store must not be used again
     bool ended{false};
-    bool failed{false};     // a write failed with an unknown outcome: the store must not be used again
     bool abandoned{false};  // the core thread may be gone: post nothing
     std::atomic<std::int64_t> began_ns{0};
     std::atomic<std::uint64_t> compact_below{0};
@@ -47,18 +45,10 @@ DiskWorker::~DiskWorker() {
     thread_.join();
 }
 
-void DiskWorker::write(storage::StoreWrite what, Written done) {
+void DiskWorker::enqueue(Item item) {
     {
         const std::lock_guard lock{shared_->mutex};
-        shared_->queue.emplace_back(Pending{std::move(what), std::move(done)});
-    }
-    shared_->changed.notify_one();
-}
-
-void DiskWorker::run(Job job) {
-    {
-        const std::lock_guard lock{shared_->mutex};
-        shared_->queue.emplace_back(std::move(job));
+        shared_->queue.push_back(std::move(item));
     }
     shared_->changed.notify_one();
 }
@@ -124,7 +114,7 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
     std::unique_lock lock{shared->mutex};
     while (true) {
         shared->changed.wait(lock, [&] { return shared->stopping || !shared->queue.empty(); });
-        if (shared->drop_queue || shared->failed) shared->queue.clear();
+        if (shared->drop_queue) shared->queue.clear();
         if (shared->queue.empty()) {
             if (shared->stopping) break;
             continue;
@@ -153,7 +143,7 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
         shared->began_ns.store(0, std::memory_order_release);
         lock.lock();
         shared->at_work = false;
-        if (!good) shared->failed = true;
+        if (!good) shared->drop_queue = true;
     }
     shared->store.reset();
     shared->ended = true;

@@ -36,10 +36,10 @@ public:
 
     /// `done` runs on the core thread once this write and all earlier ones are durable, or one has failed.
     /// After a failure all queued writes and jobs are dropped.
-    void write(storage::StoreWrite what, Written done);
+    void write(storage::StoreWrite what, Written done) { enqueue(Pending{std::move(what), std::move(done)}); }
     /// Runs `job` on the disk thread after all earlier writes, and possibly after later appends. The function
     /// that it returns runs on the core thread.
-    void run(Job job);
+    void run(Job job) { enqueue(std::move(job)); }
 
     /// How long the current call has been running; zero if there is none.
     [[nodiscard]] Duration busy_for() const;
@@ -59,6 +59,7 @@ private:
     using Item = std::variant<Pending, Job>;
     struct Shared;
 
+    void enqueue(Item item);
     static void work(const std::shared_ptr<Shared>& shared);
     [[nodiscard]] static std::vector<Pending> take_writes(std::deque<Item>& queue);
     /// Returns whether the batch is durable.

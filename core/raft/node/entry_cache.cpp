@@ -14,7 +14,7 @@ void EntryCache::put(wire::EncodedEntry entry, std::uint64_t message) {
     const auto index = entry.facts.position.index;
     truncate(index);
     if (!entries_.empty() && entries_.back().entry.facts.position.index.next() != index)
-        clear();  // a snapshot left a gap
+        truncate(LogIndex{});  // a snapshot left a gap
     bytes_ += entry.size();
     entries_.push_back({std::move(entry), message});
 }
@@ -33,11 +33,6 @@ void EntryCache::truncate(LogIndex from) {
         bytes_ -= entries_.back().entry.size();
         entries_.pop_back();
     }
-}
-
-void EntryCache::clear() {
-    entries_.clear();
-    bytes_ = 0;
 }
 
 std::optional<std::size_t> EntryCache::place_of(LogIndex index) const {

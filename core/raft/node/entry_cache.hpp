@@ -20,7 +20,6 @@ public:
     /// Replaces the cached copy of a refetched entry, if there is one.
     void put_back(const wire::EncodedEntry& entry, std::uint64_t message = 0);
     void truncate(LogIndex from);
-    void clear();
     /// Null if the entry is not cached.
     [[nodiscard]] const wire::EncodedEntry* find(LogIndex index) const;
     /// Evicts the oldest applied entries until the limit holds, and detaches the other applied ones.

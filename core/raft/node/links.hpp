@@ -2,6 +2,7 @@
 // before it returns.
 #pragma once
 
+#include <variant>
 #include <vector>
 
 #include "core/raft/consensus/message.hpp"
@@ -14,6 +15,13 @@ struct RequestBody {
     std::vector<wire::EncodedEntry> entries;
     Bytes payload;
 };
+
+[[nodiscard]] inline bool expects_reply(const consensus::Message& message) {
+    return std::holds_alternative<consensus::AppendRequest>(message) ||
+           std::holds_alternative<consensus::VoteRequest>(message) ||
+           std::holds_alternative<consensus::SnapshotRequest>(message) ||
+           std::holds_alternative<consensus::TimeoutNowRequest>(message);
+}
 
 class Links {
 public:

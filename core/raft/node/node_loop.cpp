@@ -21,9 +21,7 @@ NodeLoop::NodeLoop(boost::asio::io_context& core, NodeOptions options, std::uniq
       events_{std::move(events)},
       cache_{options_.cache_bytes},
       outbox_{{core, cache_, machine, disk_, links},
-              {[this](const ServerId& to, consensus::Exchange exchange, const std::string& why) {
-                   unanswered({to, exchange, why});
-               },
+              {[this](const consensus::Unanswered& dropped) { step(dropped); },
                [this](LogIndex index, const storage::StoreError& error) { report_unreadable(index, error); }}},
       protocol_timer_{core},
       disk_timer_{core},
@@ -31,8 +29,6 @@ NodeLoop::NodeLoop(boost::asio::io_context& core, NodeOptions options, std::uniq
       stats_timer_{core},
       replay_timer_{core},
       disk_{core, std::move(store), [this](Duration took) { events_.stored(took); }} {}
-
-NodeLoop::~NodeLoop() = default;
 
 void NodeLoop::halt(Life life) {
     life_ = life;
@@ -84,11 +80,8 @@ void NodeLoop::step(const consensus::Input& input) {
 void NodeLoop::receive(consensus::Received received) {
     const auto* append = std::get_if<consensus::AppendRequest>(&received.message);
     const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&received.message);
-    const bool is_request = append != nullptr || snapshot != nullptr ||
-                            std::holds_alternative<consensus::VoteRequest>(received.message) ||
-                            std::holds_alternative<consensus::TimeoutNowRequest>(received.message);
     if (life_ != Life::running) {
-        if (is_request) links_.close_connection(received.exchange);
+        if (expects_reply(received.message)) links_.close_connection(received.exchange);
         return;
     }
     // A deposed leader gets the current term as its response, even if its snapshot is invalid.
@@ -181,6 +174,13 @@ void NodeLoop::fail_uncommitted(const consensus::Output& out) {
 }
 
 // ---- time and views -------------------------------------------------------------------------------------
+
+void NodeLoop::schedule(boost::asio::steady_timer& timer, Duration delay, std::function<void()> action) {
+    timer.expires_after(delay);
+    timer.async_wait([this, action = std::move(action)](const auto& error) {
+        if (!error && is_running()) action();
+    });
+}
 
 // Most steps postpone the deadline slightly. The timer is then left to fire early and is armed again, because
 // moving it would cost system calls for every heartbeat.

@@ -76,7 +76,6 @@ public:
     /// `links` and `machine` must outlive the loop.
     NodeLoop(boost::asio::io_context& core, NodeOptions options, std::unique_ptr<storage::LogStore> store,
              Links& links, StateMachine& machine, NodeEvents events);
-    ~NodeLoop();
 
     /// Reads the log, then starts the protocol. Requests are rejected until `ready` is called.
     void start(std::function<void()> ready);
@@ -166,6 +165,8 @@ private:
     void fail_uncommitted(const consensus::Output& out);
     void halt(Life life);
     void fail_stop(const storage::StoreError& error);
+    /// Calls `action` after `delay`, unless the timer was reset or the loop no longer runs.
+    void schedule(boost::asio::steady_timer& timer, Duration delay, std::function<void()> action);
     void arm_timer();
     void publish();
 

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include <optional>
 #include <utility>
 #include <variant>
 
@@ -16,13 +15,6 @@ namespace {
 constexpr std::size_t queue_limit = 6;
 
 }  // namespace
-
-struct Outbox::Fetched {
-    std::vector<wire::EncodedEntry> entries;
-    Bytes payload;
-    std::optional<storage::StoreError> error;
-    std::optional<LogIndex> unreadable;  ///< the entry that the error is about
-};
 
 void Outbox::post(consensus::OutgoingMessage envelope) {
     const auto* append = std::get_if<consensus::AppendRequest>(&envelope.message);
@@ -52,29 +44,24 @@ void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
     }
     if (cached == first) return leave(std::move(request));
 
-    wait_for(std::move(request), [first, cached](storage::LogStore& store, Fetched& what) {
+    wait_for(std::move(request), [first, cached](storage::LogStore& store) -> Fetched {
+        RequestBody body;
         for (auto index = first; index < cached; index = index.next()) {
             auto entry = store.read(index);
-            if (!entry) {
-                what.error = entry.error();
-                if (entry.error().code == storage::StoreErrc::corrupt_record) what.unreadable = index;
-                return;
-            }
-            what.entries.push_back(wire::encode_entry(*entry));
+            if (!entry) return ReadError{entry.error(), index};
+            body.entries.push_back(wire::encode_entry(*entry));
         }
+        return body;
     });
 }
 
 void Outbox::pack_snapshot(QueuedRequest request, consensus::Position last) {
     // The read would return a newer snapshot. The protocol retries with that one.
     if (last != newest_snapshot_) return lose(request.envelope, "a newer snapshot is being written");
-    wait_for(std::move(request), [](storage::LogStore& store, Fetched& what) {
+    wait_for(std::move(request), [](storage::LogStore& store) -> Fetched {
         auto payload = store.snapshot_payload();
-        if (payload) {
-            what.payload = std::move(*payload);
-        } else {
-            what.error = payload.error();
-        }
+        if (!payload) return ReadError{payload.error(), std::nullopt};
+        return RequestBody{{}, std::move(*payload)};
     });
 }
 
@@ -91,36 +78,33 @@ void Outbox::wait_for(QueuedRequest request, Fetch fetch) {
     waiting_[to].push_back(std::move(request));
     deps_.disk.run(
         [this, to, number, fetch = std::move(fetch)](storage::LogStore& store) -> DiskWorker::Answer {
-            const auto what = std::make_shared<Fetched>();
-            fetch(store, *what);
-            return [this, to, number, what] { fetched(to, number, what); };
+            return [this, to, number, read = fetch(store)]() mutable { fetched(to, number, std::move(read)); };
         });
 }
 
-void Outbox::fetched(const ServerId& to, std::uint64_t number, const std::shared_ptr<Fetched>& what) {
+void Outbox::fetched(const ServerId& to, std::uint64_t number, Fetched read) {
     const auto queue = waiting_.find(to);
     if (queue == waiting_.end()) return;
     auto& requests = queue->second;
     const auto request = std::ranges::find(requests, number, &QueuedRequest::number);
     if (request == requests.end()) return;
-    if (what->error && std::holds_alternative<consensus::SnapshotRequest>(request->envelope.message) &&
-        !deps_.machine.snapshot().empty()) {
-        // Send the current state instead: applying the entries in between to it gives the same result.
-        what->payload = deps_.machine.snapshot();
-        what->error.reset();
-    }
-    if (what->error) {
+    // The current state can replace an unreadable snapshot: applying the entries in between to it gives the
+    // same result.
+    if (!read && !read.error().index && !deps_.machine.snapshot().empty())
+        read = RequestBody{{}, deps_.machine.snapshot()};
+    if (!read) {
+        const auto [cause, index] = read.error();
         const auto lost = std::exchange(requests, {});
         waiting_.erase(queue);
-        if (what->unreadable) events_.on_unreadable(*what->unreadable, *what->error);
-        for (const auto& one : lost) lose(one.envelope, what->error->text);
+        if (index && cause.code == storage::StoreErrc::corrupt_record) events_.on_unreadable(*index, cause);
+        for (const auto& one : lost) lose(one.envelope, cause.text);
         return;
     }
 
     auto& body = request->body;
-    body.payload = std::move(what->payload);
-    body.entries.insert(body.entries.begin(), std::make_move_iterator(what->entries.begin()),
-                        std::make_move_iterator(what->entries.end()));
+    body.payload = std::move(read->payload);
+    body.entries.insert(body.entries.begin(), std::make_move_iterator(read->entries.begin()),
+                        std::make_move_iterator(read->entries.end()));
     request->packed = true;
     while (!requests.empty() && requests.front().packed) {
         auto next = std::move(requests.front());
@@ -132,9 +116,8 @@ void Outbox::fetched(const ServerId& to, std::uint64_t number, const std::shared
 
 // Deferred, because the caller of post() is inside a step.
 void Outbox::lose(const consensus::OutgoingMessage& envelope, const std::string& why) {
-    boost::asio::post(deps_.core, [this, to = envelope.to, exchange = envelope.exchange, why] {
-        events_.on_lost(to, exchange, why);
-    });
+    const consensus::Unanswered dropped{envelope.to, envelope.exchange, why};
+    boost::asio::post(deps_.core, [this, dropped] { events_.on_lost(dropped); });
 }
 
 }  // namespace conductor::raft_node

@@ -8,10 +8,10 @@
 #include <deque>
 #include <functional>
 #include <map>
-#include <memory>
+#include <optional>
 #include <string>
 
-#include "core/raft/consensus/message.hpp"
+#include "core/raft/consensus/raft.hpp"
 #include "core/raft/node/disk_worker.hpp"
 #include "core/raft/node/entry_cache.hpp"
 #include "core/raft/node/links.hpp"
@@ -32,7 +32,7 @@ public:
     /// Never called from inside a method of the outbox.
     struct Events {
         /// A request was dropped.
-        std::function<void(const ServerId& to, consensus::Exchange, const std::string& why)> on_lost;
+        std::function<void(const consensus::Unanswered&)> on_lost;
         /// An entry is corrupt. on_lost follows for every queued request to the same member. After a transient
         /// read error only on_lost is called.
         std::function<void(LogIndex, const storage::StoreError&)> on_unreadable;
@@ -54,15 +54,18 @@ private:
         RequestBody body;
         bool packed{false};
     };
-    /// The data that the disk thread read for one request.
-    struct Fetched;
-    using Fetch = std::function<void(storage::LogStore&, Fetched&)>;
+    struct ReadError {
+        storage::StoreError cause;
+        std::optional<LogIndex> index;  ///< empty for a snapshot
+    };
+    using Fetched = Result<RequestBody, ReadError>;
+    using Fetch = std::function<Fetched(storage::LogStore&)>;
 
     void pack_entries(QueuedRequest request, LogIndex first, LogIndex end);
     void pack_snapshot(QueuedRequest request, consensus::Position last);
     void leave(QueuedRequest request);
     void wait_for(QueuedRequest request, Fetch fetch);
-    void fetched(const ServerId& to, std::uint64_t number, const std::shared_ptr<Fetched>& what);
+    void fetched(const ServerId& to, std::uint64_t number, Fetched read);
     void lose(const consensus::OutgoingMessage& envelope, const std::string& why);
 
     Dependencies deps_;

@@ -4,7 +4,6 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 #include <variant>
@@ -22,14 +21,6 @@ namespace {
 // hashicorp/raft starts an election at least every 2 s.
 constexpr std::chrono::seconds remembered_candidacy{10};
 
-bool is_reply(const consensus::Message& message) {
-    return std::holds_alternative<consensus::AppendReply>(message) ||
-           std::holds_alternative<consensus::VoteReply>(message) ||
-           std::holds_alternative<consensus::SnapshotReply>(message) ||
-           std::holds_alternative<consensus::TimeoutNowReply>(message) ||
-           std::holds_alternative<consensus::ErrorReply>(message);
-}
-
 }  // namespace
 
 RaftLinks::RaftLinks(asio::io_context& core, ServerId self, Options options)
@@ -38,8 +29,6 @@ RaftLinks::RaftLinks(asio::io_context& core, ServerId self, Options options)
       options_{std::move(options)},
       watch_{core_, watch_deps()},
       acceptor_{core_.get_executor(), self_, options_.inbound, acceptor_events()} {}
-
-RaftLinks::~RaftLinks() = default;
 
 Result<void> RaftLinks::listen(const std::string& host, std::uint16_t port) {
     return acceptor_.listen(host, port);
@@ -84,13 +73,11 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
 // address in the configuration, which may be a host name.
 bool RaftLinks::knows(const std::string& id, const std::string& address) const {
     if (members_.servers.empty()) return true;  // a new member must accept a leader that it does not know yet
-    const auto named = [&](const consensus::Server& server) {
+    const auto named = [&](const auto& server) {
         return (!id.empty() && server.id.text() == id) || (!address.empty() && server.address == address);
     };
     if (std::ranges::any_of(members_.servers, named)) return true;
-    if (raft_node_ == nullptr) return false;
-    const auto leader = raft_node_->leader();
-    return (!id.empty() && leader.id.text() == id) || (!address.empty() && leader.address == address);
+    return raft_node_ != nullptr && named(raft_node_->leader());
 }
 
 // Uses the address of the link: the address in the leader's header may not be reachable.
@@ -150,7 +137,7 @@ asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t farewe
 
 void RaftLinks::post(consensus::OutgoingMessage envelope, RequestBody body) {
     if (stopped_) return;
-    if (is_reply(envelope.message)) return acceptor_.reply(envelope.exchange, envelope.message);
+    if (!expects_reply(envelope.message)) return acceptor_.reply(envelope.exchange, envelope.message);
     if (const auto peer = peers_.find(envelope.to); peer != peers_.end()) {
         const auto* ask = std::get_if<consensus::VoteRequest>(&envelope.message);
         if (ask != nullptr && ask->ballot == consensus::Ballot::pre_vote)

@@ -33,7 +33,6 @@ public:
         bool fast_failover{true};
     };
     RaftLinks(boost::asio::io_context& core, ServerId self, Options options);
-    ~RaftLinks() override;
 
     /// Opens the port; 0 picks a free one. Until open(), a request closes its connection. Fails as
     /// Acceptor::listen does.
@@ -50,8 +49,6 @@ public:
     void post(consensus::OutgoingMessage envelope, RequestBody body) override;
     void close_connection(consensus::Exchange exchange) override { acceptor_.close_connection(exchange); }
     void reopen_bulk(const ServerId& member) override;
-
-    [[nodiscard]] const transport::Acceptor& acceptor() const noexcept { return acceptor_; }
 
 private:
     struct Peer {

@@ -95,11 +95,9 @@ void NodeLoop::written(WriteTicket ticket, const Result<void, storage::StoreErro
 // until a probe is fast again.
 void NodeLoop::watch_disk() {
     if (stalled_ || std::exchange(disk_watched_, true)) return;  // later writes must not postpone the timer
-    disk_timer_.expires_after(disk_watch_period);
-    disk_timer_.async_wait([this](const auto& error) {
-        if (error) return;
+    schedule(disk_timer_, disk_watch_period, [this] {
         disk_watched_ = false;
-        if (life_ != Life::running || disk_.idle()) return;
+        if (disk_.idle()) return;
         if (disk_.busy_for() < options_.stall_timeout) return watch_disk();
         stalled_ = true;
         store_unavailable_.store(true);
@@ -123,10 +121,7 @@ void NodeLoop::probe_disk() {
                 events_.stalled(false);
                 return step(consensus::StoreChanged{consensus::StoreCondition::well});
             }
-            disk_timer_.expires_after(probe_pause);
-            disk_timer_.async_wait([this](const auto& error) {
-                if (!error && life_ == Life::running) probe_disk();
-            });
+            schedule(disk_timer_, probe_pause, [this] { probe_disk(); });
         };
     });
 }
@@ -136,18 +131,13 @@ void NodeLoop::poll_store_stats() {
         return [this, stats = store.stats()] {
             if (life_ != Life::running) return;
             events_.store_stats(stats);
-            stats_timer_.expires_after(stats_period);
-            stats_timer_.async_wait([this](const auto& error) {
-                if (!error && life_ == Life::running) poll_store_stats();
-            });
+            schedule(stats_timer_, stats_period, [this] { poll_store_stats(); });
         };
     });
 }
 
 void NodeLoop::seal_when_quiet() {
-    seal_timer_.expires_after(quiet_before_seal);
-    seal_timer_.async_wait([this](const auto& error) {
-        if (error || life_ != Life::running) return;
+    schedule(seal_timer_, quiet_before_seal, [this] {
         disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
             const auto sealed = store.idle();
             if (sealed) return {};

@@ -75,9 +75,7 @@ struct Post {
     std::vector<std::uint64_t> lost;
     std::optional<LogIndex> unreadable;
     Outbox outbox{{core, cache, head, worker, links},
-                  {[this](const ServerId&, consensus::Exchange exchange, const std::string&) {
-                       lost.push_back(exchange.value());
-                   },
+                  {[this](const consensus::Unanswered& dropped) { lost.push_back(dropped.exchange.value()); },
                    [this](LogIndex index, const auto&) { unreadable = index; }}};
 };
 
