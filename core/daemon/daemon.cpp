@@ -1,13 +1,13 @@
 #include "core/daemon/daemon.hpp"
 
-#include <signal.h>
-
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <cstdio>
 #include <cstdlib>
 #include <utility>
 
+#include <boost/asio/executor_work_guard.hpp>
+#include <csignal>
 #include "core/daemon/operator/diagnostics.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
@@ -27,19 +27,6 @@ constexpr auto levels_period = 1s;
 /// How long both ports stay closed while this member asks the others for their membership. They may be starting
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
-constexpr auto store_close_limit = 3s;
-// After a failure of the store the process must exit within 5 s, even if other parts hang.
-constexpr auto failed_store_limit = 4s;
-constexpr auto stop_limit = 15s;
-
-/// Exits with `code` after `limit`, so that a shutdown cannot hang.
-void end_within(std::chrono::seconds limit, int code) {
-    std::thread{[limit, code] {
-        std::this_thread::sleep_for(limit);
-        logging::error("shutdown took too long, exiting", {{"limit", limit}});
-        ::_exit(code);
-    }}.detach();  // tidy: the process ends before or with it
-}
 
 std::unique_ptr<HashCheck> hash_check(const config::CommitSettings& commit, control::Committer& next) {
     if (commit.check_hash != config::CheckHash::async) return nullptr;
@@ -81,7 +68,6 @@ Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
       supervisor_{core_, std::move(origin_.supervisor)},
       levels_timer_{core_},
       admission_timer_{core_},
-      work_{core_.get_executor()},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
       hash_check_{hash_check(settings_.commit, gate_)},
       rpc_observer_{*metrics_, rpc_log_},
@@ -110,6 +96,7 @@ int Daemon::run() {
     } else {
         stop(exit_failed);
     }
+    const auto keep_running = boost::asio::make_work_guard(core_);
     core_.run();
     if (!failure_.empty() && opener_ && !thread_stuck_) opener_->remove_unused_directory();
     // As in op-conductor, the last log line gives the reason.
@@ -339,90 +326,9 @@ void Daemon::fail(int code, const std::string& message) {
     stop(code);
 }
 
-// A second SIGINT or SIGTERM ends the process at once.
-void Daemon::wait_for_signal() {
-    signals_.async_wait([this](const auto& error, int number) {
-        if (error) return;
-        if (number == SIGHUP) {
-            if (!stopping_) reload();
-            return wait_for_signal();
-        }
-        if (stopping_) {
-            logging::warn("second signal, exiting at once", {{"signal", number}});
-            ::_exit(exit_failed);
-        }
-        stop(exit_ok);
-        wait_for_signal();
-    });
-}
-
 void Daemon::reload() {
     logging::info("reading the configuration again", {{"signal", "SIGHUP"}});
     if (reloader_) reloader_->reload([](const control::ReloadReport&) {});
-}
-
-// The control loop stops first, because it needs the other parts to transfer leadership. RPC follows, while
-// Raft can still complete pending commits. Then Raft, the store and the Raft connections stop, and the plugins
-// last.
-void Daemon::stop(int code) {
-    if (stopping_) return;
-    stopping_ = true;
-    if (reloader_) reloader_->stop();
-    exit_code_ = code;
-    supervisor_.stopping();
-    logging::info("stopping OpConductor");
-    if (code == exit_store_failed) {
-        end_within(failed_store_limit, code);
-        return loop_finished();
-    }
-    end_within(stop_limit, exit_failed);
-    control_->shut_down([this] { loop_finished(); });
-}
-
-void Daemon::loop_finished() {
-    flashblocks_.stop();
-    if (!server_) return rpc_stopped();
-    boost::asio::co_spawn(net_.next(), server_->stop(), [this](const std::exception_ptr&) {
-        logging::info("Stopped RPC server");
-        boost::asio::post(core_, [this] { rpc_stopped(); });
-    });
-}
-
-void Daemon::rpc_stopped() {
-    // A thread that hangs in a disk call is abandoned; run() then exits without destructors.
-    if (opener_ && !opener_->stop(store_close_limit)) thread_stuck_ = true;
-    control_->stop([this] { control_stopped(); });
-}
-
-void Daemon::control_stopped() {
-    store_.reset();  // if Raft never started
-    if (raft_node_ && !raft_node_->stop(store_close_limit)) thread_stuck_ = true;
-    if (!links_) return links_closed();
-    boost::asio::co_spawn(core_, close_links(), [this](const std::exception_ptr&) { links_closed(); });
-}
-
-boost::asio::awaitable<void> Daemon::close_links() {
-    co_await expiry_tasks_.stop();
-    co_await rejoin_check_->stop();
-    co_await links_->stop();
-}
-
-void Daemon::links_closed() {
-    plugins_->close([this](bool all_ended) {
-        thread_stuck_ = thread_stuck_ || !all_ended;
-        if (!metrics_server_) return end();
-        boost::asio::co_spawn(net_.next(), metrics_server_->stop(), [this](const std::exception_ptr&) {
-            boost::asio::post(core_, [this] { end(); });
-        });
-    });
-}
-
-void Daemon::end() {
-    logging::info("OpConductor stopped");
-    signals_.cancel();
-    supervisor_.end();
-    work_.reset();
-    core_.stop();
 }
 
 }  // namespace conductor::daemon

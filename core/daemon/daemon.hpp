@@ -65,13 +65,9 @@ private:
     static constexpr std::chrono::seconds recovery_wait{1};
     static constexpr std::chrono::seconds first_start_wait{5};
 
-    // Startup.
+    // daemon.cpp
     [[nodiscard]] bool load_plugins();
-    [[nodiscard]] bool start_rpc();
-    void log_namespaces();
-    [[nodiscard]] bool add_proxy();
-    void admit_clients_after(Duration limit);
-    void admit_clients();
+    void restore_overrides();
     [[nodiscard]] bool start_metrics();
     [[nodiscard]] bool start_flashblocks();
     void open_plugins();
@@ -84,22 +80,25 @@ private:
     void bootstrap_on_request(const control::OperatorDone& done);
     [[nodiscard]] NodeAdmin node_admin();
     void override_expires(const std::function<void()>& clear);
-    [[nodiscard]] chain_log::Events raft_events();
     void update_gauges();
     [[nodiscard]] std::string status() const;
     void fail(int code, const std::string& message);
+    void reload();
 
-    // Shutdown.
+    // daemon_rpc.cpp
+    [[nodiscard]] bool start_rpc();
+    void log_namespaces();
+    [[nodiscard]] bool add_proxy();
+    void admit_clients_after(Duration limit);
+    void admit_clients();
+
+    // daemon_raft_events.cpp
+    [[nodiscard]] chain_log::Events raft_events();
+
+    // daemon_shutdown.cpp
     void wait_for_signal();
     void stop(int code);
-    void loop_finished();
-    void restore_overrides();
-    void reload();
-    void rpc_stopped();
-    void control_stopped();
-    [[nodiscard]] boost::asio::awaitable<void> close_links();
-    void links_closed();
-    void end();
+    boost::asio::awaitable<void> stop_parts();
 
     const config::Settings settings_;
     const std::string version_;
@@ -117,7 +116,6 @@ private:
     ServiceManager supervisor_;
     boost::asio::steady_timer levels_timer_;
     boost::asio::steady_timer admission_timer_;
-    boost::asio::executor_work_guard<boost::asio::io_context::executor_type> work_;
 
     std::optional<raft_node::RaftLinks> links_;
     std::shared_ptr<metrics::Metrics> metrics_;

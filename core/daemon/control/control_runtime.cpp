@@ -1,6 +1,5 @@
 #include "core/daemon/control/control_runtime.hpp"
 
-#include <boost/asio/co_spawn.hpp>
 #include <boost/asio/post.hpp>
 #include <random>
 #include <utility>
@@ -283,22 +282,16 @@ void ControlRuntime::show_chain() {
     deps_.metrics.show(chain);
 }
 
-boost::asio::awaitable<void> ControlRuntime::stop_parts() {
-    co_await chain_.stop();
-    co_await cluster_admin_.stop();
-    co_await peers_.stop();
-    co_await node_status_.stop();
-}
-
-void ControlRuntime::stop(std::function<void()> done) {
+boost::asio::awaitable<void> ControlRuntime::stop() {
     stopping_ = true;
     probe_.reset();
     tick_loop_.cancel_alarm();
     if (probe_succeeded_) logging::info("stopping health monitor");
-    boost::asio::co_spawn(deps_.core, stop_parts(), [this, done = std::move(done)](const std::exception_ptr&) {
-        if (probe_succeeded_) logging::info("health monitor stopped");
-        done();
-    });
+    co_await chain_.stop();
+    co_await cluster_admin_.stop();
+    co_await peers_.stop();
+    co_await node_status_.stop();
+    if (probe_succeeded_) logging::info("health monitor stopped");
 }
 
 }  // namespace conductor::daemon

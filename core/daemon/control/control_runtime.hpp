@@ -72,8 +72,8 @@ public:
     void shut_down(std::function<void()> finished);
     /// Updates the gauges.
     void update_gauges();
-    /// Ends all background tasks, then calls `done`.
-    void stop(std::function<void()> done);
+    /// Ends all background tasks. Pending status requests get no response.
+    boost::asio::awaitable<void> stop();
 
 private:
     [[nodiscard]] bool raft_runs() const {
@@ -88,7 +88,6 @@ private:
     [[nodiscard]] std::optional<Instant> leader_contact() const;
     [[nodiscard]] Duration leader_silence() const;
     void check_reminders();
-    boost::asio::awaitable<void> stop_parts();
 
     const config::Settings& settings_;
     Dependencies deps_;

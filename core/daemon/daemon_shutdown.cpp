@@ -1,0 +1,103 @@
+// Signals and the order of shutdown (docs/design/process.md#shutdown).
+#include <unistd.h>
+
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <csignal>
+#include <thread>
+
+#include "core/daemon/daemon.hpp"
+#include "core/rpc/pending.hpp"
+#include "core/runtime/logging.hpp"
+
+namespace conductor::daemon {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+namespace {
+
+constexpr auto store_close_limit = 3s;
+// After a failure of the store the process must exit within 5 s, even if other parts hang.
+constexpr auto failed_store_limit = 4s;
+constexpr auto stop_limit = 15s;
+
+/// Exits with `code` after `limit`, so that a shutdown cannot hang.
+void end_within(std::chrono::seconds limit, int code) {
+    std::thread{[limit, code] {
+        std::this_thread::sleep_for(limit);
+        logging::error("shutdown took too long, exiting", {{"limit", limit}});
+        ::_exit(code);
+    }}.detach();  // tidy: the process ends before or with it
+}
+
+}  // namespace
+
+// A second SIGINT or SIGTERM ends the process at once.
+void Daemon::wait_for_signal() {
+    signals_.async_wait([this](const auto& error, int number) {
+        if (error) return;
+        if (number == SIGHUP) {
+            if (!stopping_) reload();
+            return wait_for_signal();
+        }
+        if (stopping_) {
+            logging::warn("second signal, exiting at once", {{"signal", number}});
+            ::_exit(exit_failed);
+        }
+        stop(exit_ok);
+        wait_for_signal();
+    });
+}
+
+// The control loop stops first, because it needs the other parts to transfer leadership.
+void Daemon::stop(int code) {
+    if (stopping_) return;
+    stopping_ = true;
+    if (reloader_) reloader_->stop();
+    exit_code_ = code;
+    supervisor_.stopping();
+    logging::info("stopping OpConductor");
+    const auto stop_the_rest = [this] {
+        asio::co_spawn(core_, stop_parts(), [this](const std::exception_ptr& failure) {
+            if (failure) std::rethrow_exception(failure);
+            core_.stop();
+        });
+    };
+    if (code == exit_store_failed) {
+        end_within(failed_store_limit, code);
+        return stop_the_rest();
+    }
+    end_within(stop_limit, exit_failed);
+    control_->shut_down(stop_the_rest);
+}
+
+// After a failed start some parts do not exist. A thread that hangs in a disk call or in a plugin is abandoned;
+// run() then exits without destructors.
+asio::awaitable<void> Daemon::stop_parts() {
+    flashblocks_.stop();
+    if (server_) {  // before Raft, which completes the pending commits
+        co_await asio::co_spawn(net_.next(), server_->stop(), asio::use_awaitable);
+        logging::info("Stopped RPC server");
+    }
+    if (opener_ && !opener_->stop(store_close_limit)) thread_stuck_ = true;
+    co_await control_->stop();  // before Raft, which its tasks call
+
+    store_.reset();  // if Raft never started
+    if (raft_node_ && !raft_node_->stop(store_close_limit)) thread_stuck_ = true;
+    co_await expiry_tasks_.stop();
+    co_await rejoin_check_->stop();
+    if (links_) co_await links_->stop();
+
+    const rpc::Pending<bool> plugins_closed{core_.get_executor()};
+    plugins_->close([plugins_closed](bool ended) { plugins_closed.give(ended); });
+    const auto all_ended = co_await plugins_closed.wait();
+    if (all_ended != true) thread_stuck_ = true;
+
+    if (metrics_server_) co_await asio::co_spawn(net_.next(), metrics_server_->stop(), asio::use_awaitable);
+    logging::info("OpConductor stopped");
+    signals_.cancel();
+    supervisor_.end();
+}
+
+}  // namespace conductor::daemon
