@@ -87,6 +87,7 @@ private:
 
     // daemon_rpc.cpp
     [[nodiscard]] bool start_rpc();
+    void add_conductorctl_methods();
     void log_namespaces();
     [[nodiscard]] bool add_proxy();
     void admit_clients_after(Duration limit);

@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "core/daemon/daemon.hpp"
-#include "core/daemon/operator/tool_methods.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/rpc/conductor_methods.hpp"
 #include "core/rpc/operator_methods.hpp"
@@ -31,6 +30,11 @@ std::vector<cluster_view::Contact> page_contacts(const config::Settings& setting
     return contacts;
 }
 
+rpc::Answer bootstrap_response(const std::string& error) {
+    if (!error.empty()) return rpc::application_error(error);
+    return std::string{"null"};
+}
+
 }  // namespace
 
 bool Daemon::start_rpc() {
@@ -39,11 +43,8 @@ bool Daemon::start_rpc() {
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
     rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
-    rpc::add_peer_methods(methods_, control_->node_status());
-    add_status_method(methods_, *control_);
-    add_bootstrap_method(methods_, [this](const control::OperatorDone& done) {
-        boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
-    });
+    rpc::add_peer_methods(methods_, *control_);
+    add_conductorctl_methods();
     if (settings_.rpc.enable_admin) {
         rpc::add_reload_method(methods_, *reloader_);
         rpc::add_config_method(methods_, origin_.effective);
@@ -67,12 +68,25 @@ bool Daemon::start_rpc() {
     }
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
-    page_.emplace(page_contacts(settings_, *port, control_->peers().book()));
+    page_.emplace(page_contacts(settings_, *port, control_->peer_addresses()));
     std::error_code ignored;
     admit_clients_after(std::filesystem::exists(store_options(settings_).directory, ignored)
                             ? recovery_wait
                             : first_start_wait);
     return true;
+}
+
+// `conductor_status` returns everything that conductorctl shows about one member. `conductor_bootstrap` creates
+// a cluster without a restart.
+void Daemon::add_conductorctl_methods() {
+    const auto report = [this](const auto& done) { control_->report(done); };
+    methods_.add<>("conductor_status", rpc::Access::read,
+                   [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
+    const auto bootstrap = [this](const control::OperatorDone& done) {
+        boost::asio::post(core_, [this, done] { bootstrap_on_request(done); });
+    };
+    methods_.add<>("conductor_bootstrap", rpc::Access::write,
+                   [bootstrap] { return rpc::answer_from_callback(bootstrap, &bootstrap_response); });
 }
 
 // RPC clients wait for the Raft port: operators add a member as soon as its RPC responds, and the leader then

@@ -1,8 +1,11 @@
-// Fills the response of `conductor_status` from the state of the control loop and of Raft.
+// Fills the responses of `conductor_status`, `conductor_peerStatus`, `conductor_peers`,
+// `conductor_healthReport` and `conductor_plugins` from the state of the control loop and of Raft.
 #include <chrono>
 #include <map>
 #include <utility>
 
+#include <boost/asio/post.hpp>
+#include "core/base/check.hpp"
 #include "core/base/go_duration.hpp"
 #include "core/base/text.hpp"
 #include "core/daemon/control/control_runtime.hpp"
@@ -45,7 +48,93 @@ std::string start_error_text(const control::StartFailure& failure) {
     return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
 }
 
+/// `healthy, 3 ms`: the effective status and the duration of the last run.
+std::string state_of(const control::CheckReport& report) {
+    std::string out{control::to_text(report.status)};
+    if (report.took)
+        out +=
+            ", " + std::to_string(std::chrono::floor<std::chrono::milliseconds>(*report.took).count()) + " ms";
+    return out;
+}
+
 }  // namespace
+
+void ControlRuntime::own_status(std::function<void(peer_status::Status)> done) {
+    boost::asio::post(deps_.core, [this, done = std::move(done)]() mutable {
+        execution_head_.ask([this, done = std::move(done)](const std::optional<peer_status::Head>& head) {
+            done(status_with(head));
+        });
+    });
+}
+
+void ControlRuntime::peers(std::function<void(peer_status::View)> done) {
+    boost::asio::post(deps_.core, [this, done = std::move(done)] { done(peers_.view()); });
+}
+
+void ControlRuntime::health(std::function<void(control::HealthReport)> done) {
+    boost::asio::post(deps_.core, [this, done = std::move(done)] { done(health_report()); });
+}
+
+void ControlRuntime::plugins(std::function<void(std::vector<control::PluginRow>)> done) {
+    boost::asio::post(deps_.core, [this, done = std::move(done)] { done(plugin_rows()); });
+}
+
+// A working check shows its health status. A check that is out of service shows the reason.
+std::vector<control::PluginRow> ControlRuntime::plugin_rows() const {
+    auto rows = deps_.plugins.rows();
+    const auto reports = conductor_.health_report();
+    CONDUCTOR_CHECK(reports.size() <= rows.size());
+    for (std::size_t i = 0; i < reports.size(); ++i)
+        if (rows[i].state == "at work" && reports[i].status != control::CheckStatus::unknown)
+            rows[i].state = state_of(reports[i]);
+    for (auto& row : rows)
+        if (!row.note.empty()) row.state += "; " + row.note;
+    return rows;
+}
+
+std::optional<peer_status::Head> ControlRuntime::stored_head() const {
+    if (raft_node_ == nullptr) return std::nullopt;
+    const auto& head = raft_node_->head().head();
+    if (!head) return std::nullopt;
+    return peer_status::Head{head->number, head->hash};
+}
+
+peer_status::Status ControlRuntime::status_with(const std::optional<peer_status::Head>& el_head) const {
+    const auto& situation = conductor_.policy().situation();
+    peer_status::Status out;
+    out.id = self_;
+    out.protocol = peer_status::Protocol::ours;
+    out.version = deps_.version;
+    out.lease_timeout = settings_.raft.lease_timeout;
+    // The loop assumes health until the first check has ended. Other members must see "unknown" instead.
+    if (conductor_.verdict_since()) out.health = control::own_health(situation.verdict, el_head, stored_head());
+    out.paused = peer_status::tristate(situation.paused);
+    out.overridden = peer_status::tristate(situation.overridden);
+    if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
+    out.ready = peer_status::tristate(deps_.group.not_ready().empty() && !conductor_.stopped());
+    out.head = el_head;
+    return out;
+}
+
+control::HealthReport ControlRuntime::health_report() const {
+    const auto wall = std::chrono::duration_cast<control::UnixTime>(wall_clock().time_since_epoch());
+    const auto on_the_wall = [now = now(),
+                              wall](const std::optional<Instant>& at) -> std::optional<control::UnixTime> {
+        if (!at) return std::nullopt;
+        return wall - (now - *at);
+    };
+    control::HealthReport out;
+    out.verdict = conductor_.policy().situation().verdict;
+    out.since = on_the_wall(conductor_.verdict_since());
+    auto reports = conductor_.health_report();
+    const auto plugin_ids = deps_.plugins.check_plugins();
+    CONDUCTOR_CHECK(reports.size() == plugin_ids.size());
+    for (std::size_t i = 0; i < reports.size(); ++i) {
+        const auto since = control::shown_since(reports[i], on_the_wall(reports[i].since), wall);
+        out.checks.push_back({std::move(reports[i]), plugin_ids[i], since});
+    }
+    return out;
+}
 
 cluster_view::Event ControlRuntime::event_stamp() const {
     return {.unix_ms = std::chrono::floor<std::chrono::milliseconds>(wall_clock().time_since_epoch()).count(),
@@ -54,7 +143,7 @@ cluster_view::Event ControlRuntime::event_stamp() const {
 }
 
 void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
-    node_status_.own_status(
+    own_status(
         [this, done = std::move(done)](const peer_status::Status& status) { done(report_with(status)); });
 }
 
@@ -87,7 +176,7 @@ cluster_view::Report ControlRuntime::report_with(const peer_status::Status& stat
     const auto& failure = conductor_.policy().start_refusal();
     if (failure && situation.active != control::Active::yes) out.start_error = start_error_text(*failure);
     out.head = reported_block(status.head);
-    out.stored_head = reported_block(node_status_.stored_head());
+    out.stored_head = reported_block(stored_head());
 
     out.settings = cluster_wide_options(settings_);
     out.events = history_.events();

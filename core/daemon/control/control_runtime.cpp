@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/daemon/control/control_settings.hpp"
+#include "core/daemon/startup/part_options.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -74,9 +75,9 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  raft_node_->payload_json(number, std::move(done));
              },
              deps_.worker}},
-      group_{ServerId{settings.raft.server_id}, fetched_payload_},
+      group_{self_, fetched_payload_},
       cluster_admin_{deps_.core,
-                     ServerId{settings.raft.server_id},
+                     self_,
                      settings.raft.transfer_timeout,
                      {[this] { return peers_.view(); },
                       [this](BlockHash hash, ClusterAdmin::PayloadDone done) {
@@ -92,10 +93,8 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  if (settings_.raft.fast_failover) group_.peers_seen(view, settings_.raft.lease_timeout);
                  conductor_.peers_seen(std::move(view));
              }},
-      node_status_{deps_.core,
-                   settings,
-                   {conductor_, deps_.group, [this] { return peers_.view(); }, deps_.plugins.check_plugins(),
-                    [this] { return deps_.plugins.rows(); }, deps_.version}},
+      // Half of the time that a polling member waits, which leaves the other half for the network.
+      execution_head_{deps_.core, execution_node(settings), settings.peers.poll_timeout / 2},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
     conductor_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
@@ -120,7 +119,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     // This member's own leadership is reported later, by `elected`. If it counted as a known leader now, the
     // loop would act as a follower and stop the sequencer that it found running after a restart.
     events.leader_changed = [this](const consensus::Sender& leader) {
-        const bool own = leader.id == ServerId{settings_.raft.server_id};
+        const bool own = leader.id == self_;
         const bool known = !leader.id.text().empty() && !own;
         if (!own) outage_.leader_known(loop_.now(), known);
         if (known) readiness_.reached_by_leader();
@@ -148,7 +147,6 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
     group_.open(raft_node);
     cluster_admin_.open(raft_node);
-    node_status_.open(raft_node);
     tick();
     enable_loop_if_ready();
 }
@@ -190,7 +188,7 @@ void ControlRuntime::tick() {
     tick_loop_.wake_at(loop_.now() + std::chrono::milliseconds{1000 / ticks_per_second}, [this] { tick(); });
     sampled_contact_ = leader_contact();
     if (ticks_++ % ticks_per_second != 0) return;
-    node_status_.ask_head([this](const std::optional<peer_status::Head>& head) {
+    execution_head_.ask([this](const std::optional<peer_status::Head>& head) {
         el_head_ = head;
         check_reminders();
     });
@@ -200,7 +198,7 @@ void ControlRuntime::check_reminders() {
     if (!raft_runs() || stopping_) return;
     const auto& situation = conductor_.policy().situation();
     const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
-                                       node_status_.stored_head(), readiness_.address_mismatch()};
+                                       stored_head(), readiness_.address_mismatch()};
     for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.say(line);
 
     const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
@@ -290,7 +288,7 @@ boost::asio::awaitable<void> ControlRuntime::stop() {
     co_await chain_.stop();
     co_await cluster_admin_.stop();
     co_await peers_.stop();
-    co_await node_status_.stop();
+    co_await execution_head_.stop();
     if (probe_succeeded_) logging::info("health monitor stopped");
 }
 

@@ -4,7 +4,6 @@
 
 #include <boost/asio/io_context.hpp>
 #include <functional>
-#include <memory>
 #include <optional>
 #include <string>
 
@@ -12,6 +11,7 @@
 #include "core/config/settings.hpp"
 #include "core/control/control_loop.hpp"
 #include "core/control/reminders.hpp"
+#include "core/control/status_provider.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/group_port.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
@@ -20,17 +20,17 @@
 #include "core/daemon/control/asio_loop.hpp"
 #include "core/daemon/control/control_log.hpp"
 #include "core/daemon/node/chain_check.hpp"
+#include "core/daemon/node/execution_head.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/daemon/node/node_port.hpp"
 #include "core/daemon/node/node_probe.hpp"
 #include "core/daemon/operator/leadership_history.hpp"
-#include "core/daemon/operator/node_status.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/metrics/metrics.hpp"
 
 namespace conductor::daemon {
 
-class ControlRuntime {
+class ControlRuntime final : public control::StatusProvider {
 public:
     struct Dependencies {
         boost::asio::io_context& core;
@@ -52,12 +52,16 @@ public:
     [[nodiscard]] control::ControlLoop& conductor() { return conductor_; }
     [[nodiscard]] const control::ControlLoop& conductor() const { return conductor_; }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
-    [[nodiscard]] control::StatusProvider& node_status() { return node_status_; }
     [[nodiscard]] Readiness& readiness() { return readiness_; }
     [[nodiscard]] const Readiness& readiness() const { return readiness_; }
-    [[nodiscard]] const PeerWatch& peers() const { return peers_; }
+    [[nodiscard]] const peer_status::AddressBook& peer_addresses() const { return peers_.book(); }
+
     /// The response of `conductor_status`. Any thread; `done` runs on the core thread.
     void report(std::function<void(cluster_view::Report)> done);
+    void own_status(std::function<void(peer_status::Status)> done) override;
+    void peers(std::function<void(peer_status::View)> done) override;
+    void health(std::function<void(control::HealthReport)> done) override;
+    void plugins(std::function<void(std::vector<control::PluginRow>)> done) override;
 
     /// Forwards Raft's events to the loop.
     void listen_to(chain_log::Events& events);
@@ -81,6 +85,11 @@ private:
     }
     [[nodiscard]] cluster_view::Event event_stamp() const;
     [[nodiscard]] cluster_view::Report report_with(const peer_status::Status& status) const;
+    [[nodiscard]] peer_status::Status status_with(const std::optional<peer_status::Head>& el_head) const;
+    [[nodiscard]] control::HealthReport health_report() const;
+    [[nodiscard]] std::vector<control::PluginRow> plugin_rows() const;
+    /// The replicated head, as far as this member has applied the log.
+    [[nodiscard]] std::optional<peer_status::Head> stored_head() const;
     void enable_loop_if_ready();
     void update_members();
     void show_chain();
@@ -90,11 +99,12 @@ private:
     void check_reminders();
 
     const config::Settings& settings_;
+    const ServerId self_{settings_.raft.server_id};
     Dependencies deps_;
     chain_log::ChainLog* raft_node_{nullptr};
     bool stopping_{false};
     bool probe_succeeded_{false};  ///< the probe of the node has succeeded
-    Readiness readiness_{deps_.group, ServerId{settings_.raft.server_id}};
+    Readiness readiness_{deps_.group, self_};
     LeadershipHistory history_{[this] { return event_stamp(); }};
     AsioLoop loop_;
     AsioLoop probe_loop_;
@@ -106,7 +116,7 @@ private:
     ClusterAdmin cluster_admin_;
     control::ControlLoop conductor_;
     PeerWatch peers_;
-    NodeStatus node_status_;
+    ExecutionHead execution_head_;
     std::optional<NodeProbe> probe_;
     ChainCheck chain_;
     OutageWatch outage_;
