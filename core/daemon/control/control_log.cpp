@@ -8,9 +8,28 @@
 
 namespace conductor::daemon {
 
-ControlLog::ControlLog(bool compat, ControlFigures figures, const std::vector<std::string>& checks)
-    : compat_{compat}, figures_{std::move(figures)} {
-    for (const auto& name : checks) checks_.push_back({name, {}});
+void ControlLog::count(const control::Count& counted) {
+    const auto outcome = counted.success ? metrics::Outcome::success : metrics::Outcome::failure;
+    const auto order = counted.success ? metrics::Order::obeyed : metrics::Order::already_so;
+    switch (counted.counter) {
+        case control::Counter::starts:
+            return metrics_.sequencer_started(order);
+        case control::Counter::stops:
+            return metrics_.sequencer_stopped(order);
+        case control::Counter::transfers:
+            return metrics_.leadership_transferred(outcome);
+        case control::Counter::state_changes:
+            return metrics_.state_entered(
+                {counted.loop_state.leader, counted.loop_state.healthy, counted.loop_state.active});
+        case control::Counter::start_failures:
+            return metrics_.sequencer_start_failed();
+        case control::Counter::stop_failures:
+            return metrics_.sequencer_stop_failed();
+        case control::Counter::failures:
+            return metrics_.action_failed(counted.action, counted.reason);
+        case control::Counter::two_active:  // not an action of the loop, so the label is fixed
+            return metrics_.action_failed("fence", "two_active");
+    }
 }
 
 void ControlLog::say(const control::Line& line) {
@@ -28,9 +47,13 @@ void ControlLog::say(const control::Line& line) {
 // The health status has one of a few fixed texts, for alerts and labels. These lines add the check and its
 // reason.
 void ControlLog::check_ended(std::size_t check, Duration took, const control::Finding& found) {
-    figures_.check_ended(check, took, found);
-    if (check >= checks_.size() || checks_[check].name.empty()) return;
-    auto& [name, repeats] = checks_[check];
+    const auto& settings = checks_.at(check).settings;
+    const auto& name = settings.instance;
+    const bool good =
+        found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
+    metrics_.check_answered(name, took, good ? metrics::Outcome::success : metrics::Outcome::failure);
+    if (!settings.names_reason) return;  // a bundled check writes op-conductor's log lines itself
+    auto& repeats = repeats_[check];
     if (found.status == control::CheckStatus::unknown) {
         if (!repeats.pass(now(), found.detail)) return;
         logging::warn("health check gave no result",
@@ -45,14 +68,11 @@ void ControlLog::check_ended(std::size_t check, Duration took, const control::Fi
 }
 
 void ControlLog::round_ended(const control::HealthStatus& verdict) {
-    figures_.round_ended(verdict);
+    metrics_.health_checked(verdict.text);
     const bool was_healthy = std::exchange(was_healthy_, verdict.healthy);
     if (!verdict.healthy) return;
-    if (compat_ || !was_healthy) {
-        logging::info("sequencer is healthy");
-    } else {
-        logging::debug("sequencer is healthy");
-    }
+    logging::log(compat_ || !was_healthy ? logging::Level::info : logging::Level::debug,
+                 "sequencer is healthy");
 }
 
 }  // namespace conductor::daemon

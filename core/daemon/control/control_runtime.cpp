@@ -14,51 +14,6 @@ namespace {
 
 constexpr unsigned ticks_per_second = 10;
 
-void count(metrics::Metrics& metrics, const control::Count& counted) {
-    const auto outcome = counted.success ? metrics::Outcome::success : metrics::Outcome::failure;
-    const auto order = counted.success ? metrics::Order::obeyed : metrics::Order::already_so;
-    switch (counted.counter) {
-        case control::Counter::starts:
-            return metrics.sequencer_started(order);
-        case control::Counter::stops:
-            return metrics.sequencer_stopped(order);
-        case control::Counter::transfers:
-            return metrics.leadership_transferred(outcome);
-        case control::Counter::state_changes:
-            return metrics.state_entered(
-                {counted.loop_state.leader, counted.loop_state.healthy, counted.loop_state.active});
-        case control::Counter::start_failures:
-            return metrics.sequencer_start_failed();
-        case control::Counter::stop_failures:
-            return metrics.sequencer_stop_failed();
-        case control::Counter::failures:
-            return metrics.action_failed(counted.action, counted.reason);
-        case control::Counter::two_active:  // not an action of the loop, so the label is fixed
-            return metrics.action_failed("fence", "two_active");
-    }
-}
-
-ControlFigures figures_for(metrics::Metrics& metrics, const std::vector<control::CheckPlan>& plans) {
-    const auto check_ended = [&metrics, &plans](std::size_t check, Duration took,
-                                                const control::Finding& found) {
-        const bool good =
-            found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
-        metrics.check_answered(plans.at(check).settings.instance, took,
-                               good ? metrics::Outcome::success : metrics::Outcome::failure);
-    };
-    return {[&metrics](const control::Count& counted) { count(metrics, counted); },
-            [&metrics](const control::HealthStatus& verdict) { metrics.health_checked(verdict.text); },
-            check_ended, [&metrics](Duration took) { metrics.loop_turned(took); }};
-}
-
-// Bundled checks get an empty name, because they write op-conductor's log lines themselves.
-std::vector<std::string> foreign_checks(const std::vector<control::CheckPlan>& plans) {
-    std::vector<std::string> names;
-    for (const auto& plan : plans)
-        names.push_back(plan.settings.names_reason ? plan.settings.instance : std::string{});
-    return names;
-}
-
 }  // namespace
 
 ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies deps)
@@ -67,8 +22,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
       loop_{deps_.core},
       probe_loop_{deps_.core},
       tick_loop_{deps_.core},
-      log_{settings.log.compat, figures_for(deps_.metrics, deps_.plugins.plans()),
-           foreign_checks(deps_.plugins.plans())},
+      log_{settings.log.compat, deps_.metrics, deps_.plugins.plans()},
       node_{{loop_, deps_.plugins.driver(), fetched_payload_,
              [this](BlockNumber number, NodePort::JsonDone done) {
                  if (raft_node_ == nullptr) return done(ErrorText{"the log is not open yet"});

@@ -10,7 +10,8 @@ using namespace conductor::daemon;
 
 TEST_CASE("a line keeps its level, message and keys, and its event comes last", "[daemon][log]") {
     const logging::Capture capture;
-    ControlLog log{true};
+    metrics::Metrics recorded{"v0"};
+    ControlLog log{true, recorded};
     log.say({control::Level::warn,
              "another voter should lead",
              "lead_handed_on",
@@ -22,7 +23,8 @@ TEST_CASE("a line keeps its level, message and keys, and its event comes last", 
 
 TEST_CASE("a line without an event has no such key", "[daemon][log]") {
     const logging::Capture capture;
-    ControlLog log{true};
+    metrics::Metrics recorded{"v0"};
+    ControlLog log{true, recorded};
     log.say({control::Level::debug, "comparing unsafe head", "", {}});
     CHECK_FALSE(capture.contains("event="));
     CHECK(capture.contains("lvl=debug"));
@@ -32,7 +34,8 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
           "[daemon][log]") {
     const bool compat = GENERATE(true, false);
     const logging::Capture capture{logging::Level::info};
-    ControlLog log{compat};
+    metrics::Metrics recorded{"v0"};
+    ControlLog log{compat, recorded};
     control::HealthStatus sick;
     sick.healthy = false;
     for (const auto& verdict :
@@ -43,11 +46,13 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
 
 TEST_CASE("counts and rounds are passed on to the metrics", "[daemon][log]") {
     const logging::Capture capture;
-    int counts = 0;
-    int rounds = 0;
-    ControlLog log{true, {[&](const auto&) { ++counts; }, [&](const auto&) { ++rounds; }}};
-    log.count({});
+    metrics::Metrics recorded{"v0"};
+    ControlLog log{true, recorded};
+    control::Count start;
+    start.counter = control::Counter::starts;
+    start.success = true;
+    log.count(start);
     log.round_ended({});
-    CHECK(counts == 1);
-    CHECK(rounds == 1);
+    CHECK_THAT(recorded.scrape(), Catch::Contains("sequencer_starts_count{success=\"true\"} 1\n"));
+    CHECK_THAT(recorded.scrape(), Catch::Contains("healthchecks_count{error=\"\",success=\"true\"} 1\n"));
 }
