@@ -8,6 +8,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
+#include "core/base/text.hpp"
 #include "core/raft/transport/dial.hpp"
 #include "core/raft/transport/dial_errors.hpp"
 #include "core/rpc/pending.hpp"
@@ -32,17 +33,10 @@ constexpr auto watch_interval = 5ms;
 const char* const not_leader = "node is not the leader";
 const char* const shut_down = "raft is already shutdown";
 
-struct Outcome {
-    std::optional<consensus::RejectReason> why;
-    std::string error;
-};
+using RaftOutcome = raft_node::RequestError;  // an empty text means success
 
-raft_node::RequestDone completion_for(const rpc::Pending<Outcome>& pending) {
-    return [pending](const Result<void, raft_node::RequestError>& result) {
-        Outcome outcome;
-        if (!result) outcome = {result.error().why, result.error().text};
-        pending.give(std::move(outcome));
-    };
+raft_node::RequestDone completion_for(const rpc::Pending<RaftOutcome>& pending) {
+    return [pending](const auto& result) { pending.give(result ? RaftOutcome{} : result.error()); };
 }
 
 consensus::Change to_consensus(MemberChange change) {
@@ -73,16 +67,16 @@ const char* failure_message(MemberChange change) {
     return "failed to remove voter";
 }
 
-enum class Places : std::uint8_t { different, same };
+enum class Match : std::uint8_t { different, same };  // within() cannot return a bool
 
-asio::awaitable<Places> compare(std::string one, std::string other) {
-    const auto here = transport::split_address(one);
-    const auto there = transport::split_address(other);
-    if (!here || !there || here->port != there->port) co_return Places::different;
-    const auto ours = co_await resolve(here->host, here->port);
-    const auto theirs = co_await resolve(there->host, there->port);
-    const bool meet = ours && theirs && std::ranges::find_first_of(*ours, *theirs) != ours->end();
-    co_return meet ? Places::same : Places::different;
+asio::awaitable<Match> compare_resolved(std::string first, std::string second) {
+    const auto a = transport::split_address(first);
+    const auto b = transport::split_address(second);
+    if (!a || !b || a->port != b->port) co_return Match::different;
+    const auto of_a = co_await resolve(a->host, a->port);
+    const auto of_b = co_await resolve(b->host, b->port);
+    const bool overlap = of_a && of_b && std::ranges::find_first_of(*of_a, *of_b) != of_a->end();
+    co_return overlap ? Match::same : Match::different;
 }
 
 /// Returns Go's error text if `address` accepts no connection. Retries a refused connection until
@@ -139,14 +133,14 @@ asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest reques
         }
     }
 
-    const rpc::Pending<Outcome> pending{core_.get_executor()};
+    const rpc::Pending<RaftOutcome> pending{core_.get_executor()};
     raft_node_->change(to_consensus(request.change), request.id, request.address, request.version,
                        completion_for(pending));
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return;
-    if (!outcome->error.empty()) log_failure(failure_message(request.change), outcome->error);
-    if (outcome->error.empty() && request.change == MemberChange::add_voter) co_await warn_if_paused(request);
-    done(outcome->error);
+    if (!outcome->text.empty()) log_failure(failure_message(request.change), outcome->text);
+    if (outcome->text.empty() && request.change == MemberChange::add_voter) co_await warn_if_paused(request);
+    done(outcome->text);
 }
 
 // New members usually start paused. If the operator forgets to resume them, a failover stops the chain.
@@ -179,9 +173,9 @@ asio::awaitable<std::string> ClusterAdmin::taken_address(ServerId id, std::strin
     const auto until = now() + connection_limit;
     for (const auto& server : servers) {
         if (server.id == id || server.address == address) continue;
-        auto comparing = compare(address, server.address);
-        const auto places = co_await within(until - now(), std::move(comparing));
-        if (places && *places == Places::same)
+        auto comparing = compare_resolved(address, server.address);
+        const auto match = co_await within(until - now(), std::move(comparing));
+        if (match && *match == Match::same)
             co_return "found duplicate address in configuration: " + address + " leads to " + server.id.text() +
                 " at " + server.address;
     }
@@ -192,37 +186,31 @@ asio::awaitable<std::string> ClusterAdmin::taken_address(ServerId id, std::strin
 std::string ClusterAdmin::reason_not_to_reset() const {
     if (raft_node_ == nullptr || !raft_node_->holds_lease()) return not_leader;
     const auto view = deps_.peers();
-    std::string others;
+    std::vector<std::string> others;
     for (const auto& server : raft_node_->membership().servers) {
-        if (server.id == self_) continue;
-        const auto row = std::ranges::find_if(
-            view.rows, [&](const peer_status::PeerEntry& one) { return one.member.id == server.id; });
-        const bool ours =
-            row != view.rows.end() && row->known && row->status.protocol == peer_status::Protocol::ours;
-        if (!ours) others += (others.empty() ? "" : ", ") + server.id.text();
+        const auto* row = view.find(server.id);
+        const bool conductord =
+            row != nullptr && row->known && row->status.protocol == peer_status::Protocol::ours;
+        if (server.id != self_ && !conductord) others.push_back(server.id.text());
     }
-    return others.empty() ? std::string{}
-                          : "cannot reset: not every member is known to be conductord: " + others;
+    return others.empty() ? ""
+                          : "cannot reset: not every member is known to be conductord: " + text::join(others);
 }
 
 void ClusterAdmin::reset_head(BlockHash hash, control::OperatorDone done) {
-    asio::post(core_, [this, hash, done = std::move(done)] { begin_reset(hash, done); });
-}
-
-void ClusterAdmin::begin_reset(BlockHash hash, control::OperatorDone done) {
-    if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
-    if (std::exchange(resetting_, true)) return done("cannot reset: another reset is under way");
-    deps_.newest_payload(hash,
-                         [this, done = std::move(done)](const Result<payload::Envelope, ErrorText>& head) {
-                             resetting_ = false;
-                             if (!head) return done("cannot reset: " + head.error().text);
-                             if (auto reason = reason_not_to_reset(); !reason.empty())
-                                 return done(std::move(reason));
-                             commit_reset(*head, done);
-                         });
+    asio::post(core_, [this, hash, done = std::move(done)] {
+        if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
+        if (std::exchange(resetting_, true)) return done("cannot reset: another reset is under way");
+        deps_.newest_payload(hash, [this, done](const Result<payload::Envelope, ErrorText>& head) {
+            resetting_ = false;
+            if (!head) return done("cannot reset: " + head.error().text);
+            commit_reset(*head, done);
+        });
+    });
 }
 
 void ClusterAdmin::commit_reset(const payload::Envelope& head, control::OperatorDone done) {
+    if (auto reason = reason_not_to_reset(); !reason.empty()) return done(std::move(reason));
     raft_node_->reset_head(head, [number = head.number, hash = head.hash,
                                   done = std::move(done)](const Result<void, control::CommitError>& committed) {
         if (!committed) return done("failed to apply payload envelope: " + committed.error().text);
@@ -238,9 +226,9 @@ asio::awaitable<std::string> ClusterAdmin::wrong_address(ServerId target, std::s
     const auto servers = raft_node_->membership().servers;
     const auto server = std::ranges::find(servers, target, &consensus::Server::id);
     if (server == servers.end() || address.empty() || server->address == address) co_return std::string{};
-    auto comparing = compare(address, server->address);
-    const auto places = co_await within(connection_limit, std::move(comparing));
-    if (places && *places == Places::same) co_return std::string{};
+    auto comparing = compare_resolved(address, server->address);
+    const auto match = co_await within(connection_limit, std::move(comparing));
+    if (match && *match == Match::same) co_return std::string{};
     co_return "failed to make TimeoutNow RPC to " + target.text() + ": " + address + " is not its address, " +
         server->address + " is";
 }
@@ -273,7 +261,7 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
     using consensus::RejectReason;
     const auto until = now() + transfer_limit_;
     const auto last = raft_node_->raft().last().index;
-    const rpc::Pending<Outcome> pending{core_.get_executor()};
+    const rpc::Pending<RaftOutcome> pending{core_.get_executor()};
     const auto ended = std::make_shared<bool>(false);
     raft_node_->transfer(target, [ended, give = completion_for(pending)](const auto& result) {
         *ended = true;
@@ -282,10 +270,10 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
     if (!*ended) on_transfer_(target);
     const auto outcome = co_await pending.wait();
     if (!outcome) co_return shut_down;
-    const bool began = outcome->error.empty() || outcome->why == RejectReason::transfer_timeout ||
+    const bool began = outcome->text.empty() || outcome->why == RejectReason::transfer_timeout ||
                        outcome->why == RejectReason::timeout_now_failed ||
                        outcome->why == RejectReason::leadership_lost;
-    if (!began) co_return outcome->error;
+    if (!began) co_return outcome->text;
 
     std::function<bool()> decided = [this, last] {
         if (raft_node_->is_raft_leader()) return raft_node_->holds_lease();
@@ -294,7 +282,7 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
     const bool running = co_await watch(std::move(decided), until);
     if (!running) co_return shut_down;
     const auto leader = raft_node_->leader().id;
-    const auto error = outcome->error.empty() ? "leadership transfer failed" : outcome->error;
+    const auto error = outcome->text.empty() ? "leadership transfer failed" : outcome->text;
     if (leader.empty()) co_return error + ": no leader is known";
     if (leader == target || (target.empty() && leader != self_)) co_return std::string{};
     co_return error + ": the leader is " + leader.text();

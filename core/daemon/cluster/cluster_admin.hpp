@@ -41,7 +41,6 @@ public:
     void reset_head(BlockHash hash, control::OperatorDone done) override;
 
 private:
-    void begin_reset(BlockHash hash, control::OperatorDone done);
     void commit_reset(const payload::Envelope& head, control::OperatorDone done);
     [[nodiscard]] std::string reason_not_to_reset() const;
     boost::asio::awaitable<void> change_members(control::ChangeRequest request, control::OperatorDone done);

@@ -1,7 +1,6 @@
 #include "core/daemon/cluster/group_port.hpp"
 
 #include <algorithm>
-#include <map>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -10,7 +9,6 @@
 
 namespace conductor::daemon {
 
-using control::Answer;
 using control::Failed;
 using control::FailureKind;
 
@@ -36,26 +34,13 @@ Failed failed(const raft_node::RequestError& error) {
     return {kind_of(error.why), error.text};
 }
 
-std::optional<std::chrono::nanoseconds> failure_age(const control::RankTargets& ask, const ServerId& id) {
-    for (const auto& failed : ask.failed)
-        if (failed.id == id) return failed.age;
-    return std::nullopt;
-}
-
-/// Address by id.
-using Voters = std::map<ServerId, std::string>;
-
-Voters voters_of(const plugin::TransferRequest& request) {
-    Voters out;
-    for (const auto& member : request.members)
-        if (member.voter) out[member.id] = member.address;
-    return out;
-}
-
-control::RoundRobin round_robin(const std::vector<ServerId>& targets, const Voters& voters) {
+control::RoundRobin round_robin(const std::vector<ServerId>& targets,
+                                const std::vector<plugin::TransferMember>& members) {
     control::RoundRobin out;
-    out.voters = voters.size();
-    for (const auto& target : targets) out.addresses.push_back(voters.at(target));
+    out.voters = static_cast<std::size_t>(std::ranges::count(members, true, &plugin::TransferMember::voter));
+    for (const auto& target : targets)
+        for (const auto& member : members)
+            if (member.id == target) out.addresses.push_back(member.address);
     return out;
 }
 
@@ -134,15 +119,15 @@ void GroupPort::rank(const control::RankTargets& ask, Duration limit, Done done)
     const bool member =
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
     if (!member) return done(control::Ranked{});
-    auto words = strategy_->id() == round_robin_id ? std::optional{voters_of(request)} : std::nullopt;
-    strategy_->rank(std::move(request), limit,
-                    [done = std::move(done),
-                     words = std::move(words)](Result<std::vector<ServerId>, plugin::CallError> order) {
-                        if (!order) return done(failure_of(order.error()));
-                        control::Ranked ranked{std::move(*order)};
-                        if (words) ranked.round_robin = round_robin(ranked.targets, *words);
-                        done(std::move(ranked));
-                    });
+    auto respond = [done = std::move(done), members = request.members,
+                    in_turn = strategy_->id() ==
+                              round_robin_id](Result<std::vector<ServerId>, plugin::CallError> order) {
+        if (!order) return done(failure_of(order.error()));
+        control::Ranked ranked{std::move(*order)};
+        if (in_turn) ranked.round_robin = round_robin(ranked.targets, members);
+        done(std::move(ranked));
+    };
+    strategy_->rank(std::move(request), limit, std::move(respond));
 }
 
 plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) const {
@@ -165,7 +150,9 @@ plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) c
             if (row->status.head) member.head = row->status.head->number;
             member.heard_age = row->age;
         }
-        member.failure_age = failure_age(ask, server.id);
+        const auto failure =
+            std::ranges::find_if(ask.failed, [&](const auto& each) { return each.id == server.id; });
+        if (failure != ask.failed.end()) member.failure_age = failure->age;
         request.members.push_back(std::move(member));
     }
     return request;

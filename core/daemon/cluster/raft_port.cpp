@@ -4,7 +4,6 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
-#include <optional>
 
 #include "core/raft/transport/dial.hpp"
 #include "core/raft/transport/dial_errors.hpp"
@@ -32,31 +31,19 @@ std::string join(const asio::ip::address& address, std::uint16_t port) {
     return host + ":" + std::to_string(port);
 }
 
-struct Found {
-    Found() = default;  // no aggregate: GCC 12 destroys those twice in coroutines
-    std::optional<asio::ip::address> address;
-    boost::system::error_code error;
-};
-
-asio::awaitable<Found> look_up(std::string host, std::uint16_t port) {
-    Found found;
-    const auto resolved = co_await resolve(std::move(host), port);
-    if (!resolved) {
-        found.error = resolved.error();
-    } else if (resolved->empty()) {
-        found.error = asio::error::host_not_found;
-    } else {
-        found.address = preferred(*resolved).address();
-    }
-    co_return found;
+// within() cannot return a Result.
+asio::awaitable<void> resolve_into(Result<Endpoints>& out, std::string host, std::uint16_t port) {
+    out = co_await resolve(std::move(host), port);
 }
 
-asio::awaitable<Found> look_up_soon(std::string host, std::uint16_t port) {
-    auto found = co_await within(resolve_limit, look_up(std::move(host), port));
-    if (found) co_return std::move(*found);
-    Found late;
-    late.error = found.error();
-    co_return late;
+asio::awaitable<Result<asio::ip::address>> look_up(std::string host, std::uint16_t port) {
+    Result<Endpoints> resolved;
+    auto resolving = resolve_into(resolved, std::move(host), port);
+    const auto in_time = co_await within(resolve_limit, std::move(resolving));
+    if (!in_time) co_return in_time.error();
+    if (!resolved) co_return resolved.error();
+    if (resolved->empty()) co_return make_error_code(asio::error::host_not_found);
+    co_return preferred(*resolved).address();
 }
 
 // A vote is recorded for an address. Debian's /etc/hosts resolves each host's own name to loopback, which would
@@ -114,60 +101,60 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
         const auto refused = "failed to resolve advertised TCP address \"" + consensus.advertised + "\": ";
         const auto place = transport::split_address(consensus.advertised);
         if (!place) co_return Outcome{ErrorText{refused + transport::fault_of(consensus.advertised)}};
-        const auto found = co_await look_up_soon(place->host, place->port);
-        if (!found.address)
+        const auto found = co_await look_up(place->host, place->port);
+        if (!found)
             co_return Outcome{
-                ErrorText{refused + transport::dial_error_text(consensus.advertised, found.error)}};
-        if (found.address->is_unspecified())
+                ErrorText{refused + transport::dial_error_text(consensus.advertised, found.error())}};
+        if (found->is_unspecified())
             co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable +
                                         ": consensus.advertised is " + consensus.advertised}};
         address.configured = consensus.advertised;
-        address.header = identity(consensus.advertised, *found.address, place->port);
-        const auto zone = found.address->is_v6() && found.address->to_v6().scope_id() != 0
-                              ? std::to_string(found.address->to_v6().scope_id())
+        address.header = identity(consensus.advertised, *found, place->port);
+        const auto zone = found->is_v6() && found->to_v6().scope_id() != 0
+                              ? std::to_string(found->to_v6().scope_id())
                               : std::string{};
-        logging::info("Resolved advertising address", {{"adAddr", join(*found.address, place->port)},
-                                                       {"adIP", found.address->to_string()},
+        logging::info("Resolved advertising address", {{"adAddr", join(*found, place->port)},
+                                                       {"adIP", found->to_string()},
                                                        {"adPort", place->port},
                                                        {"adZone", zone}});
     }
 
     const auto wanted = consensus.addr + ":" + std::to_string(consensus.port);
     logging::info("Binding raft server to network transport", {{"listenAddr", wanted}});
-    const auto host = co_await look_up_soon(consensus.addr, consensus.port);
-    if (!host.address)
+    const auto host = co_await look_up(consensus.addr, consensus.port);
+    if (!host)
         co_return Outcome{
-            ErrorText{no_transport + ("listen tcp: " + transport::dial_error_text(wanted, host.error))}};
-    const bool everywhere = host.address->is_unspecified();
+            ErrorText{no_transport + ("listen tcp: " + transport::dial_error_text(wanted, host.error()))}};
+    const bool everywhere = host->is_unspecified();
     if (everywhere && consensus.advertised.empty() && compat_go)
         co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable}};
 
     std::string name;
-    Found named;
+    Result<asio::ip::address> named = make_error_code(asio::error::host_not_found);
     if (everywhere && consensus.advertised.empty()) {
         boost::system::error_code nameless;
         name = asio::ip::host_name(nameless);
-        if (!nameless && !name.empty()) named = co_await look_up_soon(name, consensus.port);
-        if (!named.address)
+        if (!nameless && !name.empty()) named = co_await look_up(name, consensus.port);
+        if (!named)
             co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable +
                                         ", and the host's name does not resolve: set consensus.advertised"}};
     }
 
     // Do not suspend between a successful listen and introduce(): every response needs this member's address.
-    const auto listening = co_await listen_when_free(links, *host.address, consensus.port);
+    const auto listening = co_await listen_when_free(links, *host, consensus.port);
     if (!listening) {
         const auto* hint =
             listening.error() == boost::system::errc::address_not_available ? advertise_hint : "";
         co_return Outcome{ErrorText{
             no_transport + ("listen tcp " + wanted + ": bind: " + errno_text(listening.error())) + hint}};
     }
-    if (named.address) {
+    if (named) {
         address.configured = name + ":" + std::to_string(links.port());
-        address.header = identity(address.configured, *named.address, links.port());
+        address.header = identity(address.configured, *named, links.port());
         logging::warn("Listening on every address of this host, advertising its name",
                       {{"advertised", address.configured}});
     } else if (address.configured.empty()) {
-        address.configured = address.header = join(*host.address, links.port());
+        address.configured = address.header = join(*host, links.port());
     }
     links.introduce(address.header);
     logging::info("Raft server network transport is up", {{"addr", address.header}});

@@ -23,11 +23,6 @@ std::string names_of(const std::vector<peer_status::PeerAnswer>& heard,
     return out;
 }
 
-bool all_report(const std::vector<peer_status::PeerAnswer>& heard, MembershipAnswer membership) {
-    return std::ranges::all_of(
-        heard, [&](const peer_status::PeerAnswer& one) { return one.membership == membership; });
-}
-
 }  // namespace
 
 RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& settings,
@@ -188,7 +183,7 @@ void RejoinCheck::heard_candidate(const PeerAnswer& heard) {
     if (!asking()) return;
     if (const auto who = names_of(heard, {MembershipAnswer::listed}); !who.empty())
         return hold("listed by " + who);
-    if (!heard.empty() && all_report(heard, MembershipAnswer::not_listed))
+    if (!heard.empty() && heard.front().membership == MembershipAnswer::not_listed)
         return release("no conductor lists this node, its vote is free", heard);
     release("cannot ask any conductor whether this node was a member, voting anyway", heard);
 }
