@@ -37,19 +37,12 @@ FailureKind kind_of(conductor_status status) {
     }
 }
 
-Answer active_of(const Result<bool, plugin::CallError>& active) {
-    if (!active) return failure_of(active.error());
-    return control::ActiveIs{*active};
+control::ActiveIs active_of(bool active) {
+    return {active};
 }
 
-Answer done_of(const Result<control::Done, plugin::CallError>& done) {
-    if (!done) return failure_of(done.error());
-    return *done;
-}
-
-Answer head_of(const Result<plugin::Block, plugin::CallError>& block) {
-    if (!block) return failure_of(block.error());
-    return control::HeadIs{{block->number, block->hash}};
+control::HeadIs head_of(const plugin::Block& block) {
+    return {{block.number, block.hash}};
 }
 
 // Decodes the payload and verifies by computing its hash that it is `block`.
@@ -81,41 +74,57 @@ control::Failed failure_of(const plugin::CallError& error) {
     return {FailureKind::other, error.text};
 }
 
-NodePort::NodePort(Dependencies deps)
-    : deps_{std::move(deps)}, driver_{deps_.driver}, self_{std::make_shared<NodePort*>(this)} {}
+NodePort::NodePort(Dependencies deps) : deps_{std::move(deps)}, driver_{deps_.driver} {}
+
+template <class Callback>
+auto NodePort::while_alive(Callback callback) {
+    return [alive = std::weak_ptr{alive_}, callback = std::move(callback)](auto result) {
+        if (!alive.expired()) callback(std::move(result));
+    };
+}
+
+template <class Convert>
+auto NodePort::end_with(Convert convert) {
+    return while_alive([this, convert](const auto& result) {
+        ended(result ? Answer{convert(*result)} : Answer{failure_of(result.error())});
+    });
+}
 
 void NodePort::make(const control::Action& action, Done done) {
-    enqueue({Kind::call, action.call, action.task, deps_.core.now() + action.limit, std::move(done)});
+    enqueue({Kind::call, action.call, [this, task = action.task] { perform(task); },
+             deps_.core.now() + action.limit, std::move(done)});
 }
 
 void NodePort::probe(Duration limit, Done done) {
-    enqueue({Kind::probe, control::Call{}, std::nullopt, deps_.core.now() + limit, std::move(done)});
+    const auto begin = [this] { driver_.conductor_enabled(left(), end_with(&active_of)); };
+    enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done)});
 }
 
 void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) {
-    newest_ = hash;
+    const auto begin = [this, hash] {
+        driver_.unsafe_head(left(), while_alive([this, hash](const auto& head) { fetch_newest(head, hash); }));
+    };
     const auto answered = [this, done = std::move(done)](const Answer& answer) {
         if (const auto* failed = std::get_if<control::Failed>(&answer)) return done(ErrorText{failed->text});
-        const auto* head = std::get_if<control::HeadIs>(&answer);
-        CONDUCTOR_CHECK(head != nullptr);
-        auto payload = newest_fetched_.take(head->head);
-        CONDUCTOR_CHECK(payload.has_value());
-        done(std::move(*payload));
+        done(std::exchange(newest_payload_, {}));
     };
-    enqueue({Kind::newest, control::Call{}, std::nullopt, deps_.core.now() + limit, answered});
+    enqueue({Kind::newest, control::Call{}, begin, deps_.core.now() + limit, answered});
 }
 
 void NodePort::enqueue(QueuedCall asked) {
-    if (current_) {
-        const auto same_kind = [&](const QueuedCall& other) {
-            return !other.abandoned && other.kind == asked.kind;
-        };
-        CONDUCTOR_CHECK(!same_kind(*current_));
-        CONDUCTOR_CHECK(std::none_of(waiting_.begin(), waiting_.end(), same_kind));
-        waiting_.push_back(std::move(asked));
-        return;
-    }
-    current_ = std::move(asked);
+    const auto same_kind = [&](const QueuedCall& other) {
+        return !other.abandoned && other.kind == asked.kind;
+    };
+    CONDUCTOR_CHECK(!(current_ && same_kind(*current_)) && std::ranges::none_of(waiting_, same_kind));
+    waiting_.push_back(std::move(asked));
+    begin_next();
+}
+
+void NodePort::begin_next() {
+    if (current_ || waiting_.empty()) return;
+    current_ = std::move(waiting_.front());
+    waiting_.pop_front();
+    const auto begin = std::move(current_->begin);  // the call may end at once, which resets `current_`
     begin();
 }
 
@@ -132,91 +141,58 @@ Duration NodePort::left() const {
     return std::max(current_->until - deps_.core.now(), Duration{std::chrono::milliseconds{1}});
 }
 
-/// Passes a task to the driver. The result completes the current call, unless the port has been destroyed.
-struct NodePort::Perform {
-    NodePort& port;
-    Duration limit;
-
-    [[nodiscard]] auto ending(auto convert) const {
-        return [self = std::weak_ptr{port.self_}, convert](auto result) {
-            if (const auto alive = self.lock()) (*alive)->ended(convert(result));
-        };
-    }
-    void operator()(const control::AskActive&) const { port.driver_.active(limit, ending(&active_of)); }
-    void operator()(const control::AskHead&) const { port.driver_.unsafe_head(limit, ending(&head_of)); }
-    void operator()(const control::AskBlock& ask) const {
-        port.driver_.block_at(ask.number, limit, ending(&head_of));
-    }
-    void operator()(const control::PostPayload& ask) const { port.read_payload(ask.number); }
-    void operator()(const control::FetchPayload& ask) const { port.fetch(ask.block); }
-    void operator()(const control::StartSequencer& ask) const {
-        port.driver_.start(ask.head, limit, ending(&done_of));
-    }
-    void operator()(const control::StopSequencer&) const { port.driver_.stop(limit, ending(&done_of)); }
-    // These tasks go to Raft and never reach this port.
-    void operator()(const control::ConfirmLead&) const { CONDUCTOR_CHECK(false); }
-    void operator()(const control::CommitPayload&) const { CONDUCTOR_CHECK(false); }
-    void operator()(const control::RankTargets&) const { CONDUCTOR_CHECK(false); }
-    void operator()(const control::TransferLead&) const { CONDUCTOR_CHECK(false); }
-};
-
-void NodePort::begin() {
-    const Perform perform{*this, left()};
-    if (current_->task) return std::visit(perform, *current_->task);
-    if (current_->kind == Kind::probe)
-        return driver_.conductor_enabled(perform.limit, perform.ending(&active_of));
-    driver_.unsafe_head(perform.limit, [self = std::weak_ptr{self_}](const auto& newest) {
-        if (const auto alive = self.lock()) (*alive)->fetch_newest(newest);
-    });
+void NodePort::perform(const control::Task& task) {
+    if (std::holds_alternative<control::AskActive>(task)) return driver_.active(left(), end_with(&active_of));
+    if (std::holds_alternative<control::AskHead>(task)) return driver_.unsafe_head(left(), end_with(&head_of));
+    if (const auto* query = std::get_if<control::AskBlock>(&task))
+        return driver_.block_at(query->number, left(), end_with(&head_of));
+    if (const auto* post = std::get_if<control::PostPayload>(&task)) return post_payload(post->number);
+    if (const auto* wanted = std::get_if<control::FetchPayload>(&task)) return fetch(wanted->block);
+    if (const auto* start = std::get_if<control::StartSequencer>(&task))
+        return driver_.start(start->head, left(), end_with(std::identity{}));
+    CONDUCTOR_CHECK(std::holds_alternative<control::StopSequencer>(task));  // all other tasks go to Raft
+    driver_.stop(left(), end_with(std::identity{}));
 }
 
-void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newest) {
+void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash) {
     if (!newest) return ended(failure_of(newest.error()));
-    if (newest->hash != newest_)
-        return ended(control::Failed{
-            FailureKind::refused,
-            "the newest block of the execution layer is " + to_hex(newest->hash) + ", not " + to_hex(newest_)});
+    if (newest->hash != hash)
+        return ended(control::Failed{FailureKind::refused, "the newest block of the execution layer is " +
+                                                               to_hex(newest->hash) + ", not " + to_hex(hash)});
     fetch({newest->number, newest->hash});
 }
 
 void NodePort::fetch(const peer_status::Head& block) {
-    driver_.payload_at(block.number, left(), [self = std::weak_ptr{self_}, block](auto json) {
-        if (const auto alive = self.lock()) (*alive)->fetched(std::move(json), block);
-    });
-}
-
-void NodePort::read_payload(BlockNumber number) {
-    reading_ = true;
-    deps_.ring_payload(number, [self = std::weak_ptr{self_}, read = ++reads_](const auto& json) {
-        const auto alive = self.lock();
-        if (alive && (*alive)->reading_ && (*alive)->reads_ == read) (*alive)->post_payload(json);
-    });
-}
-
-void NodePort::post_payload(const Result<std::string, ErrorText>& json) {
-    reading_ = false;
-    if (!json) return ended(control::Failed{FailureKind::other, json.error().text});
-    driver_.post_payload(*json, left(), Perform{*this, {}}.ending(&done_of));
+    driver_.payload_at(block.number, left(),
+                       while_alive([this, block](auto json) { fetched(std::move(json), block); }));
 }
 
 void NodePort::fetched(Result<std::string, plugin::CallError> json, peer_status::Head block) {
     if (!json) return ended(failure_of(json.error()));
     if (current_->abandoned) return ended(control::Failed{});
-    deps_.worker([&core = deps_.core, self = std::weak_ptr{self_}, json = std::move(*json), block] {
-        auto payload = checked_payload(json, block);
-        core.post([self, block, payload = std::move(payload)] {
-            const auto alive = self.lock();
-            if (!alive) return;
-            auto& port = **alive;
-            if (!payload) return port.ended(control::Failed{FailureKind::other, payload.error().text});
-            if (port.current_->kind == Kind::newest) {
-                port.newest_fetched_.put(*payload);
-                return port.ended(control::HeadIs{block});
-            }
-            if (!port.current_->abandoned) port.deps_.fetched_payload.put(*payload);
-            port.ended(control::Done{});
-        });
+    const auto keep = while_alive([this](const Result<payload::Envelope, ErrorText>& payload) {
+        if (!payload) return ended(control::Failed{FailureKind::other, payload.error().text});
+        if (current_->kind == Kind::newest) {
+            newest_payload_ = *payload;
+        } else if (!current_->abandoned) {
+            deps_.fetched_payload.put(*payload);
+        }
+        ended(control::Done{});
     });
+    deps_.worker([&core = deps_.core, keep, json = std::move(*json), block] {
+        core.post([keep, payload = checked_payload(json, block)] { keep(payload); });
+    });
+}
+
+void NodePort::post_payload(BlockNumber number) {
+    reading_ = true;
+    const auto post = [this, read = ++reads_](const Result<std::string, ErrorText>& json) {
+        if (!reading_ || reads_ != read) return;
+        reading_ = false;
+        if (!json) return ended(control::Failed{FailureKind::other, json.error().text});
+        driver_.post_payload(*json, left(), end_with(std::identity{}));
+    };
+    deps_.ring_payload(number, while_alive(post));
 }
 
 void NodePort::ended(Answer answer) {
@@ -224,11 +200,7 @@ void NodePort::ended(Answer answer) {
     const auto over = std::move(*current_);
     current_.reset();
     reading_ = false;
-    if (!waiting_.empty()) {
-        current_ = std::move(waiting_.front());
-        waiting_.pop_front();
-        begin();
-    }
+    begin_next();
     if (!over.abandoned) over.done(std::move(answer));
 }
 

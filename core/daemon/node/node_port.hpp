@@ -48,21 +48,26 @@ private:
     enum class Kind : std::uint8_t { call, probe, newest };
     struct QueuedCall {
         Kind kind{Kind::call};
-        control::Call call;                 ///< only for Kind::call
-        std::optional<control::Task> task;  ///< only for Kind::call
+        control::Call call;  ///< only for Kind::call
+        std::function<void()> begin;
         Instant until;
         Done done;
         bool abandoned{false};
     };
-    struct Perform;
 
+    /// Wraps `callback` so that it does nothing after this object has been destroyed.
+    template <class Callback>
+    auto while_alive(Callback callback);
+    /// A callback for the driver that ends the current call with the converted result, or with the error.
+    template <class Convert>
+    auto end_with(Convert convert);
     void enqueue(QueuedCall asked);
-    void begin();
+    void begin_next();
+    void perform(const control::Task& task);
     void ended(control::Answer answer);
     [[nodiscard]] Duration left() const;
-    void read_payload(BlockNumber number);
-    void post_payload(const Result<std::string, ErrorText>& json);
-    void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest);
+    void post_payload(BlockNumber number);
+    void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash);
     void fetch(const peer_status::Head& block);
     void fetched(Result<std::string, plugin::CallError> json, peer_status::Head block);
 
@@ -72,9 +77,8 @@ private:
     std::deque<QueuedCall> waiting_;     ///< at most one of each kind
     std::uint64_t reads_{0};             ///< counts log reads, to recognise an outdated result
     bool reading_{false};                ///< the current call waits for the log, not for the node
-    BlockHash newest_;                   ///< argument of newest_payload()
-    FetchedPayload newest_fetched_;      ///< result of newest_payload()
-    std::shared_ptr<NodePort*> self_;
+    payload::Envelope newest_payload_;   ///< result of newest_payload()
+    std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 
 }  // namespace conductor::daemon
