@@ -12,7 +12,6 @@
 #include "core/daemon/startup/part_options.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/raft/consensus/describe.hpp"
-#include "core/runtime/clock.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -27,16 +26,6 @@ constexpr auto levels_period = 1s;
 /// How long both ports stay closed while this member asks the others for their membership. They may be starting
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
-
-std::unique_ptr<HashCheck> hash_check(const config::CommitSettings& commit, control::Committer& next) {
-    if (commit.check_hash != config::CheckHash::async) return nullptr;
-    return std::make_unique<HashCheck>(next);
-}
-
-control::Committer& committer(HashCheck* check, RaftNodeGate& gate) {
-    if (check != nullptr) return *check;
-    return gate;
-}
 
 /// The facts of the network profile. Its defaults are in the settings already, so a failure here only skips the
 /// comparison with the node.
@@ -69,9 +58,13 @@ Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
       levels_timer_{core_},
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
-      hash_check_{hash_check(settings_.commit, gate_)},
       rpc_observer_{*metrics_, rpc_log_},
-      commits_{committer(hash_check_.get(), gate_), rpc_observer_, commit_rules(settings_.commit)} {}
+      commits_{committer(), rpc_observer_, commit_rules(settings_.commit)} {}
+
+control::Committer& Daemon::committer() {
+    if (settings_.commit.check_hash != config::CheckHash::async) return gate_;
+    return hash_check_.emplace(gate_);
+}
 
 Daemon::~Daemon() {
     for (auto* threads : {&net_, &workers_}) {
@@ -122,14 +115,14 @@ bool Daemon::load_plugins() {
         logging::crit("Application failed", {{"message", "failed to setup: " + peers.error().text}});
         return false;
     }
-    const auto profile = chain_of(settings_.network.profile);
-    add_diagnostics_method(methods_, settings_, gate_, *peers, profile);
+    const auto chain = facts_for(settings_.network, chain_of(settings_.network.profile));
+    add_diagnostics_method(methods_, gate_, {settings_, *peers, chain});
     const auto worker = [this](std::function<void()> work) {
         boost::asio::post(workers_.next(), std::move(work));
     };
     rejoin_check_.emplace(core_, settings_, *peers);
     control_.emplace(settings_, ControlRuntime::Dependencies{
-                                    core_, *plugins_, *metrics_, gate_, std::move(*peers), profile, version_,
+                                    core_, *plugins_, *metrics_, gate_, std::move(*peers), chain, version_,
                                     worker, [this] { stop(exit_ok); },
                                     [this](bool started) { overrides_->save_started_by_hand(started); }});
     restore_overrides();
@@ -167,10 +160,13 @@ void Daemon::override_expires(const std::function<void()>& clear) {
 }
 
 bool Daemon::start_flashblocks() {
-    const auto leads = [this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); };
-    const auto started = flashblocks_.start(settings_, leads, *metrics_);
-    if (!started) failure_ = "failed to start: failed to start flashblocks handler: " + started.error().text;
-    return started.has_value();
+    auto started = start_flashblocks_relay(settings_, [this] { return acts_as_leader(); }, *metrics_);
+    if (!started) {
+        failure_ = "failed to start: failed to start flashblocks handler: " + started.error().text;
+        return false;
+    }
+    relay_ = std::move(*started);
+    return true;
 }
 
 bool Daemon::start_metrics() {
@@ -274,24 +270,23 @@ void Daemon::open_port() {
 
 void Daemon::start_raft() {
     if (stopping_ || !peers_asked_ || !address_ || !store_) return;
-    const auto address = *address_;
     auto events = raft_events();
     control_->listen_to(events);
     rejoin_check_->listen_to(events);
-    raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store_), *links_,
+    raft_node_.emplace(core_, raft_node_options(settings_, address_->header), std::move(store_), *links_,
                        std::move(events));
     links_->open(*raft_node_);
     gate_.open(*raft_node_);
     control_->open(*raft_node_);
-    raft_node_->start([this, address] { raft_ready(address); });
+    raft_node_->start([this] { raft_ready(); });
 }
 
-void Daemon::raft_ready(const RaftAddress& address) {
+void Daemon::raft_ready() {
     metrics_->started();
     admit_clients();
     supervisor_.ready();
     logging::info("OpConductor started");
-    rejoin_check_->begin(*raft_node_, address, [this] { bootstrap_cluster([](const std::string&) {}); });
+    rejoin_check_->begin(*raft_node_, *address_, [this] { bootstrap_cluster([](const std::string&) {}); });
     if (expired_override_) override_expires(std::exchange(expired_override_, {}));
 }
 

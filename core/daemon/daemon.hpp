@@ -65,7 +65,13 @@ private:
     static constexpr std::chrono::seconds recovery_wait{1};
     static constexpr std::chrono::seconds first_start_wait{5};
 
+    /// Any thread.
+    [[nodiscard]] bool acts_as_leader() const {
+        return gate_.holds_lease() || control_->conductor().leader_overridden();
+    }
+
     // daemon.cpp
+    [[nodiscard]] control::Committer& committer();
     [[nodiscard]] bool load_plugins();
     void restore_overrides();
     [[nodiscard]] bool start_metrics();
@@ -75,7 +81,7 @@ private:
     void store_opened(StoreOpener::Opened opened);
     void open_port();
     void start_raft();
-    void raft_ready(const RaftAddress& address);
+    void raft_ready();
     void bootstrap_cluster(const control::OperatorDone& done);
     void bootstrap_on_request(const control::OperatorDone& done);
     [[nodiscard]] NodeAdmin node_admin();
@@ -129,7 +135,7 @@ private:
     bool peers_asked_{false};
     std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate gate_;
-    std::unique_ptr<HashCheck> hash_check_;  ///< null unless `commit.check-hash` is `async`
+    std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`
     std::optional<ControlRuntime> control_;
     std::optional<PersistentOverrides> overrides_;
     std::optional<RejoinCheck> rejoin_check_;
@@ -148,7 +154,7 @@ private:
     bool admitted_{false};  ///< `server_` accepts clients
     std::optional<rpc::MetricsRoute> metrics_route_;
     std::optional<http::HttpServer> metrics_server_;
-    Flashblocks flashblocks_;
+    std::unique_ptr<relay::Relay> relay_;
 };
 
 }  // namespace conductor::daemon

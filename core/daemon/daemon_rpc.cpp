@@ -121,14 +121,10 @@ bool Daemon::add_proxy() {
         add_node_admin_method(methods_, node_admin());
     }
     if (!settings_.rpc.enable_proxy) return true;
-    auto added = Result<void, ErrorText>{};
-    if (!nodes) {
-        added = nodes.error();
-    } else {
-        added = rpc::add_proxied_methods(
-            methods_, settings_.rpc.proxy_methods,
-            {[this] { return gate_.holds_lease() || control_->conductor().leader_overridden(); }, *upstream_});
-    }
+    const auto leads = [this] { return acts_as_leader(); };
+    const auto added =
+        nodes ? rpc::add_proxied_methods(methods_, settings_.rpc.proxy_methods, {leads, *upstream_})
+              : Result<void, ErrorText>{nodes.error()};
     if (added) return true;
     failure_ = "failed to setup: failed to initialize rpc server: " + added.error().text;
     return false;

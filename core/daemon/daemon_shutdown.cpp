@@ -75,7 +75,10 @@ void Daemon::stop(int code) {
 // After a failed start some parts do not exist. A thread that hangs in a disk call or in a plugin is abandoned;
 // run() then exits without destructors.
 asio::awaitable<void> Daemon::stop_parts() {
-    flashblocks_.stop();
+    if (relay_) {
+        logging::info("stopping flashblocks handler");
+        relay_->stop();
+    }
     if (server_) {  // before Raft, which completes the pending commits
         co_await asio::co_spawn(net_.next(), server_->stop(), asio::use_awaitable);
         logging::info("Stopped RPC server");

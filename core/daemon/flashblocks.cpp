@@ -1,29 +1,11 @@
 #include "core/daemon/flashblocks.hpp"
 
 #include "core/base/text.hpp"
-#include "core/relay/relay.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 
 namespace {
-
-Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Settings& settings) {
-    const auto& values = settings.values;
-    if (!settings.relay.urls.empty() && !settings.relay.ca.empty()) {
-        const auto trust = TlsTrust::make(settings.relay.ca);
-        if (!trust) return ErrorText{"rollupboost.ws-ca: " + trust.error().text};
-    }
-    relay::BuilderOptions options{
-        .max_message_size = values.count("rollupboost.ws-max-message-size"),
-        .keep_alive = {values.duration("websocket.ping-interval"), values.duration("websocket.pong-timeout")}};
-    for (const auto& url : settings.relay.urls) {
-        auto address = relay::read_builder_url(url, settings.relay.ca);
-        if (!address) return ErrorText{"rollupboost.ws-url: " + address.error().text};
-        options.addresses.push_back(std::move(*address));
-    }
-    return options;
-}
 
 relay::ServerOptions relay_server_options(const config::Settings& settings) {
     const auto& values = settings.values;
@@ -43,38 +25,41 @@ relay::ServerOptions relay_server_options(const config::Settings& settings) {
 
 }  // namespace
 
-Flashblocks::Flashblocks() = default;
-Flashblocks::~Flashblocks() = default;
-
-Result<void, ErrorText> Flashblocks::check(const config::Settings& settings) {
-    const auto builder = relay_builder_options(settings);
-    if (!builder) return builder.error();
-    return {};
+Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Settings& settings) {
+    const auto& values = settings.values;
+    if (!settings.relay.urls.empty() && !settings.relay.ca.empty()) {
+        const auto trust = TlsTrust::make(settings.relay.ca);
+        if (!trust) return ErrorText{"rollupboost.ws-ca: " + trust.error().text};
+    }
+    relay::BuilderOptions options{
+        .max_message_size = values.count("rollupboost.ws-max-message-size"),
+        .keep_alive = {values.duration("websocket.ping-interval"), values.duration("websocket.pong-timeout")}};
+    for (const auto& url : settings.relay.urls) {
+        auto address = relay::read_builder_url(url, settings.relay.ca);
+        if (!address) return ErrorText{"rollupboost.ws-url: " + address.error().text};
+        options.addresses.push_back(std::move(*address));
+    }
+    return options;
 }
 
-Result<void, ErrorText> Flashblocks::start(const config::Settings& settings,
-                                           const std::function<bool()>& is_leader, metrics::Metrics& metrics) {
+Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const config::Settings& settings,
+                                                                         const relay::IsLeader& is_leader,
+                                                                         metrics::Metrics& metrics) {
     if (settings.relay.urls.empty()) {
         logging::info("flashblocks handler disabled, no rollup boost URL configured");
-        return {};
+        return std::unique_ptr<relay::Relay>{};
     }
     logging::info("starting flashblocks handler");
     auto builder = relay_builder_options(settings);
     if (!builder) return builder.error();
-    relay_ =
+    auto running =
         std::make_unique<relay::Relay>(std::move(*builder), relay_server_options(settings), is_leader, metrics);
-    const auto port = relay_->start();
+    const auto port = running->start();
     if (!port)
         return ErrorText{"cannot listen on " + settings.relay.addr + ":" + std::to_string(settings.relay.port) +
                          " (websocket.addr, websocket.server-port): " + text::lower(port.error().message())};
     logging::info("starting WebSocket server", {{"addr", settings.relay.addr}, {"port", *port}});
-    return {};
-}
-
-void Flashblocks::stop() {
-    if (!relay_) return;
-    logging::info("stopping flashblocks handler");
-    relay_->stop();
+    return running;
 }
 
 }  // namespace conductor::daemon

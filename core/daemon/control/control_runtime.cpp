@@ -37,7 +37,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                       [this](BlockHash hash, ClusterAdmin::PayloadDone done) {
                           node_.newest_payload(hash, settings_.node.timeout, std::move(done));
                       }}},
-      conductor_{policy_settings(settings, std::random_device{}(), facts_for(settings.network, deps_.chain)),
+      conductor_{policy_settings(settings, std::random_device{}(), deps_.chain),
                  health_scheduler_settings(settings, deps_.plugins.plans()),
                  {loop_, node_, group_, log_, deps_.plugins.checks(),
                   [this](const control::Eligibility& eligibility) { group_.set_eligibility(eligibility); },

@@ -30,7 +30,7 @@ ChainFacts facts_for(const config::NetworkSettings& network, ChainFacts facts) {
 }
 
 ChainCheck::ChainCheck(asio::io_context& core, const config::Settings& settings, ChainFacts facts)
-    : core_{core}, settings_{settings}, facts_{facts_for(settings.network, std::move(facts))} {
+    : core_{core}, settings_{settings}, facts_{std::move(facts)} {
     if (facts_.empty() && !settings.network.unknown) return;
     if (auto node = execution_node(settings); node && !facts_.empty())
         pending_.push_back({std::move(*node), "eth_chainId", &facts_in_chain_id});

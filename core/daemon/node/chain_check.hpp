@@ -4,8 +4,6 @@
 
 #include <boost/asio/awaitable.hpp>
 #include <boost/asio/io_context.hpp>
-#include <chrono>
-#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -22,7 +20,7 @@ namespace conductor::daemon {
 
 class ChainCheck {
 public:
-    /// `facts` is passed to facts_for(). Reads the CA files of https endpoints.
+    /// `facts` comes from facts_for(). Reads the CA files of https endpoints.
     ChainCheck(boost::asio::io_context& core, const config::Settings& settings, ChainFacts facts);
 
     /// Queries each node until it responds, at most 20 times. Does nothing if no network is configured.

@@ -8,8 +8,6 @@
 #include <thread>
 
 #include "core/base/json_write.hpp"
-#include "core/daemon/node/chain_check.hpp"
-#include "core/daemon/operator/probes.hpp"
 #include "core/runtime/clock.hpp"
 
 namespace conductor::daemon {
@@ -24,10 +22,6 @@ using ProbeResult = std::shared_future<std::string>;
 
 bool has_finished(const ProbeResult& result) {
     return result.wait_for(0s) == std::future_status::ready;
-}
-
-std::string probe_error(const std::string& text) {
-    return json::Object{}.add("error", text).text();
 }
 
 /// Shares one run of a blocking probe among all callers. Any thread.
@@ -68,7 +62,7 @@ struct DiagnosticsState {
 };
 
 std::string probe_json(const ProbeResult& result) {
-    return has_finished(result) ? result.get() : probe_error("no result within 6s");
+    return has_finished(result) ? result.get() : R"({"error":"no result within 6s"})";
 }
 
 boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, const control::GroupView& group) {
@@ -94,11 +88,8 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
 
 }  // namespace
 
-void add_diagnostics_method(rpc::MethodTable& table, const config::Settings& settings,
-                            const control::GroupView& group, peer_status::AddressBook peers,
-                            ChainFacts profile) {
-    const auto state = std::make_shared<DiagnosticsState>(
-        ProbeTargets{settings, std::move(peers), facts_for(settings.network, std::move(profile))});
+void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& group, ProbeTargets targets) {
+    const auto state = std::make_shared<DiagnosticsState>(std::move(targets));
     table.add<>("conductor_diagnostics", rpc::Access::read,
                 [state, &group] { return run_diagnostics(*state, group); });
 }

@@ -4,17 +4,13 @@
 // disk or the other members.
 #pragma once
 
-#include "core/config/settings.hpp"
 #include "core/control/interfaces.hpp"
-#include "core/daemon/node/chain_facts.hpp"
-#include "core/peer_status/address_book.hpp"
+#include "core/daemon/operator/probes.hpp"
 #include "core/rpc/methods.hpp"
 
 namespace conductor::daemon {
 
-/// `group` outlives the RPC server. `profile` has the facts of the network profile, if one is configured.
-void add_diagnostics_method(rpc::MethodTable& table, const config::Settings& settings,
-                            const control::GroupView& group, peer_status::AddressBook peers,
-                            ChainFacts profile);
+/// `group` outlives the RPC server.
+void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& group, ProbeTargets targets);
 
 }  // namespace conductor::daemon
