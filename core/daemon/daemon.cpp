@@ -41,8 +41,8 @@ boost::asio::awaitable<void> stop_then_clear(NodeAdmin admin, std::function<void
     clear();
 }
 
-rpc::CommitRules commit_rules(const config::CommitSettings& commit) {
-    return {payload::Strictness{commit.strict}, commit.check_hash == config::CheckHash::sync};
+rpc::CommitRules commit_rules(const config::Resolved& values) {
+    return {payload::Strictness{values.flag("commit.strict")}, values.text("commit.check-hash") == "sync"};
 }
 
 }  // namespace
@@ -59,10 +59,10 @@ Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
       rpc_observer_{*metrics_, rpc_log_},
-      commits_{committer(), rpc_observer_, commit_rules(settings_.commit)} {}
+      commits_{committer(), rpc_observer_, commit_rules(settings_.values)} {}
 
 control::Committer& Daemon::committer() {
-    if (settings_.commit.check_hash != config::CheckHash::async) return gate_;
+    if (settings_.values.text("commit.check-hash") != "async") return gate_;
     return hash_check_.emplace(gate_);
 }
 
@@ -136,7 +136,7 @@ bool Daemon::load_plugins() {
 // saved pause, before the control loop acts.
 void Daemon::restore_overrides() {
     const auto directory = store_options(settings_).directory;
-    const auto keep = settings_.control.paused_persist ? KeepPause::yes : KeepPause::no;
+    const auto keep = settings_.values.flag("paused.persist") ? KeepPause::yes : KeepPause::no;
     overrides_.emplace(core_, control_->conductor(), files_, directory, keep);
     overrides_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
     overrides_->restore({read_overrides(files_, directory).overridden, std::nullopt});
@@ -146,7 +146,7 @@ void Daemon::restore_overrides() {
 }
 
 NodeAdmin Daemon::node_admin() {
-    return {*upstream_, gate_, control_->conductor(), settings_.rpc.enable_admin};
+    return {*upstream_, gate_, control_->conductor(), settings_.values.flag("rpc.enable-admin")};
 }
 
 void Daemon::override_expires(const std::function<void()>& clear) {
@@ -170,7 +170,7 @@ bool Daemon::start_flashblocks() {
 }
 
 bool Daemon::start_metrics() {
-    if (!settings_.metrics.enabled) return true;
+    if (!settings_.values.flag("metrics.enabled")) return true;
     logging::info("starting metrics server",
                   {{"addr", settings_.metrics.addr}, {"port", settings_.metrics.port}});
     metrics_route_.emplace(*metrics_);
@@ -222,7 +222,7 @@ void Daemon::open_plugins() {
 }
 
 void Daemon::open_store() {
-    opener_.emplace(core_, files_, store_options(settings_), settings_.storage.lock_wait,
+    opener_.emplace(core_, files_, store_options(settings_), settings_.values.duration("storage.lock-wait"),
                     [this](StoreOpener::Opened opened) { store_opened(std::move(opened)); });
 }
 

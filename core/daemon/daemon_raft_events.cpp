@@ -35,8 +35,8 @@ chain_log::Events Daemon::raft_events() {
         logging::debug("vote refused",
                        {{"candidate", refused.candidate.id}, {"why", consensus::name_of(refused.why)}});
     };
-    events.unreadable = [given_up = settings_.storage.give_up_unreadable](LogIndex index,
-                                                                          const storage::StoreError& error) {
+    events.unreadable = [given_up = settings_.values.flag("storage.give-up-unreadable")](
+                            LogIndex index, const storage::StoreError& error) {
         if (given_up)
             return logging::error(
                 "an entry of the log cannot be read and counts as lost, as storage.give-up-unreadable says",

@@ -45,7 +45,7 @@ bool Daemon::start_rpc() {
     rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
     rpc::add_peer_methods(methods_, *control_);
     add_conductorctl_methods();
-    if (settings_.rpc.enable_admin) {
+    if (settings_.values.flag("rpc.enable-admin")) {
         rpc::add_reload_method(methods_, *reloader_);
         rpc::add_config_method(methods_, origin_.effective);
         rpc::add_reset_method(methods_, control_->cluster_admin());
@@ -56,7 +56,7 @@ bool Daemon::start_rpc() {
     log_namespaces();
 
     auto options = route_options(settings_, version_);
-    if (settings_.rpc.status_page) options.status_page = [this] { return page_->html(); };
+    if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
     routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), conductor, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");
@@ -120,10 +120,10 @@ bool Daemon::add_proxy() {
         upstream_.emplace(net_.next(), *nodes);
         add_node_admin_method(methods_, node_admin());
     }
-    if (!settings_.rpc.enable_proxy) return true;
+    if (!settings_.values.flag("rpc.enable-proxy")) return true;
     const auto leads = [this] { return acts_as_leader(); };
     const auto added =
-        nodes ? rpc::add_proxied_methods(methods_, settings_.rpc.proxy_methods, {leads, *upstream_})
+        nodes ? rpc::add_proxied_methods(methods_, settings_.values.list("proxy.methods"), {leads, *upstream_})
               : Result<void, ErrorText>{nodes.error()};
     if (added) return true;
     failure_ = "failed to setup: failed to initialize rpc server: " + added.error().text;

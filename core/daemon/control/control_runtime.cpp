@@ -94,7 +94,8 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     };
     events.members_changed = [this] { update_members(); };
     // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
-    if (!settings_.commit.go_on_sibling) events.sibling_refused = [this] { conductor_.sibling_refused(); };
+    if (settings_.values.text("commit.on-sibling") == "refuse")
+        events.sibling_refused = [this] { conductor_.sibling_refused(); };
 }
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node) {
@@ -118,7 +119,7 @@ void ControlRuntime::restore_started_by_hand() {
 
 void ControlRuntime::shut_down(std::function<void()> finished) {
     if (const auto line =
-            control::Reminders::at_shutdown(conductor_.policy().situation(), settings_.control.paused))
+            control::Reminders::at_shutdown(conductor_.policy().situation(), settings_.values.flag("paused")))
         log_.say(*line);
     check_reminders();
     conductor_.shut_down(std::move(finished));

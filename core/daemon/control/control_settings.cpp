@@ -20,7 +20,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     };
     const auto lag_limit = 3 * settings.health.unsafe_interval;
     out.self = ServerId{settings.raft.server_id};
-    out.paused = settings.control.paused;
+    out.paused = settings.values.flag("paused");
     out.ready = false;
     out.rules.hold_partial = values.flag("rollup-boost.hold-partial");
     out.rules.startup_grace_span = or_auto("control.startup-grace", 2 * settings.raft.election_timeout + 1s);

@@ -75,7 +75,7 @@ std::string probe_disk(const config::Settings& settings) {
     if (error) return out.add("error", error.message()).text();
     out.add("freeBytes", space.available)
         .add("usedBytes", bytes_below(directory))
-        .add("retainBytes", settings.storage.retain_bytes);
+        .add("retainBytes", settings.values.count("storage.retain-bytes"));
     if (space.available < write_test_needs) return out.text();
     const auto time = median_flush_time(directory);
     if (!time) return out.add("error", time.error().message()).text();
