@@ -282,7 +282,7 @@ void Daemon::start_raft() {
 }
 
 void Daemon::raft_ready() {
-    metrics_->started();
+    metrics_->up.set(1);
     admit_clients();
     supervisor_.ready();
     logging::info("OpConductor started");

@@ -52,7 +52,7 @@ bool Daemon::start_rpc() {
     }
     if (!add_proxy()) return false;
     rpc::add_server_methods(methods_, version_);
-    metrics_->rpc_served(methods_.names());
+    rpc_observer_.create_series(methods_.names());
     log_namespaces();
 
     auto options = route_options(settings_, version_);

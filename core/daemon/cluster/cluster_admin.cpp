@@ -4,7 +4,6 @@
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/post.hpp>
 #include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
@@ -82,14 +81,12 @@ asio::awaitable<Match> compare_resolved(std::string first, std::string second) {
 /// Returns Go's error text if `address` accepts no connection. Retries a refused connection until
 /// `retry_until`.
 asio::awaitable<std::string> connection_test(std::string address, Instant retry_until) {
-    asio::steady_timer timer{co_await asio::this_coro::executor};
     while (true) {
         const auto socket = co_await transport::dial(address, connection_limit);
         if (socket) co_return std::string{};
         if (socket.error() != asio::error::connection_refused || now() >= retry_until)
             co_return transport::failed_dial(address, socket.error());
-        timer.expires_after(redial_interval);
-        co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+        co_await pause_for(redial_interval);
     }
 }
 

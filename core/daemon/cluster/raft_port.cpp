@@ -2,8 +2,6 @@
 
 #include <boost/asio/ip/host_name.hpp>
 #include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 
 #include "core/raft/transport/dial.hpp"
 #include "core/raft/transport/dial_errors.hpp"
@@ -78,12 +76,9 @@ asio::awaitable<Result<void>> listen_when_free(raft_node::RaftLinks& links, asio
                   {{"port", port},
                    {"hint", "reserve it in net.ipv4.ip_local_reserved_ports"},
                    {"event", "raft_port_busy"}});
-    const auto executor = co_await asio::this_coro::executor;
-    asio::steady_timer pause{executor};
     const auto deadline = std::chrono::steady_clock::now() + port_wait;
     while (in_use() && std::chrono::steady_clock::now() < deadline) {
-        pause.expires_after(250ms);
-        co_await pause.async_wait(asio::use_awaitable);
+        co_await pause_for(250ms);
         listening = links.listen(address.to_string(), port);
     }
     co_return listening;

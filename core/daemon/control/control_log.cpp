@@ -9,22 +9,21 @@
 namespace conductor::daemon {
 
 void ControlLog::count(const control::Count& counted) {
-    const auto outcome = counted.success ? metrics::Outcome::success : metrics::Outcome::failure;
-    const auto order = counted.success ? metrics::Order::obeyed : metrics::Order::already_so;
+    const auto success = metrics::success_label(counted.success);
     switch (counted.counter) {
         case control::Counter::starts:
-            return metrics_.sequencer_started(order);
+            return metrics_.sequencer_starts.add(success);
         case control::Counter::stops:
-            return metrics_.sequencer_stopped(order);
+            return metrics_.sequencer_stops.add(success);
         case control::Counter::transfers:
-            return metrics_.leadership_transferred(outcome);
+            return metrics_.transfers.add(success);
         case control::Counter::state_changes:
             return metrics_.state_entered(
                 {counted.loop_state.leader, counted.loop_state.healthy, counted.loop_state.active});
         case control::Counter::start_failures:
-            return metrics_.sequencer_start_failed();
+            return metrics_.start_failures.add();
         case control::Counter::stop_failures:
-            return metrics_.sequencer_stop_failed();
+            return metrics_.stop_failures.add();
         case control::Counter::failures:
             return metrics_.action_failed(counted.action, counted.reason);
         case control::Counter::two_active:  // not an action of the loop, so the label is fixed
@@ -51,7 +50,7 @@ void ControlLog::check_ended(std::size_t check, Duration took, const control::Fi
     const auto& name = settings.instance;
     const bool good =
         found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
-    metrics_.check_answered(name, took, good ? metrics::Outcome::success : metrics::Outcome::failure);
+    metrics_.check_answered(name, took, good);
     if (!settings.names_reason) return;  // a bundled check writes op-conductor's log lines itself
     auto& repeats = repeats_[check];
     if (found.status == control::CheckStatus::unknown) {

@@ -24,7 +24,7 @@ public:
     void count(const control::Count& counted) override;
     void round_ended(const control::HealthStatus& verdict) override;
     void check_ended(std::size_t check, Duration took, const control::Finding& found) override;
-    void turned(Duration took) override { metrics_.loop_turned(took); }
+    void turned(Duration took) override { metrics_.loop_time.observe(took); }
 
 private:
     bool compat_;

@@ -84,13 +84,14 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         log(head);
         if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
             if (const auto took = outage_.head_moved(loop_.now(), newest->index))
-                deps_.metrics.failed_over(*took);
+                deps_.metrics.failover_time.observe(*took);
         conductor_.head_moved({head.number, head.hash});
     };
-    events.applied = [this](Duration took) { deps_.metrics.payload_applied(took); };
-    events.stored = [this](Duration took) { deps_.metrics.log_stored(took); };
+    events.applied = [this](Duration took) { deps_.metrics.apply_time.observe(took); };
+    events.stored = [this](Duration took) { deps_.metrics.log_store_time.observe(took); };
     events.store_stats = [this](const storage::StoreStats& stats) {
-        deps_.metrics.show(metrics::StorageFigures{stats.free_bytes, stats.bytes_on_disk});
+        deps_.metrics.storage_free_bytes.set(stats.free_bytes);
+        deps_.metrics.storage_log_bytes.set(stats.bytes_on_disk);
     };
     events.members_changed = [this] { update_members(); };
     // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
@@ -195,17 +196,17 @@ void ControlRuntime::update_members() {
 void ControlRuntime::update_gauges() {
     const auto& policy = conductor_.policy();
     const auto& situation = policy.situation();
-    metrics::NodeFigures node;
-    node.state = {situation.leads, situation.verdict.healthy, situation.sequencing()};
-    node.ready = !conductor_.stopped() && readiness_.not_ready().empty();
-    node.publishes_unstored = reminders_.publishes_unstored();
-    node.paused = situation.paused;
-    node.overridden = situation.overridden;
-    node.start_wedged = policy.start_wedged(loop_.now());
-    deps_.metrics.show(node);
+    deps_.metrics.leader.set(situation.leads);
+    deps_.metrics.healthy.set(situation.verdict.healthy);
+    deps_.metrics.active.set(situation.sequencing());
+    deps_.metrics.ready.set(!conductor_.stopped() && readiness_.not_ready().empty());
+    deps_.metrics.unstored_publishing.set(reminders_.publishes_unstored());
+    deps_.metrics.paused.set(situation.paused);
+    deps_.metrics.overridden.set(situation.overridden);
+    deps_.metrics.start_wedged.set(policy.start_wedged(loop_.now()));
     deps_.metrics.show(peers_.figures());
     const auto idle = outage_.looked(loop_.now(), situation.active == control::Active::no, peers_.view());
-    deps_.metrics.went_without_sequencer(idle);
+    deps_.metrics.time_without_sequencer.add({}, idle);
     if (!raft_runs()) return;
 
     const auto& raft = raft_node_->raft();

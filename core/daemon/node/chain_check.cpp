@@ -1,13 +1,11 @@
 #include "core/daemon/node/chain_check.hpp"
 
-#include <boost/asio/as_tuple.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <ranges>
 #include <utility>
 
 #include "core/base/text.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/runtime/deadline.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -43,7 +41,6 @@ void ChainCheck::begin() {
 }
 
 asio::awaitable<void> ChainCheck::run() {
-    asio::steady_timer pause{core_};
     for (int i = 0; i < attempts; ++i) {
         const auto queries = std::exchange(pending_, {});
         Responses responses;
@@ -62,8 +59,7 @@ asio::awaitable<void> ChainCheck::run() {
         }
         compare(responses);
         if (pending_.empty()) break;
-        pause.expires_after(between);
-        co_await pause.async_wait(asio::as_tuple(asio::use_awaitable));
+        co_await pause_for(between);
     }
 }
 

@@ -1,14 +1,12 @@
 #include "core/daemon/operator/diagnostics.hpp"
 
-#include <boost/asio/steady_timer.hpp>
-#include <boost/asio/this_coro.hpp>
-#include <boost/asio/use_awaitable.hpp>
 #include <future>
 #include <mutex>
 #include <thread>
 
 #include "core/base/json_write.hpp"
 #include "core/runtime/clock.hpp"
+#include "core/runtime/deadline.hpp"
 
 namespace conductor::daemon {
 
@@ -72,12 +70,8 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
         const auto connections =
             state.connections.run([targets, servers] { return probe_connections(*targets, servers); });
         const auto disk = state.disk.run([targets] { return probe_disk(targets->settings); });
-        boost::asio::steady_timer timer{co_await boost::asio::this_coro::executor};
         const auto until = now() + diagnostics_limit;
-        while (now() < until && !(has_finished(connections) && has_finished(disk))) {
-            timer.expires_after(20ms);
-            co_await timer.async_wait(boost::asio::use_awaitable);
-        }
+        while (now() < until && !(has_finished(connections) && has_finished(disk))) co_await pause_for(20ms);
         json::Object result;
         result.raw("connections", probe_json(connections)).raw("disk", probe_json(disk));
         co_return result.text();
