@@ -191,4 +191,8 @@ std::string printable(std::string_view text) {
     return out;
 }
 
+std::string command_for(const std::string& words, const std::string& id) {
+    return "conductorctl " + words + " " + shell_word(id);
+}
+
 }  // namespace conductor::cluster_view

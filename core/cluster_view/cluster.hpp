@@ -52,6 +52,8 @@ constexpr std::uint64_t tolerated_lag = 5;
 
 /// Quotes an id or address if necessary, because operators paste the suggested commands into a shell.
 [[nodiscard]] std::string shell_word(const std::string& word);
+/// `conductorctl WORDS ID`, with the id quoted.
+[[nodiscard]] std::string command_for(const std::string& words, const std::string& id);
 /// Replaces control characters, so that a member's text cannot command a terminal.
 [[nodiscard]] std::string printable(std::string_view text);
 

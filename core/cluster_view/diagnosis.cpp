@@ -14,10 +14,6 @@ std::string ids_of(const Members& members) {
     return out;
 }
 
-std::string command(const std::string& words, const Member& member) {
-    return "conductorctl " + words + " " + shell_word(member.id);
-}
-
 bool has_moved(const Report& report) {
     return report.not_ready.starts_with("listed as ");
 }
@@ -125,7 +121,7 @@ private:
                 std::to_string(cluster_.quorum()) + ".",
             "Start the missing conductors. " +
                 (sequencing_.empty()
-                     ? "To produce blocks until then: " + command("override on", *newest) + "; if"
+                     ? "To produce blocks until then: " + command_for("override on", newest->id) + "; if"
                      : std::string{"If"}) +
                 " they are gone for good: conductorctl recover");
     }
@@ -133,7 +129,8 @@ private:
     void check_sequencers() {
         for (const auto* member : sequencing_) {
             if (member == leader_) continue;
-            const auto fix = command(member->report->overridden ? "override off" : "sequencer stop", *member);
+            const auto fix =
+                command_for(member->report->overridden ? "override off" : "sequencer stop", member->id);
             if (sequencing_.size() > 1) {
                 add(critical, "two_sequencers", member,
                     "Several sequencers are active (" + ids_of(sequencing_) + "), and " + member->id +
@@ -160,7 +157,7 @@ private:
         if (report.paused)
             return add(critical, "leader_paused", leader_,
                        "The leader " + id + " is paused, and no sequencer produces blocks.",
-                       command("resume", *leader_));
+                       command_for("resume", leader_->id));
         add(critical, "no_sequencer", leader_,
             "The leader " + id + " does not produce blocks" +
                 (report.start_error.empty() ? "." : ": " + report.start_error),
@@ -176,7 +173,7 @@ private:
         if (same_head && error.find("unsafe head mismatch") != std::string::npos)
             return "Let the node sync. If its branch is the right one after a reorganisation: conductorctl "
                    "reset-head";
-        return next != nullptr ? command("transfer --to", *next) : command("health", *leader_);
+        return next != nullptr ? command_for("transfer --to", next->id) : command_for("health", leader_->id);
     }
 
     void check_silent(const Member& member) {
@@ -191,12 +188,13 @@ private:
                                               : "It is not a member. Remove it from the cluster file.");
         auto fix = "Start the conductor of " + member.id + ".";
         if (leader_ != nullptr)
-            fix += " If it is gone for good: " + command("member replace", member) + " NEW_ID RAFT_ADDRESS";
+            fix +=
+                " If it is gone for good: " + command_for("member replace", member.id) + " NEW_ID RAFT_ADDRESS";
         add(warning, "unreachable", &member, text, fix);
     }
 
     void check_membership(const Member& member, const Report& report) {
-        const auto add_it = command("member add", member) + " " +
+        const auto add_it = command_for("member add", member.id) + " " +
                             (report.address.empty() ? "RAFT_ADDRESS" : shell_word(report.address));
         if (!member.listed) {
             if (cluster_.voters() > 0 && !report.leader)
@@ -216,7 +214,8 @@ private:
         if (report.overridden)
             add(warning, "overridden", &member,
                 "Leadership is overridden on " + id + ". Its blocks are not replicated.",
-                (leader_ != nullptr ? "" : "When a majority is back: ") + command("override off", member));
+                (leader_ != nullptr ? "" : "When a majority is back: ") +
+                    command_for("override off", member.id));
         if (!member.listed) return;
         const bool reported = std::ranges::any_of(problems_, [&](const Problem& problem) {
             return problem.code == "all_paused" || (problem.code == "leader_paused" && problem.member == id);
@@ -225,18 +224,18 @@ private:
             add(warning, "paused", &member,
                 id + (&member == leader_ ? " is paused. If its sequencer fails, it does not hand over."
                                          : " is paused and will not take over."),
-                command("resume", member));
+                command_for("resume", member.id));
         // While the chain stands still, every member is stalled. That is a consequence, not a cause.
         const bool consequence = report.health == "stalled" && !problems_.empty() && problems_.front().critical;
         if (!report.health.empty() && report.health != "healthy" && !consequence)
             add(warning, "unhealthy", &member,
                 "The sequencer of " + id + " is " + report.health +
                     (report.health_reason.empty() ? "." : ": " + report.health_reason),
-                command("health", member));
+                command_for("health", member.id));
         if (const auto lag = cluster_.lag(member).value_or(0); lag > tolerated_lag)
             add(warning, "behind", &member,
                 "The node of " + id + " is " + std::to_string(lag) + " blocks behind.",
-                "Check its peer-to-peer connections: " + command("health", member));
+                "Check its peer-to-peer connections: " + command_for("health", member.id));
     }
 
     const Cluster& cluster_;

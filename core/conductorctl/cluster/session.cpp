@@ -37,15 +37,31 @@ std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
     return Contact{peer.id, std::move(*endpoint)};
 }
 
+/// Runs `make_task(input)` for all inputs at once, and returns the results in the same order.
+template <class Output, class Input, class MakeTask>
+std::vector<Output> run_all(boost::asio::io_context& io, const std::vector<Input>& inputs, MakeTask make_task) {
+    std::vector<Output> out(inputs.size());
+    auto pending = inputs.size();
+    for (std::size_t i = 0; i < inputs.size(); ++i) {
+        boost::asio::co_spawn(io, make_task(inputs[i]),
+                              [&, i](const std::exception_ptr& failure, Output result) {
+                                  if (failure) std::rethrow_exception(failure);
+                                  out[i] = std::move(result);
+                                  --pending;
+                              });
+    }
+    // The context may have further work, such as an abandoned name lookup, so run() might not return.
+    io.restart();
+    while (pending > 0 && io.run_one() > 0) {
+    }
+    return out;
+}
+
 }  // namespace
 
 bool is_unknown_method(const Response& response) {
     return !response && response.error().kind == http::RpcFailure::Kind::remote &&
            response.error().code == -32601;
-}
-
-std::string command_for(const std::string& words, const std::string& id) {
-    return "conductorctl " + words + " " + cluster_view::shell_word(id);
 }
 
 Session::Session(const Context& context)
@@ -107,28 +123,13 @@ std::optional<Contact> Session::known_contact(const std::string& id) const {
     return std::nullopt;
 }
 
-// The context may have further work, such as an abandoned name lookup, so run() might not return.
-void Session::run_until_done(const std::size_t& pending) {
-    io_.restart();
-    while (pending > 0 && io_.run_one() > 0) {
-    }
-}
-
 cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover,
                                          std::optional<Duration> limit) {
     cluster_view::SurveyPlan plan{.contacts = std::move(contacts), .trust = trust_, .discover = discover};
     if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
     if (limit) plan.timeout = std::min(plan.timeout, *limit);
-    cluster_view::Survey out;
-    std::size_t pending = 1;
-    boost::asio::co_spawn(io_, cluster_view::survey(client_, std::move(plan)),
-                          [&](const std::exception_ptr& failure, cluster_view::Survey result) {
-                              if (failure) std::rethrow_exception(failure);
-                              out = std::move(result);
-                              --pending;
-                          });
-    run_until_done(pending);
-    return out;
+    const auto survey = [this](const auto& only) { return cluster_view::survey(client_, only); };
+    return run_all<cluster_view::Survey>(io_, std::vector{plan}, survey).front();
 }
 
 // A host that is switched off would cost every step of a change the whole timeout. Once it has timed out, a
@@ -216,35 +217,14 @@ Duration Session::timeout() const {
 }
 
 std::vector<std::string> Session::dial_all(const std::vector<std::string>& addresses) {
-    std::vector<std::string> out(addresses.size());
-    auto pending = addresses.size();
-    for (std::size_t i = 0; i < addresses.size(); ++i) {
-        boost::asio::co_spawn(io_, dial_error(addresses[i], timeout()),
-                              [&, i](const std::exception_ptr& failure, std::string error) {
-                                  if (failure) std::rethrow_exception(failure);
-                                  out[i] = std::move(error);
-                                  --pending;
-                              });
-    }
-    run_until_done(pending);
-    return out;
+    return run_all<std::string>(io_, addresses,
+                                [this](const auto& address) { return dial_error(address, timeout()); });
 }
 
 std::vector<Response> Session::call_all(std::vector<http::RpcCall> calls, Duration at_least) {
     http::JsonRpcClient rpc{client_};
-    std::vector<Response> out(calls.size());
-    auto pending = calls.size();
-    for (std::size_t i = 0; i < calls.size(); ++i) {
-        calls[i].limit = std::max(timeout(), at_least);
-        boost::asio::co_spawn(io_, rpc.call(std::move(calls[i])),
-                              [&, i](const std::exception_ptr& failure, Response response) {
-                                  if (failure) std::rethrow_exception(failure);
-                                  out[i] = std::move(response);
-                                  --pending;
-                              });
-    }
-    run_until_done(pending);
-    return out;
+    for (auto& request : calls) request.limit = std::max(timeout(), at_least);
+    return run_all<Response>(io_, calls, [&rpc](const auto& request) { return rpc.call(request); });
 }
 
 Response Session::call(const http::Endpoint& endpoint, const std::string& method, const std::string& params,

@@ -26,8 +26,7 @@ using Response = Result<std::string, http::RpcFailure>;
 
 [[nodiscard]] bool is_unknown_method(const Response& response);
 
-/// `conductorctl WORDS ID`, with the id quoted for a shell.
-[[nodiscard]] std::string command_for(const std::string& words, const std::string& id);
+using cluster_view::command_for;
 
 template <class... Values>
 [[nodiscard]] std::string params_of(const Values&... values) {
@@ -88,7 +87,6 @@ private:
     cluster_view::Survey run_survey(std::vector<Contact> contacts, bool discover,
                                     std::optional<Duration> limit = {});
     cluster_view::Survey survey_all(const std::vector<Contact>& contacts);
-    void run_until_done(const std::size_t& pending);
 
     const Context& context_;
     ClusterFile file_;
