@@ -1,57 +1,17 @@
-"""Real conductord and simnode processes on loopback, for tests in Python. CONDUCTOR_BIN names their folder."""
-import json
+"""Real conductord and simnode processes on loopback, for tests in Python."""
 import os
-import random
 import re
-import socket
 import subprocess
 import tempfile
 import time
 import unittest
-import urllib.request
 from pathlib import Path
 
-BIN = Path(os.environ["CONDUCTOR_BIN"])
-LIMIT = 30  # seconds; ends a hang and does not measure speed
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-
-
-def until(condition):
-    """Returns the first true value of `condition`. A refused connection counts as false."""
-    deadline = time.monotonic() + LIMIT
-    while time.monotonic() < deadline:
-        try:
-            if value := condition():
-                return value
-        except OSError:
-            pass
-        time.sleep(0.02)
-    raise AssertionError(f"the condition did not hold within {LIMIT} s")
-
-
-def local(port):
-    return f"http://127.0.0.1:{port}"
-
-
-def response(port, method, *params):
-    body = json.dumps({"jsonrpc": "2.0", "id": 1, "method": method, "params": params}).encode()
-    with HTTP.open(urllib.request.Request(local(port), body, {"Content-Type": "application/json"}), timeout=LIMIT) as reply:
-        return json.load(reply)
-
-
-def rpc(port, method, *params):
-    reply = response(port, method, *params)
-    assert "result" in reply, f"{method}: {reply}"
-    return reply["result"]
-
-
-def get(port, path):
-    with HTTP.open(local(port) + path, timeout=LIMIT) as reply:
-        return reply.read().decode()
+from harness import BIN, LIMIT, SANITIZERS, fetch, local, reserve_port, rpc, until
 
 
 def scrape(port, prefix):
-    series = (line.rsplit(" ", 1) for line in get(port, "/metrics").splitlines() if line.startswith(prefix))
+    series = (line.rsplit(" ", 1) for line in fetch(port, "/metrics").splitlines() if line.startswith(prefix))
     return {name.removeprefix(prefix): float(value) for name, value in series}
 
 
@@ -60,11 +20,7 @@ class Case(unittest.TestCase):
         self.work = Path(self.enterContext(tempfile.TemporaryDirectory(prefix="conductor-test-")))
 
     def port(self):
-        """Reserves a port until the test ends, in the same way as port.cpp."""
-        holder = self.enterContext(socket.socket())
-        until(lambda: holder.bind(("127.0.0.1", random.randint(10_000, 32_000))) or True)
-        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
-        return holder.getsockname()[1]
+        return reserve_port(self.enterContext)
 
     def certificate(self, name, days=90):
         """A PEM file with a key and a self-signed certificate for 127.0.0.1."""
@@ -81,9 +37,8 @@ class Process:
         case.addCleanup(self.kill)
 
     def launch(self):
-        sanitizers = {name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")}
         with self.output.open("w") as output:
-            self.child = subprocess.Popen(self.command, env=sanitizers | self.environment, stdout=output, stderr=output)
+            self.child = subprocess.Popen(self.command, env=SANITIZERS | self.environment, stdout=output, stderr=output)
         return self
 
     def log(self):

@@ -3,7 +3,8 @@ import json
 import unittest
 
 from doubles import Terminal, as_op_conductor, serve
-from hosts import HostsTest, RpcError, eventually, post, run_tool
+from harness import RpcError, post
+from hosts import HostsTest, eventually, run_tool
 
 
 class Changes(HostsTest):

@@ -9,7 +9,8 @@ import subprocess
 import threading
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
-from hosts import ENVIRONMENT, eventually, post
+from harness import until, post
+from hosts import ENVIRONMENT
 
 UNKNOWN_METHOD = {"error": {"code": -32601, "message": "the method does not exist/is not available"}}
 ONLY_CONDUCTORD = {f"conductor_{name}" for name in
@@ -85,7 +86,7 @@ class Terminal:
                     self.text += os.read(self.fd, 65536).decode(errors="replace")
             return self.text.count(part) >= count
         try:
-            eventually(seen, 30)
+            until(seen)
         except AssertionError:
             raise AssertionError(f"{part!r} is missing in:\n{self.text}") from None
         return self

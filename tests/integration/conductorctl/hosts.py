@@ -1,9 +1,9 @@
 """Simulated hosts: each has its own loopback address, a real conductord and a simnode.
 
 A host is configured as the manual says, from the first block of the packaged conductord.env. Host.localize
-maps the manual's addresses, ports and paths to those of the test. CONDUCTOR_BIN is the folder of the programs.
+maps the manual's addresses, ports and paths to those of the test.
 """
-import http.client
+import contextlib
 import json
 import os
 import random
@@ -15,49 +15,20 @@ import tempfile
 import time
 import unittest
 from pathlib import Path
-from urllib.parse import urlsplit
 
-ROOT = Path(__file__).resolve().parents[3]
-BIN = Path(os.environ["CONDUCTOR_BIN"]).resolve()
+from harness import BIN, ROOT, SANITIZERS, reserve_port, rpc, until
+
 ENVIRONMENT = {
     "PATH": f"{BIN}:{os.environ['PATH']}",
     "OP_CONDUCTOR_CONFIG": "",
     "CONDUCTORCTL_ENV_FILE": "/nonexistent",
-    **{name: value for name, value in os.environ.items() if name.endswith("SAN_OPTIONS")},
+    **SANITIZERS,
 }
 
 
-def post(url, request):
-    connection = http.client.HTTPConnection(urlsplit(url).netloc, timeout=40)
-    try:
-        connection.request("POST", "/", json.dumps(request), {"Content-Type": "application/json"})
-        return json.load(connection.getresponse())
-    finally:
-        connection.close()
-
-
-class RpcError(Exception):
-    pass
-
-
-def rpc(url, method, *params):
-    response = post(url, {"jsonrpc": "2.0", "id": 1, "method": method, "params": params})
-    if "error" in response:
-        raise RpcError(response["error"]["message"])
-    return response["result"]
-
-
-def eventually(condition, seconds=60):
-    """Returns the first true result. A daemon that does not listen yet counts as false."""
-    end = time.monotonic() + seconds
-    while time.monotonic() < end:
-        try:
-            if result := condition():
-                return result
-        except ConnectionError:
-            pass
-        time.sleep(0.05)
-    raise AssertionError(f"the condition did not hold within {seconds} s")
+def eventually(condition):
+    """A daemon that does not listen yet counts as false. One that hangs fails the test."""
+    return until(condition, 60, ConnectionError)
 
 
 def run_tool(line, code=0, env=None, cwd=None):
@@ -145,22 +116,15 @@ class Hosts:
     """hosts[1] is seq-1. No daemon is started yet."""
 
     def __init__(self, count=3, block_ms=250, **variables):
-        self.temporary = tempfile.TemporaryDirectory(prefix="conductorctl-")
-        self.folder = Path(self.temporary.name)
+        self.resources = contextlib.ExitStack()
+        self.folder = Path(self.resources.enter_context(tempfile.TemporaryDirectory(prefix="conductorctl-")))
         self.subnet = f"127.{random.randint(1, 254)}.{random.randint(1, 254)}."
-        self.holders = []
-        self.raft_port, self.rpc_port = self.reserve_port(), self.reserve_port()
+        self.raft_port, self.rpc_port = (reserve_port(self.resources.enter_context) for _ in range(2))
         self.node_flags = [f"--block-time-ms={block_ms}", "--genesis-seed=7", f"--genesis-time={int(time.time()) - 3600}"]
         self.all = [Host(self, number) for number in range(1, count + 1)]
         for host in self.all:
             host.set(**variables)
             host.sim("peers", [other.control_url for other in self.all if other is not host])
-
-    def reserve_port(self):
-        """While the port is bound on 127.0.0.1, no other program can bind it on all addresses."""
-        self.holders.append(socket.socket())
-        self.holders[-1].bind(("127.0.0.1", 0))
-        return self.holders[-1].getsockname()[1]
 
     def __getitem__(self, number):
         return self.all[number - 1]
@@ -189,9 +153,7 @@ class Hosts:
             for process in filter(None, (host.daemon, host.node)):
                 process.kill()
                 process.communicate()
-        for holder in self.holders:
-            holder.close()
-        self.temporary.cleanup()
+        self.resources.close()
 
 
 class HostsTest(unittest.TestCase):

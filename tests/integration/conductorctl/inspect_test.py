@@ -6,7 +6,8 @@ import threading
 import unittest
 
 from doubles import Terminal, reporting, serve
-from hosts import Hosts, HostsTest, post, run_tool
+from harness import post
+from hosts import Hosts, HostsTest, run_tool
 
 
 class Inspect(HostsTest):

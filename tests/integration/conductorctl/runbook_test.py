@@ -10,7 +10,8 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from hosts import ENVIRONMENT, ROOT, HostsTest, eventually, run_tool
+from harness import ROOT
+from hosts import ENVIRONMENT, HostsTest, eventually, run_tool
 
 PAGES = ("cluster.md", "everyday.md", "recovery.md")
 

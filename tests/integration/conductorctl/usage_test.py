@@ -5,7 +5,8 @@ import unittest
 from pathlib import Path
 
 from doubles import serve
-from hosts import ROOT, HostsTest, run_tool
+from harness import ROOT
+from hosts import HostsTest, run_tool
 
 
 class Usage(HostsTest):

@@ -7,7 +7,8 @@ import subprocess
 import time
 import unittest
 
-from processes import BIN, LIMIT, Case, Conductor, Node, form_cluster, local, response, three_members, until
+from harness import BIN, LIMIT, local, response, until
+from processes import Case, Conductor, Node, form_cluster, three_members
 from rpc_proxy import UNKNOWN_METHOD, RpcProxy
 
 

@@ -4,7 +4,8 @@ import socket
 import unittest
 from pathlib import Path
 
-from processes import BIN, LIMIT, Case, Conductor, Process, form_cluster, get, local, scrape, three_members, until
+from harness import BIN, LIMIT, fetch, local, until
+from processes import Case, Conductor, Process, form_cluster, scrape, three_members
 from rpc_proxy import UNKNOWN_METHOD, RpcProxy
 
 
@@ -42,7 +43,7 @@ class MonitorTest(Case):
             "leader_count": 1, 'node_leader{leader="seq-1",node="seq-2"}': 1, 'node_leader{leader="seq-3",node="seq-2"}': 0,
             'cluster_membership_count{node="seq-3"}': 3, 'cluster_voters_count{node="seq-3"}': 3})
         self.assertIn('rpc_latency{method="conductor.LeaderWithID",node="seq-1"}', found)
-        self.assertEqual(get(healthz, "/healthz"), "OK")
+        self.assertEqual(fetch(healthz, "/healthz"), "OK")
 
         members[2].call("overrideLeader", True)
         self.assertNotIn("N/A", str(self.expect({"leader_count": 2, 'node_state{node="seq-3",state="overridden"}': 1})))

@@ -4,7 +4,7 @@ import json
 import ssl
 import threading
 
-from processes import response
+from harness import response
 
 UNKNOWN_METHOD = {"error": {"code": -32601, "message": "the method does not exist/is not available"}}
 

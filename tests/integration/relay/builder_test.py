@@ -8,7 +8,8 @@ import time
 import unittest
 
 from peers import Builder, Client, RawClient, RelayCase, on_loop
-from processes import LIMIT, Conductor, Node, get, local, until
+from harness import LIMIT, fetch, local, until
+from processes import Conductor, Node
 
 
 class BuilderTest(RelayCase):
@@ -128,7 +129,7 @@ class BuilderTest(RelayCase):
         self.assertEqual(trusted.connection().path, "/ws?key=secret")
         self.assertEqual(trusted.connection().request_headers["Authorization"], "Basic bWU6c2VjcmV0")
         self.assertIn("failed to verify certificate", conductor.log())
-        self.assertNotIn("secret", conductor.log() + get(conductor.metrics, "/metrics"))
+        self.assertNotIn("secret", conductor.log() + fetch(conductor.metrics, "/metrics"))
 
     def test_a_failed_start_names_the_option(self):
         taken = self.enterContext(socket.create_server(("127.0.0.1", 0))).getsockname()[1]

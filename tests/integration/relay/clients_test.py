@@ -5,7 +5,8 @@ import socket
 import unittest
 
 from peers import UPGRADE, Builder, Client, RawClient, RelayCase, flashblock, on_loop
-from processes import LIMIT, Conductor, until
+from harness import LIMIT, until
+from processes import Conductor
 from websockets.extensions.permessage_deflate import ClientPerMessageDeflateFactory
 
 CLIENTS = "websocket_clients_connected"

@@ -5,7 +5,8 @@ import unittest
 from pathlib import Path
 
 from peers import Client, RawClient, RelayCase, flashblock
-from processes import Process, form_cluster, response, three_members, until
+from harness import response, until
+from processes import Process, form_cluster, three_members
 
 
 class LeadershipTest(RelayCase):

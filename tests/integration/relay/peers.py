@@ -7,7 +7,8 @@ import threading
 import time
 
 import websockets
-from processes import LIMIT, Case, Conductor, until
+from harness import LIMIT, until
+from processes import Case, Conductor
 
 logging.getLogger("websockets").setLevel(logging.CRITICAL)
 LOOP = asyncio.new_event_loop()
