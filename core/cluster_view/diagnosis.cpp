@@ -30,11 +30,13 @@ public:
         check_leadership();
         check_sequencers();
         if (leader_ != nullptr) check_leader(*leader_->report);
+        std::string restarts;
+        for (const auto* member : responding_) restarts += before_resume(*member);
         if (all_paused())
             add(sequencing_.empty(), "all_paused", nullptr,
                 sequencing_.empty() ? "All members are paused, and no sequencer produces blocks."
                                     : "All members are paused. If the sequencer fails, no member takes over.",
-                "conductorctl resume --all");
+                restarts + "conductorctl resume --all");
         for (const auto& member : cluster_.members) {
             if (member.report) {
                 check_membership(member, *member.report);
@@ -157,7 +159,7 @@ private:
         if (report.paused)
             return add(critical, "leader_paused", leader_,
                        "The leader " + id + " is paused, and no sequencer produces blocks.",
-                       command_for("resume", leader_->id));
+                       fix_for_pause(*leader_));
         add(critical, "no_sequencer", leader_,
             "The leader " + id + " does not produce blocks" +
                 (report.start_error.empty() ? "." : ": " + report.start_error),
@@ -224,7 +226,7 @@ private:
             add(warning, "paused", &member,
                 id + (&member == leader_ ? " is paused. If its sequencer fails, it does not hand over."
                                          : " is paused and will not take over."),
-                command_for("resume", member.id));
+                fix_for_pause(member));
         // While the chain stands still, every member is stalled. That is a consequence, not a cause.
         const bool consequence = report.health == "stalled" && !problems_.empty() && problems_.front().critical;
         if (!report.health.empty() && report.health != "healthy" && !consequence)
@@ -249,6 +251,18 @@ private:
 
 std::vector<Problem> diagnose(const Cluster& cluster) {
     return Diagnosis{cluster}.run();
+}
+
+// op-node reports neither its override nor its start time, so the advice stays until the member is resumed.
+std::string before_resume(const Member& member) {
+    if (!member.report || !member.report->override_ended) return {};
+    return "Restart op-node on " + member.id + " first, unless it has restarted since the override. ";
+}
+
+std::string fix_for_pause(const Member& member) {
+    const auto restart = before_resume(member);
+    return restart.empty() ? command_for("resume", member.id)
+                           : restart + "Then: " + command_for("undrain", member.id);
 }
 
 }  // namespace conductor::cluster_view

@@ -17,4 +17,10 @@ struct Problem {
 /// Critical problems first. Empty: the chain runs, and every voter could take over.
 [[nodiscard]] std::vector<Problem> diagnose(const Cluster& cluster);
 
+/// The advice to restart the member's op-node, with a space at its end, if the node may still be overridden;
+/// otherwise empty. Put it before every command that resumes the member.
+[[nodiscard]] std::string before_resume(const Member& member);
+/// before_resume() and the command.
+[[nodiscard]] std::string fix_for_pause(const Member& member);
+
 }  // namespace conductor::cluster_view

@@ -57,6 +57,7 @@ std::string to_json(const Report& report) {
         .add("healthReason", report.health_reason)
         .add("paused", report.paused)
         .add("overridden", report.overridden)
+        .add("overrideEnded", report.override_ended)
         .add("sequencing", report.sequencing)
         .add("startError", report.start_error)
         .add("publishesUnstored", report.publishes_unstored)
@@ -92,6 +93,7 @@ std::optional<Report> read_report(std::string_view text) {
     report.health_reason = string_at(in, "healthReason");
     report.paused = *paused;
     report.overridden = in["overridden"].boolean().value_or(false);
+    report.override_ended = in["overrideEnded"].boolean().value_or(false);
     report.sequencing = in["sequencing"].boolean();
     report.start_error = string_at(in, "startError");
     report.publishes_unstored = in["publishesUnstored"].boolean().value_or(false);

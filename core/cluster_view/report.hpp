@@ -56,6 +56,8 @@ struct Report {
     std::string health_reason{};  ///< the failing checks, each with its reason
     bool paused{false};
     bool overridden{false};
+    /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
+    bool override_ended{false};
     std::optional<bool> sequencing{};
     std::string start_error{};           ///< why this leader's last attempt to start its sequencer failed
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them

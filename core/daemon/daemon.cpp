@@ -139,7 +139,9 @@ void Daemon::restore_overrides() {
     const auto keep = settings_.values.flag("paused.persist") ? KeepPause::yes : KeepPause::no;
     overrides_.emplace(core_, control_->conductor(), files_, directory, keep);
     overrides_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
-    overrides_->restore({read_overrides(files_, directory).overridden, std::nullopt});
+    auto saved = read_overrides(files_, directory);
+    saved.paused.reset();
+    overrides_->restore(saved);
     if (!plugins_->gate_missing()) return;
     logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
     control_->conductor().pause({}, [](const auto&) {});

@@ -79,7 +79,12 @@ bool Daemon::start_rpc() {
 // `conductor_status` returns everything that conductorctl shows about one member. `conductor_bootstrap` creates
 // a cluster without a restart.
 void Daemon::add_conductorctl_methods() {
-    const auto report = [this](const auto& done) { control_->report(done); };
+    const auto report = [this](const auto& done) {
+        control_->report([this, done](cluster_view::Report state) {
+            state.override_ended = overrides_->override_ended();
+            done(std::move(state));
+        });
+    };
     methods_.add<>("conductor_status", rpc::Access::read,
                    [report] { return rpc::answer_from_callback(report, &cluster_view::to_json); });
     const auto bootstrap = [this](const control::OperatorDone& done) {

@@ -1,6 +1,7 @@
 #include "core/conductorctl/change/checks.hpp"
 
 #include <tuple>
+#include "core/cluster_view/diagnosis.hpp"
 
 namespace conductor::conductorctl {
 
@@ -30,7 +31,7 @@ std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member
     if (!member.voter) return Obstacle{id + " is not a voter", command_for("member promote", id)};
     if (member.report && member.report->overridden)
         return Obstacle{id + " is overridden", command_for("override off", id)};
-    if (member.report && member.report->paused) return Obstacle{id + " is paused", command_for("resume", id)};
+    if (member.report && member.report->paused) return Obstacle{id + " is paused", fix_for_pause(member)};
     return unfit(cluster, member);
 }
 
@@ -72,10 +73,9 @@ std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member)
         if (!other.report || !other.report->stored_head) continue;
         const auto& stored = *other.report->stored_head;
         if (stored.number > own.number || (stored.number == own.number && stored.hash != own.hash))
-            return Obstacle{
-                prefix + "lacks the replicated block " + std::to_string(stored.number),
-                "A leader that is not paused gives its node the missing blocks: " +
-                    (cluster.leader() != nullptr ? command_for("resume", member.id) : "conductorctl recover")};
+            return Obstacle{prefix + "lacks the replicated block " + std::to_string(stored.number),
+                            "A leader that is not paused gives its node the missing blocks: " +
+                                (cluster.leader() != nullptr ? fix_for_pause(member) : "conductorctl recover")};
     }
     return std::nullopt;
 }

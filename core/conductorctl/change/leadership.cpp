@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/base/text.hpp"
+#include "core/cluster_view/diagnosis.hpp"
 #include "core/conductorctl/change/steps.hpp"
 #include "core/conductorctl/commands.hpp"
 
@@ -73,6 +74,7 @@ void plan_resuming(Change& change) {
     for (const auto& id : selection.responding) {
         if (!change.report(id).paused) continue;
         check_resume(change, change.session.member(id));
+        if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
         if (const auto report = change.report(id);
             report.leader && report.sequencing == true && report.health == "unhealthy") {
             const auto* next = best_successor(change.cluster(), id);
@@ -103,7 +105,8 @@ void plan_draining(Change& change) {
         if (!other.voter || other.id == id || (counts_for_quorum(other) && !change.report(other.id).paused))
             continue;
         absent.push_back(other.id);
-        fix = "First put " + other.id + " back into service: " + command_for("undrain", other.id);
+        fix = before_resume(other) + "First put " + other.id +
+              " back into service: " + command_for("undrain", other.id);
     }
     if (change.session.member(id).voter &&
         change.cluster().voters() - absent.size() < change.cluster().quorum())
@@ -210,7 +213,7 @@ std::string plan_transfer(Change& change, std::string target) {
     if (obstacle) change.refuse((named ? "" : "no voter can take over: ") + obstacle->reason, obstacle->fix);
     if (const auto report = change.report(from); report.paused && report.sequencing != false)
         change.refuse("the leader " + from + " is paused and would not stop its sequencer",
-                      command_for("resume", from));
+                      fix_for_pause(change.session.member(from)));
     change.step("transfer leadership from " + from + " to " + target,
                 [&change, target] { transfer_leadership(change, target); });
     if (!obstacle) plan_wait_for_blocks(change, target);

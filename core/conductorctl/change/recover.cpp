@@ -114,6 +114,8 @@ std::string steps_after_recovery(const std::filesystem::path& directory) {
     std::error_code ignored;
     if (std::filesystem::exists(directory / "override", ignored)) {
         out += "  (restart op-node)\n  sudo conductorctl override off\n  sudo conductorctl undrain\n";
+    } else if (std::filesystem::exists(directory / "override-ended", ignored)) {
+        out += "  (restart op-node)\n  sudo conductorctl undrain\n";
     } else if (std::filesystem::exists(directory / "paused", ignored)) {
         out += "  sudo conductorctl resume\n";
     }

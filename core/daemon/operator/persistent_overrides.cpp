@@ -15,6 +15,7 @@ namespace conductor::daemon {
 namespace {
 
 constexpr const char* override_name{"override"};
+constexpr const char* ended_name{"override-ended"};
 constexpr const char* pause_name{"paused"};
 constexpr const char* by_hand_name{"started-by-hand"};
 constexpr std::chrono::milliseconds writer_poll{1};
@@ -57,7 +58,8 @@ void wait_for_writer(boost::asio::io_context& core, const std::shared_ptr<Overri
 
 SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory) {
     return {find_record(files, directory, override_name), find_record(files, directory, pause_name),
-            find_record(files, directory, by_hand_name).has_value()};
+            find_record(files, directory, by_hand_name).has_value(),
+            find_record(files, directory, ended_name).has_value()};
 }
 
 PersistentOverrides::PersistentOverrides(boost::asio::io_context& core, control::ControlOperator& next,
@@ -97,6 +99,7 @@ void PersistentOverrides::pause(std::string by, control::OperatorDone done) {
 void PersistentOverrides::resume(control::OperatorDone done) {
     next_.resume([this, done = std::move(done)](const std::string& error) {
         const std::lock_guard lock{mutex_};
+        if (error.empty()) set_override_ended(false);
         // The file stays if the resume failed. It also stays if a pause is still unanswered: the control loop
         // responds in order, so that pause follows this resume.
         if (!error.empty() || pauses_under_way_ != 0) return done(error);
@@ -110,6 +113,12 @@ void PersistentOverrides::save_started_by_hand(bool started) {
                    started ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
 }
 
+void PersistentOverrides::set_override_ended(bool ended) {
+    if (override_ended_.exchange(ended) == ended) return;
+    writer_->store(ended_name,
+                   ended ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
+}
+
 void PersistentOverrides::override_leader(control::LeaderOverride order, control::OperatorDone done) {
     const std::lock_guard lock{mutex_};
     OverrideRecord record{wall_now(), std::nullopt, order.by};
@@ -120,6 +129,7 @@ void PersistentOverrides::override_leader(control::LeaderOverride order, control
 void PersistentOverrides::set_override(control::LeaderOverride order, OverrideRecord record,
                                        control::OperatorDone done) {
     changed_here_ = true;
+    if (order.on || active_) set_override_ended(!order.on);
     writer_->store(override_name, order.on ? std::optional{record} : std::nullopt);
     activate(order.on ? std::optional{std::move(record)} : std::nullopt);
     next_.override_leader(std::move(order), after_write(std::move(done), override_name, override_time_limit));
@@ -175,6 +185,7 @@ void PersistentOverrides::expire() {
     logging::warn(
         "leadership override has expired",
         {{"for", age_of(active_->record)}, {"by", active_->record.by}, {"event", "override_ran_out"}});
+    set_override_ended(true);
     if (!before_expiry_) return set_override({}, {}, [](const std::string&) {});
     active_.reset();
     const auto clear = [this, expired = changes_] {
@@ -193,6 +204,7 @@ void PersistentOverrides::restore(const SavedOverrides& before) {
                       {{"for", age_of(*before.paused)}, {"by", before.paused->by}, {"event", "pause_stands"}});
         next_.pause(before.paused->by, [](const std::string&) {});
     }
+    if (!changed_here_ && before.override_ended) override_ended_ = true;
     if (changed_here_ || restored_ == before.overridden) return;
     restored_ = before.overridden;
     if (!before.overridden) {

@@ -26,6 +26,7 @@ struct SavedOverrides {
     std::optional<OverrideRecord> overridden;
     std::optional<OverrideRecord> paused;
     bool started_by_hand{false};
+    bool override_ended{false};
 };
 /// The settings that the previous process saved; none if the directory does not exist.
 [[nodiscard]] SavedOverrides read_overrides(storage::FileSystem& files, const std::string& directory);
@@ -53,6 +54,8 @@ public:
     /// because the previous owner may have changed them.
     void restore(const SavedOverrides& before);
     void save_started_by_hand(bool started);
+    /// True from the end of an override until the next resume, also across restarts.
+    [[nodiscard]] bool override_ended() const { return override_ended_.load(); }
     /// When an override expires, `hook` runs on the core thread. The override ends when `hook` calls its
     /// argument, unless an operator has changed the override meanwhile. Set it before restore().
     using ExpiryHook = std::function<void(const std::function<void()>&)>;
@@ -80,6 +83,7 @@ private:
     void check_timer();
     void log_reminder(Instant at) const;
     void expire();
+    void set_override_ended(bool ended);
 
     boost::asio::io_context& core_;
     control::ControlOperator& next_;
@@ -91,6 +95,7 @@ private:
     ExpiryHook before_expiry_;
     std::mutex mutex_;                      // keeps files and control loop in the same order
     std::atomic<int> pauses_under_way_{0};  ///< saved, but not yet confirmed by the control loop
+    std::atomic<bool> override_ended_{false};
     std::optional<ActiveOverride> active_;
     std::optional<OverrideRecord> restored_;  ///< the override that was found on disk
     bool changed_here_{false};                ///< this process has changed the override

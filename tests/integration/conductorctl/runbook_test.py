@@ -133,6 +133,20 @@ class Runbook(HostsTest):
         eventually(lambda: hosts[3].ctl("status", None).returncode == 4)
         return hosts
 
+    def test_after_an_override_status_advises_a_restart_of_op_node(self):
+        hosts = self.lose_the_majority(3)
+        hosts[3].ctl("override on")
+        hosts[1].start()
+        hosts[2].start()
+        advice = "Restart op-node on seq-3 first"
+        for done in (hosts[3].ctl("override off"), hosts[1].ctl("status", 3), hosts[1].ctl("transfer --to seq-3", 1)):
+            self.assert_says(done, advice, "conductorctl undrain seq-3")
+            self.assertNotIn("conductorctl resume", done.text)
+        self.assert_says(hosts[3].ctl("resume --dry-run"), advice)
+        self.execute(hosts[3], "sudo systemctl restart op-node")
+        hosts[3].ctl("undrain")
+        self.assert_says(hosts[3].ctl("pause"), "conductorctl resume seq-3")
+
     def test_the_disaster_drill_takes_five_commands(self):
         hosts = self.lose_the_majority(3)
         self.assert_says(hosts[3].ctl("status", 4), "1 of 3 voters", "conductorctl override on seq-3", "conductorctl recover")

@@ -85,6 +85,13 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
         CHECK(codes(cluster) == Texts{"!two_sequencers c", "overridden c"});
         CHECK(fix() == "conductorctl override off c");
     }
+    SECTION("after an override, op-node must restart before the member is resumed") {
+        a.paused = a.override_ended = true;
+        a.sequencing = GENERATE(true, false);
+        b.paused = c.paused = GENERATE(true, false);
+        CHECK(fix().starts_with("Restart op-node on a first"));
+        CHECK(fix().ends_with(b.paused ? "conductorctl resume --all" : "conductorctl undrain a"));
+    }
     SECTION("a leader that only the tool cannot reach is no reason for an override") {
         cluster.members[0].report.reset();
         cluster.members[1].report.reset();
@@ -117,6 +124,7 @@ TEST_CASE("the last failover runs from its cause to the next start, with each ev
 TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {
     auto report = *healthy_cluster().members[0].report;
     report.servers = {{"a", "a:1", true, ""}, {"b\"", "b:1", false, "http://b:2"}};
+    report.override_ended = true;
     report.settings = {{"raft.lease-timeout", "500ms"}};
     report.events = {{5, 2, "elected", "a", "timeout"}};
     CHECK(read_report(to_json(report)) == report);

@@ -108,6 +108,30 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
     CHECK(home.loop.told == std::vector<std::string>{"on", "on", "off"});
 }
 
+TEST_CASE("the end of an override is remembered across restarts until a resume succeeds", "[daemon][orders]") {
+    Home home;
+    const logging::Capture capture;
+    {
+        PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
+        orders.before_expiry([](const auto& clear) { clear(); });
+        CHECK(home.answered([&](auto done) { orders.override_leader({false}, done); }));
+        CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
+        CHECK_FALSE(orders.override_ended());
+        const auto end = GENERATE(control::LeaderOverride{false}, control::LeaderOverride{true, 1s});
+        CHECK(home.answered([&](auto done) { orders.override_leader(end, done); }));
+        CHECK(home.until([&] { return home.orders().override_ended && !home.orders().overridden; }));
+    }
+    PersistentOverrides again{home.core, home.loop, home.files, home.directory(), KeepPause::no};
+    again.restore(home.orders());
+    home.loop.refusal = "the node does not respond";
+    CHECK(home.answered([&](auto done) { again.resume(done); }));
+    CHECK(again.override_ended());
+    home.loop.refusal.clear();
+    CHECK(home.answered([&](auto done) { again.resume(done); }));
+    CHECK_FALSE(again.override_ended());
+    CHECK(home.until([&] { return !home.orders().override_ended; }));
+}
+
 TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][orders]") {
     Home home;
     const logging::Capture capture;
