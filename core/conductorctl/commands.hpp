@@ -1,5 +1,8 @@
-// The entry point of every command; cli/command_table.cpp describes them. Each returns the exit code or throws
-// a CommandError. They block and run on the main thread.
+// The entry point of every command. Each returns the exit code or throws a CommandError. They block and run on
+// the main thread.
+//
+// To add a command, declare it here, define it in one of the folders below, and add its row to
+// cli/commands.cpp. Short examples: show_networks() reads, waive_peer_check() changes the cluster.
 #pragma once
 
 #include "core/conductorctl/context.hpp"

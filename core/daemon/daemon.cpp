@@ -22,7 +22,7 @@ namespace {
 
 constexpr unsigned net_threads = 2;
 constexpr unsigned worker_threads = 1;
-constexpr auto levels_period = 1s;
+constexpr auto gauge_interval = 1s;
 /// How long both ports stay closed while this member asks the others for their membership. They may be starting
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
@@ -55,7 +55,7 @@ Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
       workers_{worker_threads},
       signals_{core_, SIGINT, SIGTERM, SIGHUP},
       supervisor_{core_, std::move(origin_.supervisor)},
-      levels_timer_{core_},
+      gauge_timer_{core_},
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
       rpc_observer_{*metrics_, rpc_log_},
@@ -137,18 +137,18 @@ bool Daemon::load_plugins() {
 void Daemon::restore_overrides() {
     const auto directory = store_options(settings_).directory;
     const auto keep = settings_.values.flag("paused.persist") ? KeepPause::yes : KeepPause::no;
-    overrides_.emplace(core_, control_->conductor(), files_, directory, keep);
+    overrides_.emplace(core_, control_->control_loop(), files_, directory, keep);
     overrides_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
     auto saved = read_overrides(files_, directory);
     saved.paused.reset();
     overrides_->restore(saved);
     if (!plugins_->gate_missing()) return;
     logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
-    control_->conductor().pause({}, [](const auto&) {});
+    control_->control_loop().pause({}, [](const auto&) {});
 }
 
 NodeAdmin Daemon::node_admin() {
-    return {*upstream_, gate_, control_->conductor(), settings_.values.flag("rpc.enable-admin")};
+    return {*upstream_, gate_, control_->control_loop(), settings_.values.flag("rpc.enable-admin")};
 }
 
 void Daemon::override_expires(const std::function<void()>& clear) {
@@ -191,8 +191,8 @@ bool Daemon::start_metrics() {
 
 void Daemon::update_gauges() {
     control_->update_gauges();
-    levels_timer_.expires_after(levels_period);
-    levels_timer_.async_wait([this](const auto& error) {
+    gauge_timer_.expires_after(gauge_interval);
+    gauge_timer_.async_wait([this](const auto& error) {
         if (!error) update_gauges();
     });
 }
@@ -200,12 +200,12 @@ void Daemon::update_gauges() {
 // One line for `systemctl status`.
 std::string Daemon::status() const {
     if (!control_) return "starting";
-    const auto& conductor = control_->conductor();
+    const auto& loop = control_->control_loop();
     const auto waits_for = control_->readiness().not_ready();
     std::string out = gate_.holds_lease() ? "leads" : "follows";
-    if (conductor.paused()) out += ", paused";
-    if (conductor.leader_overridden()) out += ", overridden";
-    out += conductor.sequencer_healthy() ? ", sequencer healthy" : ", sequencer not healthy";
+    if (loop.paused()) out += ", paused";
+    if (loop.leader_overridden()) out += ", overridden";
+    out += loop.sequencer_healthy() ? ", sequencer healthy" : ", sequencer not healthy";
     if (!waits_for.empty()) out += "; not ready: " + waits_for;
     return out;
 }
@@ -216,7 +216,7 @@ void Daemon::open_plugins() {
         for (const auto& problem : problems) logging::error("plugin does not start", {{"err", problem}});
         if (!problems.empty()) return fail(exit_failed, "failed to load plugins: " + problems.front());
         reloader_->allow();
-        control_->ask_node([this](const std::string& why) {
+        control_->probe_node([this](const std::string& why) {
             if (!why.empty()) return fail(exit_failed, why);
             gate_.node_answered();
         });
@@ -241,7 +241,7 @@ void Daemon::store_opened(StoreOpener::Opened opened) {
     store_ = std::move(*opened);
     const bool asks = rejoin_check_->ask_first(store_->recovered(), [this] {
         peers_asked_ = true;
-        open_port();
+        listen_for_raft();
         start_raft();
     });
     if (!asks) return;
@@ -249,11 +249,11 @@ void Daemon::store_opened(StoreOpener::Opened opened) {
     admission_timer_.async_wait([this](const auto& error) {
         if (error) return;
         admit_clients_after(first_start_wait);
-        open_port();
+        listen_for_raft();
     });
 }
 
-void Daemon::open_port() {
+void Daemon::listen_for_raft() {
     if (stopping_ || std::exchange(port_requested_, true)) return;
     boost::asio::co_spawn(
         core_, open_raft_port(settings_.consensus, settings_.compat_go, *links_),
@@ -296,7 +296,7 @@ void Daemon::bootstrap_on_request(const control::OperatorDone& done) {
     rejoin_check_->allow_bootstrap([this, done](const std::string& refusal) {
         if (!refusal.empty()) return done(refusal);
         // The pause comes first, so that the new member does not stop a running sequencer before its election.
-        control_->conductor().pause({}, [this, done](const std::string&) { bootstrap_cluster(done); });
+        control_->control_loop().pause({}, [this, done](const std::string&) { bootstrap_cluster(done); });
     });
 }
 
@@ -306,7 +306,7 @@ void Daemon::bootstrap_cluster(const control::OperatorDone& done) {
     consensus::Configuration self{{{ServerId{settings_.raft.server_id}, address, consensus::Suffrage::voter}}};
     raft_node_->bootstrap(std::move(self), [this, done](std::optional<consensus::RejectReason> refusal) {
         if (!refusal) {
-            control_->conductor().pause({}, [](const std::string&) {});
+            control_->control_loop().pause({}, [](const std::string&) {});
             logging::warn("Raft cluster bootstrapped, pausing conductor.");
         } else if (refusal == consensus::RejectReason::already_bootstrapped) {
             logging::warn("Raft cluster already exists, skipping bootstrap");

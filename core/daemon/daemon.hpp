@@ -67,7 +67,7 @@ private:
 
     /// Any thread.
     [[nodiscard]] bool acts_as_leader() const {
-        return gate_.holds_lease() || control_->conductor().leader_overridden();
+        return gate_.holds_lease() || control_->control_loop().leader_overridden();
     }
 
     // daemon.cpp
@@ -79,7 +79,7 @@ private:
     void open_plugins();
     void open_store();
     void store_opened(StoreOpener::Opened opened);
-    void open_port();
+    void listen_for_raft();
     void start_raft();
     void raft_ready();
     void bootstrap_cluster(const control::OperatorDone& done);
@@ -121,7 +121,7 @@ private:
     IoThreads workers_;  // converts and hashes payloads from the node, which would block connections
     boost::asio::signal_set signals_;
     ServiceManager supervisor_;
-    boost::asio::steady_timer levels_timer_;
+    boost::asio::steady_timer gauge_timer_;
     boost::asio::steady_timer admission_timer_;
 
     std::optional<raft_node::RaftLinks> links_;

@@ -38,8 +38,8 @@ rpc::Answer bootstrap_response(const std::string& error) {
 }  // namespace
 
 bool Daemon::start_rpc() {
-    auto& conductor = control_->conductor();
-    rpc::add_read_methods(methods_, gate_, conductor);
+    auto& loop = control_->control_loop();
+    rpc::add_read_methods(methods_, gate_, loop);
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
     rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
@@ -57,7 +57,7 @@ bool Daemon::start_rpc() {
 
     auto options = route_options(settings_, version_);
     if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
-    routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), conductor, rpc_observer_},
+    routes_.emplace(rpc::Routes::Parts{methods_, commits_, control_->readiness(), loop, rpc_observer_},
                     std::move(options));
     logging::info("starting JSON-RPC server");
     server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));

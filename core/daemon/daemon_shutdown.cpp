@@ -23,7 +23,7 @@ constexpr auto failed_store_limit = 4s;
 constexpr auto stop_limit = 15s;
 
 /// Exits with `code` after `limit`, so that a shutdown cannot hang.
-void end_within(std::chrono::seconds limit, int code) {
+void exit_after(std::chrono::seconds limit, int code) {
     std::thread{[limit, code] {
         std::this_thread::sleep_for(limit);
         logging::error("shutdown took too long, exiting", {{"limit", limit}});
@@ -65,10 +65,10 @@ void Daemon::stop(int code) {
         });
     };
     if (code == exit_store_failed) {
-        end_within(failed_store_limit, code);
+        exit_after(failed_store_limit, code);
         return stop_the_rest();
     }
-    end_within(stop_limit, exit_failed);
+    exit_after(stop_limit, exit_failed);
     control_->shut_down(stop_the_rest);
 }
 

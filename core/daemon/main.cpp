@@ -45,9 +45,9 @@ void ignore_unused_signals() {
 }
 
 /// For a reload: reads the files again, with the arguments and variables of the start.
-Result<daemon::Reread, daemon::Problems> read_again(const std::vector<std::string>& words,
+Result<daemon::Reread, daemon::Problems> read_again(const std::vector<std::string>& arguments,
                                                     const config::Dependencies& deps) {
-    auto loaded = config::load(words, deps);
+    auto loaded = config::load(arguments, deps);
     if (auto* settings = std::get_if<config::Settings>(&loaded.outcome))
         return daemon::Reread{std::move(*settings), std::move(loaded.effective)};
     if (loaded.problems.empty()) loaded.problems.emplace_back("the arguments do not start a daemon");
@@ -75,8 +75,8 @@ int main(int argc, char** argv) {
     };
     deps.version = CONDUCTOR_VERSION;
     deps.output_is_terminal = ::isatty(STDOUT_FILENO) == 1;
-    const std::vector<std::string> words{argv + 1, argv + argc};
-    auto loaded = config::load(words, deps);
+    const std::vector<std::string> arguments{argv + 1, argv + argc};
+    auto loaded = config::load(arguments, deps);
 
     logging::configure({loaded.log.level, loaded.log.format, loaded.log.color, loaded.log.pid});
     if (auto* exit = std::get_if<config::Exit>(&loaded.outcome)) {
@@ -96,7 +96,7 @@ int main(int argc, char** argv) {
         logging::crit("Application failed", {{"message", "failed to setup: " + text::join(problems, "; ")}});
         return daemon::exit_failed;
     }
-    auto read = [words, deps] { return read_again(words, deps); };
+    auto read = [arguments, deps] { return read_again(arguments, deps); };
     daemon::Daemon conductord{std::move(settings),
                               CONDUCTOR_VERSION,
                               {std::move(supervisor), std::move(read), std::move(loaded.effective)}};

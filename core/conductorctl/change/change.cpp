@@ -120,7 +120,7 @@ void Change::print_json(const std::string& result, const CommandError* error) co
 }
 
 std::string Change::leader() const {
-    if (const auto* one = cluster().leader()) return one->id;
+    if (const auto* found = cluster().leader()) return found->id;
     const auto problems = diagnose(cluster());
     const auto hidden = std::ranges::find(problems, "leader_unreachable", &cluster_view::Problem::code);
     const auto& problem = hidden != problems.end() ? *hidden : problems.at(0);

@@ -176,14 +176,14 @@ void transfer_leadership(Change& change, const std::string& target) {
     try {
         change.session.command(from, "conductor_transferLeaderToServer", params);
     } catch (const CommandError& error) {
-        const auto says = [&](const char* part) {
+        const auto error_contains = [&](const char* part) {
             return std::string{error.what()}.find(part) != std::string::npos;
         };
-        if (says("not the leader") || says("transfer in progress"))
+        if (error_contains("not the leader") || error_contains("transfer in progress"))
             throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
                                "conductorctl log"};
         // A paused target declines once (docs/design/raft.md#declining-a-transfer).
-        if (!says("not eligible")) throw;
+        if (!error_contains("not eligible")) throw;
         change.session.command(from, "conductor_transferLeaderToServer", params);
     }
     const auto term = change.report(from).term;

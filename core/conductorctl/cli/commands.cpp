@@ -118,12 +118,9 @@ std::vector<Command> everyday_commands() {
          reload,
          "Make the daemon read its configuration again",
          "Lists each changed plugin instance as reloaded, kept (the new one failed, and the log has the "
-         "reason) or "
-         "needs a restart. Changed options of the program always need a restart. An invalid configuration "
-         "changes "
-         "nothing, and each problem is printed with file, line and column. Needs rpc.enable-admin; without it, "
-         "send "
-         "SIGHUP. Exits with 3 if the daemon does not respond.",
+         "reason) or needs a restart. Changed options of the program always need a restart. An invalid "
+         "configuration changes nothing, and each problem is printed with file, line and column. Needs "
+         "rpc.enable-admin; without it, send SIGHUP. Exits with 3 if the daemon does not respond.",
          {optional_id(), yes_option(), dry_run_option()}},
     };
 }
@@ -143,10 +140,8 @@ std::vector<Command> member_commands() {
          bootstrap,
          "Form a running cluster from started conductors",
          "Founds the cluster, starts the sequencer, adds the other members and resumes all. Without a file, "
-         "the "
-         "members are those of --rpc or of the local peers.rpc. A second run changes nothing, and an "
-         "interrupted "
-         "run can be repeated.",
+         "the members are those of --rpc or of the local peers.rpc. A second run changes nothing, and an "
+         "interrupted run can be repeated.",
          {file, flag_option("--standby", "Start no sequencer, and leave all members paused.")},
          is_change},
         {"member add",
@@ -177,8 +172,7 @@ std::vector<Command> member_commands() {
          member_replace,
          "Replace a member while blocks are produced",
          "Adds the new member, waits until it could take over, and then removes the old one. If both have the "
-         "same "
-         "id or address, the old one is removed first.",
+         "same id or address, the old one is removed first.",
          {required_argument("OLD", Value::member, "The id of the old member."),
           required_argument("NEW", Value::member, "The id of the new member."), address, rpc, version},
          is_change},
@@ -216,8 +210,7 @@ std::vector<Command> emergency_commands() {
          override_on,
          "Produce blocks on one member without a majority",
          "Pauses the member, overrides leadership on its conductor and its op-node, and starts its sequencer. "
-         "Its "
-         "blocks are not replicated. Make sure that no other sequencer runs.",
+         "Its blocks are not replicated. Make sure that no other sequencer runs.",
          {optional_id(),
           {"--for", Value::duration, "TIME",
            "After this time the conductor stops the sequencer and ends the override."}},
@@ -246,8 +239,8 @@ std::vector<Command> emergency_commands() {
          recover,
          "Make one survivor a cluster of its own, offline",
          "For a majority that is gone for good. Run it on the survivor while its conductord is stopped. Keeps "
-         "every "
-         "stored block. Refuses while any old member responds, and lists the machines that must be fenced.",
+         "every stored block. Refuses while any old member responds, and lists the machines that must be "
+         "fenced.",
          {{"--data-dir", Value::file, "DIR",
            "The survivor's raft.storage.dir. Default: from the local configuration."},
           {"--id", Value::member, "ID",
@@ -266,8 +259,7 @@ std::vector<Command> plugin_commands() {
     return {
         {"plugin list", plugin_list, "List the installed plugins and their state",
          "Reads the notes of the libraries and runs none of their code. If the daemon does not use a plugin or "
-         "does "
-         "not respond, the state is \"installed\"."},
+         "does not respond, the state is \"installed\"."},
         {"plugin inspect",
          plugin_inspect,
          "Show a library and whether the daemon would load it",
@@ -278,9 +270,8 @@ std::vector<Command> plugin_commands() {
          plugin_validate,
          "Run the conformance suite on a library",
          "Checks each plugin in a child process: its note, its responses to invalid ids and options, 1000 "
-         "instances "
-         "without memory growth, deadline and cancellation within 50 ms while no node responds, and no thread, "
-         "descriptor or signal handler left behind.",
+         "instances without memory growth, deadline and cancellation within 50 ms while no node responds, and "
+         "no thread, descriptor or signal handler left behind.",
          {library,
           {"--set", Value::key_value, "KEY=VALUE",
            "An option of the plugin. Repeat it for a list. For a secret, give its file.", Count::any},

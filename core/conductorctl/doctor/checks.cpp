@@ -299,10 +299,11 @@ private:
             add(Grade::error, subject + " does not tell its network: " + string_of(side["error"]),
                 "Start the " + name + ", or correct " + option + " on " + id_ + ".");
         std::vector<std::string> wrong;
-        for (const auto& one : side["mismatches"].elements()) {
-            const auto fact = string_of(one["fact"]);
-            wrong.insert(fact == "chain_id" ? wrong.begin() : wrong.end(),
-                         fact + " is " + string_of(one["found"]) + ", not " + string_of(one["expected"]));
+        for (const auto& mismatch : side["mismatches"].elements()) {
+            const auto fact = string_of(mismatch["fact"]);
+            wrong.insert(
+                fact == "chain_id" ? wrong.begin() : wrong.end(),
+                fact + " is " + string_of(mismatch["found"]) + ", not " + string_of(mismatch["expected"]));
         }
         if (const auto count = wrong.size(); count > 3) {
             wrong.resize(2);

@@ -65,7 +65,7 @@ std::string scrape(const std::list<NodePoller>& nodes) {
         if (const auto& listed = sample->voters) {
             add_series(members, {{"node", name}}, listed->size());
             add_series(voters, {{"node", name}},
-                       std::ranges::count_if(*listed, [](const auto& one) { return one.second; }));
+                       std::ranges::count_if(*listed, [](const auto& entry) { return entry.second; }));
         }
     }
     // During the first poll, a count of 0 would raise a false alert.

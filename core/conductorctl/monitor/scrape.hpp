@@ -1,4 +1,4 @@
-// The metrics of op-conductor-mon (docs/exporter.md#metrics) as Prometheus text. They are built anew from the
+// The metrics of op-conductor-mon (docs/exporter.md#metrics) as Prometheus text. They are rebuilt from the
 // latest samples for each scrape, so no series outlives its source.
 #pragma once
 

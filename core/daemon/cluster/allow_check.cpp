@@ -12,7 +12,7 @@ namespace conductor::daemon {
 AllowCheck::AllowCheck(boost::asio::io_context& core, const config::RaftSettings& raft)
     : core_{core}, self_{raft.server_id}, allowed_{link_options(raft).inbound.allowed} {}
 
-void AllowCheck::meet(const std::vector<consensus::Server>& servers) {
+void AllowCheck::set_members(const std::vector<consensus::Server>& servers) {
     for (const auto& server : servers) {
         const auto same = [&](const auto& old) { return old.id == server.id && old.address == server.address; };
         if (server.id != self_ && std::ranges::none_of(known_, same))

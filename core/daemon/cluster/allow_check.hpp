@@ -19,7 +19,7 @@ public:
     AllowCheck(boost::asio::io_context& core, const config::RaftSettings& raft);
 
     /// Checks each member that is new or has a new address.
-    void meet(const std::vector<consensus::Server>& servers);
+    void set_members(const std::vector<consensus::Server>& servers);
     /// Must complete before destruction.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 

@@ -73,15 +73,15 @@ void GroupPort::peers_seen(const peer_status::View& view, Duration lease_timeout
 }
 
 void GroupPort::make(const control::Action& action, Done done) {
-    if (const auto* ask = std::get_if<control::RankTargets>(&action.task))
-        return rank(*ask, action.limit, std::move(done));
+    if (const auto* task = std::get_if<control::RankTargets>(&action.task))
+        return rank(*task, action.limit, std::move(done));
     if (raft_node_ == nullptr) return done(Failed{FailureKind::not_leader, "node is not the leader"});
     if (std::holds_alternative<control::ConfirmLead>(action.task)) return confirm(std::move(done));
-    if (const auto* ask = std::get_if<control::CommitPayload>(&action.task))
-        return commit(ask->block, std::move(done));
-    const auto* ask = std::get_if<control::TransferLead>(&action.task);
-    CONDUCTOR_CHECK(ask != nullptr);  // all other tasks go to NodePort
-    transfer(*ask, std::move(done));
+    if (const auto* task = std::get_if<control::CommitPayload>(&action.task))
+        return commit(task->block, std::move(done));
+    const auto* task = std::get_if<control::TransferLead>(&action.task);
+    CONDUCTOR_CHECK(task != nullptr);  // all other tasks go to NodePort
+    transfer(*task, std::move(done));
 }
 
 void GroupPort::confirm(Done done) {
@@ -106,16 +106,16 @@ void GroupPort::commit(const peer_status::Head& block, Done done) {
                        });
 }
 
-void GroupPort::transfer(const control::TransferLead& ask, Done done) {
-    raft_node_->transfer(ask.target, [done = std::move(done)](Result<void, raft_node::RequestError> handed) {
-        if (handed) return done(control::Done{});
-        done(failed(handed.error()));
+void GroupPort::transfer(const control::TransferLead& task, Done done) {
+    raft_node_->transfer(task.target, [done = std::move(done)](Result<void, raft_node::RequestError> result) {
+        if (result) return done(control::Done{});
+        done(failed(result.error()));
     });
 }
 
 // If the strategy names no target or fails, consensus chooses one.
-void GroupPort::rank(const control::RankTargets& ask, Duration limit, Done done) {
-    auto request = strategy_ != nullptr ? request_of(ask) : plugin::TransferRequest{};
+void GroupPort::rank(const control::RankTargets& task, Duration limit, Done done) {
+    auto request = strategy_ != nullptr ? request_of(task) : plugin::TransferRequest{};
     const bool member =
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
     if (!member) return done(control::Ranked{});
@@ -130,9 +130,9 @@ void GroupPort::rank(const control::RankTargets& ask, Duration limit, Done done)
     strategy_->rank(std::move(request), limit, std::move(respond));
 }
 
-plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) const {
+plugin::TransferRequest GroupPort::request_of(const control::RankTargets& task) const {
     plugin::TransferRequest request;
-    request.cause = ask.cause;
+    request.cause = task.cause;
     request.own = self_;
     if (raft_node_ == nullptr) return request;
     if (const auto& head = raft_node_->head().head()) request.head = head->number;
@@ -151,8 +151,8 @@ plugin::TransferRequest GroupPort::request_of(const control::RankTargets& ask) c
             member.heard_age = row->age;
         }
         const auto failure =
-            std::ranges::find_if(ask.failed, [&](const auto& each) { return each.id == server.id; });
-        if (failure != ask.failed.end()) member.failure_age = failure->age;
+            std::ranges::find_if(task.failed, [&](const auto& each) { return each.id == server.id; });
+        if (failure != task.failed.end()) member.failure_age = failure->age;
         request.members.push_back(std::move(member));
     }
     return request;

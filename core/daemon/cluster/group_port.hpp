@@ -39,9 +39,9 @@ private:
     using Done = std::function<void(control::Answer)>;
     void confirm(Done done);
     void commit(const peer_status::Head& block, Done done);
-    void rank(const control::RankTargets& ask, Duration limit, Done done);
-    void transfer(const control::TransferLead& ask, Done done);
-    [[nodiscard]] plugin::TransferRequest request_of(const control::RankTargets& ask) const;
+    void rank(const control::RankTargets& task, Duration limit, Done done);
+    void transfer(const control::TransferLead& task, Done done);
+    [[nodiscard]] plugin::TransferRequest request_of(const control::RankTargets& task) const;
 
     ServerId self_;
     FetchedPayload& fetched_payload_;

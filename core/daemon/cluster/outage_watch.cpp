@@ -24,7 +24,7 @@ std::optional<Duration> OutageWatch::head_moved(Instant now, LogIndex index) {
     return took;
 }
 
-Duration OutageWatch::looked(Instant now, bool own_stopped, const peer_status::View& others) {
+Duration OutageWatch::sample(Instant now, bool own_stopped, const peer_status::View& others) {
     const bool all_stopped =
         own_stopped && std::ranges::all_of(others.rows, [](const peer_status::PeerEntry& row) {
             return row.known && row.status.active == peer_status::Tristate::no;

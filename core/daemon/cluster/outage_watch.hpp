@@ -22,7 +22,7 @@ public:
 
     /// Call it about once a second. Returns the time since the last call if no sequencer was active at both
     /// calls. A member that does not respond counts as active.
-    [[nodiscard]] Duration looked(Instant now, bool own_stopped, const peer_status::View& others);
+    [[nodiscard]] Duration sample(Instant now, bool own_stopped, const peer_status::View& others);
 
 private:
     std::optional<Instant> lost_at_;

@@ -19,8 +19,8 @@ peer_status::Settings table_settings(const config::Settings& settings) {
     return {ServerId{settings.raft.server_id}, settings.peers.poll_interval, settings.raft.lease_timeout};
 }
 
-ErrorText entry_error(const config::PeerRpc& entry, const std::string& what) {
-    return ErrorText{"invalid peers rpc: " + go_quote(entry.id) + ": " + what};
+ErrorText entry_error(const config::PeerRpc& entry, const std::string& problem) {
+    return ErrorText{"invalid peers rpc: " + go_quote(entry.id) + ": " + problem};
 }
 
 std::string first_line(const std::string& file) {
@@ -37,9 +37,9 @@ Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings&
     std::vector<peer_status::Listed> listed;
     for (const auto& entry : settings.peers.rpc) {
         if (entry.id == settings.raft.server_id) continue;  // all members may share one list
-        const auto there = http::read_endpoint(entry.url, entry.ca);
-        if (!there) return entry_error(entry, there.error().text);
-        if (!there->trust && !entry.ca.empty())
+        const auto endpoint = http::read_endpoint(entry.url, entry.ca);
+        if (!endpoint) return entry_error(entry, endpoint.error().text);
+        if (!endpoint->trust && !entry.ca.empty())
             return entry_error(entry, "ca is for https, and its url is http");
         std::string token;
         if (!entry.token_file.empty()) {
@@ -47,21 +47,21 @@ Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings&
             if (token.empty())
                 return entry_error(entry, "token_file " + entry.token_file + " cannot be read or is empty");
         }
-        listed.push_back({ServerId{entry.id}, there->url, std::move(token), there->trust});
+        listed.push_back({ServerId{entry.id}, endpoint->url, std::move(token), endpoint->trust});
     }
     return peer_status::AddressBook{ServerId{settings.raft.server_id}, settings.rpc.port, std::move(listed)};
 }
 
 PeerWatch::PeerWatch(boost::asio::io_context& core, const config::Settings& settings,
-                     peer_status::AddressBook book, std::function<void(peer_status::View)> seen)
+                     peer_status::AddressBook book, std::function<void(peer_status::View)> on_view)
     : book_{std::move(book)},
-      seen_{std::move(seen)},
+      on_view_{std::move(on_view)},
       table_{table_settings(settings)},
       poller_{core,
               ServerId{settings.raft.server_id},
               {settings.peers.poll_interval, settings.peers.poll_timeout},
               table_,
-              {[this](const peer_status::Note& note) { log(note); }, [this] { seen_(view()); }}},
+              {[this](const peer_status::Note& note) { log(note); }, [this] { on_view_(view()); }}},
       allowed_{core, settings.raft} {}
 
 boost::asio::awaitable<void> PeerWatch::stop() {
@@ -69,11 +69,11 @@ boost::asio::awaitable<void> PeerWatch::stop() {
     co_await allowed_.stop();
 }
 
-void PeerWatch::meet(const control::MembershipView& membership) {
+void PeerWatch::set_members(const control::MembershipView& membership) {
     contacts_ = book_.contacts(membership.servers);
     poller_.set_contacts(contacts_);
-    seen_(view());
-    allowed_.meet(membership.servers);
+    on_view_(view());
+    allowed_.set_members(membership.servers);
 }
 
 peer_status::View PeerWatch::view() const {

@@ -21,11 +21,11 @@ namespace conductor::daemon {
 
 class PeerWatch {
 public:
-    /// `seen` receives the table after each round, and at once after a change of membership.
+    /// `on_view` receives the table after each round, and at once after a change of membership.
     PeerWatch(boost::asio::io_context& core, const config::Settings& settings, peer_status::AddressBook book,
-              std::function<void(peer_status::View)> seen);
+              std::function<void(peer_status::View)> on_view);
 
-    void meet(const control::MembershipView& membership);
+    void set_members(const control::MembershipView& membership);
     [[nodiscard]] peer_status::View view() const;
     [[nodiscard]] std::vector<metrics::PeerRpc> figures() const;
     [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }
@@ -38,7 +38,7 @@ private:
     void log(const peer_status::Note& note) const;
 
     peer_status::AddressBook book_;
-    std::function<void(peer_status::View)> seen_;
+    std::function<void(peer_status::View)> on_view_;
     peer_status::Table table_;
     std::vector<peer_status::Contact> contacts_;
     peer_status::Poller poller_;

@@ -14,12 +14,12 @@ using peer_status::MembershipAnswer;
 
 namespace {
 
-std::string names_of(const std::vector<peer_status::PeerAnswer>& heard,
+std::string names_of(const std::vector<peer_status::PeerAnswer>& responses,
                      const std::vector<MembershipAnswer>& kinds) {
     std::string out;
-    for (const auto& one : heard)
-        if (std::ranges::find(kinds, one.membership) != kinds.end())
-            out += (out.empty() ? "" : " ") + one.who.text();
+    for (const auto& response : responses)
+        if (std::ranges::find(kinds, response.membership) != kinds.end())
+            out += (out.empty() ? "" : " ") + response.who.text();
     return out;
 }
 
@@ -31,7 +31,7 @@ RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& setting
       raft_{settings.raft},
       interval_{settings.peers.poll_interval},
       book_{std::move(book)},
-      call_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
+      query_{core, ServerId{settings.raft.server_id}, settings.peers.poll_timeout},
       bootstrap_query_{core, ServerId{settings.raft.server_id},
                        std::max<Duration>(settings.peers.poll_timeout, std::chrono::seconds{1})},
       timer_{core} {}
@@ -39,7 +39,7 @@ RejoinCheck::RejoinCheck(asio::io_context& core, const config::Settings& setting
 // Handlers that call Raft are posted, because events arrive from inside a Raft step.
 void RejoinCheck::listen_to(chain_log::Events& events) {
     events.vote_waits = [this](const consensus::Sender& candidate) {
-        asio::post(core_, [this, candidate] { candidate_came(candidate); });
+        asio::post(core_, [this, candidate] { vote_requested(candidate); });
     };
     events.members_changed = [this, next = std::move(events.members_changed)] {
         next();
@@ -58,45 +58,45 @@ void RejoinCheck::listen_to(chain_log::Events& events) {
 }
 
 bool RejoinCheck::ask_first(const consensus::StoredState& stored, std::function<void()> ready) {
-    const bool has_past = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
-    if (has_past || raft_.join == config::Join::fresh || book_.listed().empty()) {
+    const bool has_state = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
+    if (has_state || raft_.join == config::Join::fresh || book_.listed().empty()) {
         ready();
         return false;
     }
-    call_.ask(book_.listed(), [this, ready = std::move(ready)](const PeerAnswer& heard) {
-        first_ = heard;
+    query_.ask(book_.listed(), [this, ready = std::move(ready)](const Responses& responses) {
+        early_responses_ = responses;
         ready();
     });
     return true;
 }
 
-void RejoinCheck::begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> found) {
-    const auto known = raft_node.vote_hold();
-    if (!known || stopped_) return;
+void RejoinCheck::begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> bootstrap) {
+    const auto stored_hold = raft_node.vote_hold();
+    if (!stored_hold || stopped_) return;
     raft_node_ = &raft_node;
     own_ = std::move(own);
-    call_.introduce({own_.configured, own_.header});
-    if (!raft_.bootstrap) found = [] {};
-    if (raft_.join == config::Join::fresh && *known != VoteHold::none) {
+    query_.introduce({own_.configured, own_.header});
+    if (!raft_.bootstrap) bootstrap = [] {};
+    if (raft_.join == config::Join::fresh && *stored_hold != VoteHold::none) {
         logging::warn("raft.join is new, releasing the held vote", {{"event", "vote_lifted"}});
         raft_node.set_vote_hold({VoteHold::none});
-        return found();
+        return bootstrap();
     }
-    const bool blank = raft_node.is_blank() && *known == VoteHold::none;
+    const bool blank = raft_node.is_blank() && *stored_hold == VoteHold::none;
     const bool alone = raft_.bootstrap && book_.listed().empty();
-    if (raft_.join == config::Join::fresh || *known == VoteHold::held) return found();
-    if (*known == VoteHold::none && (!blank || alone)) return found();
+    if (raft_.join == config::Join::fresh || *stored_hold == VoteHold::held) return bootstrap();
+    if (*stored_hold == VoteHold::none && (!blank || alone)) return bootstrap();
 
-    if (raft_.bootstrap) found_ = std::move(found);
+    if (raft_.bootstrap) pending_bootstrap_ = std::move(bootstrap);
     // If conductors can be asked, this member does not respond to leaders either until the query has ended,
     // which takes less than a second. Otherwise it may well be a new member, whose leader needs responses at
     // once.
-    const bool first = raft_.bootstrap || !book_.listed().empty();
-    raft_node.set_vote_hold({VoteHold::asking, first});
+    const bool query_now = raft_.bootstrap || !book_.listed().empty();
+    raft_node.set_vote_hold({VoteHold::asking, query_now});
     members_changed();
-    if (!asking() || !first) return;
-    if (!first_) return ask_listed();
-    heard_listed(call_.read_again(*std::exchange(first_, {})));
+    if (!asking() || !query_now) return;
+    if (!early_responses_) return query_peers();
+    peers_responded(query_.read_again(*std::exchange(early_responses_, {})));
 }
 
 bool RejoinCheck::is_new() const {
@@ -110,12 +110,12 @@ void RejoinCheck::allow_bootstrap(const control::OperatorDone& done) {
     if (stopped_ || raft_node_ == nullptr) return done("cannot bootstrap while the conductor starts or stops");
     if (!is_new()) return done(not_new);
     if (std::exchange(bootstrapping_, true)) return done("another bootstrap is in progress");
-    bootstrap_query_.ask(book_.listed(), [this, done, not_new](const PeerAnswer& heard) {
+    bootstrap_query_.ask(book_.listed(), [this, done, not_new](const Responses& responses) {
         bootstrapping_ = false;
         if (stopped_ || !is_new()) return done(not_new);
-        const auto members = names_of(heard, {MembershipAnswer::listed, MembershipAnswer::not_listed});
+        const auto members = names_of(responses, {MembershipAnswer::listed, MembershipAnswer::not_listed});
         if (!members.empty()) return done(not_new + "; already in a cluster: " + members);
-        const auto silent = names_of(heard, {MembershipAnswer::silent});
+        const auto silent = names_of(responses, {MembershipAnswer::silent});
         if (!silent.empty())
             return done("cannot bootstrap while a conductor in peers.rpc does not respond: " + silent);
         raft_node_->set_vote_hold({VoteHold::none});
@@ -127,65 +127,65 @@ bool RejoinCheck::asking() const {
     return !stopped_ && raft_node_ != nullptr && raft_node_->vote_hold() == VoteHold::asking;
 }
 
-void RejoinCheck::ask_listed() {
+void RejoinCheck::query_peers() {
     if (!asking()) return;
-    calling_ = true;
-    call_.ask(book_.listed(), [this](const PeerAnswer& heard) {
-        calling_ = false;
-        heard_listed(heard);
+    querying_ = true;
+    query_.ask(book_.listed(), [this](const Responses& responses) {
+        querying_ = false;
+        peers_responded(responses);
     });
 }
 
-void RejoinCheck::heard_listed(const PeerAnswer& heard) {
-    const auto found = std::exchange(found_, {});
+void RejoinCheck::peers_responded(const Responses& responses) {
+    const auto bootstrap = std::exchange(pending_bootstrap_, {});
     if (!asking()) return;
-    const auto groups = names_of(heard, {MembershipAnswer::listed, MembershipAnswer::not_listed});
-    if (found && !groups.empty())
+    const auto in_cluster = names_of(responses, {MembershipAnswer::listed, MembershipAnswer::not_listed});
+    if (bootstrap && !in_cluster.empty())
         logging::warn("another conductor is in a cluster already, not bootstrapping",
-                      {{"peers", groups}, {"event", "not_bootstrapping"}});
-    if (const auto who = names_of(heard, {MembershipAnswer::listed}); !who.empty())
-        return hold("listed by " + who);
-    if (found && groups.empty()) {  // a silent conductor does not prevent `raft.bootstrap`
-        release("no conductor reports a cluster, bootstrapping", heard);
-        return found();
+                      {{"peers", in_cluster}, {"event", "not_bootstrapping"}});
+    if (const auto listing = names_of(responses, {MembershipAnswer::listed}); !listing.empty())
+        return hold("listed by " + listing);
+    if (bootstrap && in_cluster.empty()) {  // a silent conductor does not prevent `raft.bootstrap`
+        release("no conductor reports a cluster, bootstrapping", responses);
+        return bootstrap();
     }
     // While a cluster is being formed, some conductors are not in it yet. It is enough that all have responded
     // and one knows the membership.
-    const bool all_answered = names_of(heard, {MembershipAnswer::silent}).empty();
-    if (all_answered && !groups.empty())
-        return release("no conductor lists this node, its vote is free", heard);
-    unknown_ = unknown_ || std::ranges::any_of(heard, [](const auto& one) {
-                   return one.membership != MembershipAnswer::silent;
-               });
+    const bool all_answered = names_of(responses, {MembershipAnswer::silent}).empty();
+    if (all_answered && !in_cluster.empty())
+        return release("no conductor lists this node, its vote is free", responses);
+    seen_unlisted_ = seen_unlisted_ || std::ranges::any_of(responses, [](const auto& response) {
+                         return response.membership != MembershipAnswer::silent;
+                     });
     refuse_for_now();
     timer_.expires_after(interval_);
     timer_.async_wait([this](const auto& error) {
-        if (!error) ask_listed();
+        if (!error) query_peers();
     });
 }
 
 // Without `peers.rpc` only the candidate's host can be asked. If that fails too, this member votes as
 // op-conductor does, because it may be one of the first members of a new cluster.
-void RejoinCheck::candidate_came(const consensus::Sender& candidate) {
-    if (!asking() || calling_) return;  // the running query decides this vote too
+void RejoinCheck::vote_requested(const consensus::Sender& candidate) {
+    if (!asking() || querying_) return;  // the running query decides this vote too
     if (!book_.listed().empty()) return refuse_for_now();
     const auto contact =
         book_.guess({candidate.id, candidate.address, consensus::Suffrage::voter}, own_.configured);
-    calling_ = true;
-    call_.ask(contact ? std::vector{*contact} : std::vector<peer_status::Contact>{},
-              [this](const PeerAnswer& heard) {
-                  calling_ = false;
-                  heard_candidate(heard);
-              });
+    querying_ = true;
+    query_.ask(contact ? std::vector{*contact} : std::vector<peer_status::Contact>{},
+               [this](const Responses& responses) {
+                   querying_ = false;
+                   candidate_responded(responses);
+               });
 }
 
-void RejoinCheck::heard_candidate(const PeerAnswer& heard) {
+void RejoinCheck::candidate_responded(const Responses& responses) {
     if (!asking()) return;
-    if (const auto who = names_of(heard, {MembershipAnswer::listed}); !who.empty())
-        return hold("listed by " + who);
-    if (!heard.empty() && heard.front().membership == MembershipAnswer::not_listed)
-        return release("no conductor lists this node, its vote is free", heard);
-    release("cannot ask any conductor whether this node was a member, voting anyway", heard);
+    if (const auto listing = names_of(responses, {MembershipAnswer::listed}); !listing.empty())
+        return hold("listed by " + listing);
+    if (!responses.empty() && responses.front().membership == MembershipAnswer::not_listed)
+        return release("no conductor lists this node, its vote is free", responses);
+    release("cannot ask any conductor whether this node was a member, voting anyway", responses);
 }
 
 // A configuration that arrives from a leader and lists this member answers the question too.
@@ -206,18 +206,18 @@ void RejoinCheck::refuse_for_now() {
     raft_node_->set_vote_hold({VoteHold::asking, false});
 }
 
-// A member that was not listed at its start is being added now. It keeps responding, because its leader needs
-// that.
+// The second field of the request makes Raft ignore leaders for a while. A member that was not listed at its
+// start is being added now. It keeps responding, because its leader needs that.
 void RejoinCheck::hold(std::string why) {
-    found_ = {};
+    pending_bootstrap_ = {};
     timer_.cancel();
     why_held_ = std::move(why);
-    raft_node_->set_vote_hold({VoteHold::held, !entries_received_ && !unknown_});
+    raft_node_->set_vote_hold({VoteHold::held, !entries_received_ && !seen_unlisted_});
 }
 
-void RejoinCheck::release(const char* message, const PeerAnswer& unheard) {
-    const auto silent = names_of(unheard, {MembershipAnswer::silent});
-    const bool certain = silent.empty() && !unheard.empty();
+void RejoinCheck::release(const char* message, const Responses& responses) {
+    const auto silent = names_of(responses, {MembershipAnswer::silent});
+    const bool certain = silent.empty() && !responses.empty();
     if (certain) {
         logging::info(message, {{"event", "vote_free"}});
     } else {
@@ -228,9 +228,9 @@ void RejoinCheck::release(const char* message, const PeerAnswer& unheard) {
 
 asio::awaitable<void> RejoinCheck::stop() {
     stopped_ = true;
-    found_ = {};
+    pending_bootstrap_ = {};
     timer_.cancel();
-    co_await call_.stop();
+    co_await query_.stop();
     co_await bootstrap_query_.stop();
 }
 

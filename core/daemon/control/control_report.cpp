@@ -82,7 +82,7 @@ void ControlRuntime::plugins(std::function<void(std::vector<control::PluginRow>)
 // A working check shows its health status. A check that is out of service shows the reason.
 std::vector<control::PluginRow> ControlRuntime::plugin_rows() const {
     auto rows = deps_.plugins.rows();
-    const auto reports = conductor_.health_report();
+    const auto reports = control_loop_.health_report();
     CONDUCTOR_CHECK(reports.size() <= rows.size());
     for (std::size_t i = 0; i < reports.size(); ++i)
         if (rows[i].state == "at work" && reports[i].status != control::CheckStatus::unknown)
@@ -100,37 +100,38 @@ std::optional<peer_status::Head> ControlRuntime::stored_head() const {
 }
 
 peer_status::Status ControlRuntime::status_with(const std::optional<peer_status::Head>& el_head) const {
-    const auto& situation = conductor_.policy().situation();
+    const auto& situation = control_loop_.policy().situation();
     peer_status::Status out;
     out.id = self_;
     out.protocol = peer_status::Protocol::ours;
     out.version = deps_.version;
     out.lease_timeout = settings_.raft.lease_timeout;
     // The loop assumes health until the first check has ended. Other members must see "unknown" instead.
-    if (conductor_.verdict_since()) out.health = control::own_health(situation.verdict, el_head, stored_head());
+    if (control_loop_.verdict_since())
+        out.health = control::own_health(situation.verdict, el_head, stored_head());
     out.paused = peer_status::tristate(situation.paused);
     out.overridden = peer_status::tristate(situation.overridden);
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
-    out.ready = peer_status::tristate(deps_.group.not_ready().empty() && !conductor_.stopped());
+    out.ready = peer_status::tristate(deps_.cluster.not_ready().empty() && !control_loop_.stopped());
     out.head = el_head;
     return out;
 }
 
 control::HealthReport ControlRuntime::health_report() const {
     const auto wall = std::chrono::duration_cast<control::UnixTime>(wall_clock().time_since_epoch());
-    const auto on_the_wall = [now = now(),
-                              wall](const std::optional<Instant>& at) -> std::optional<control::UnixTime> {
+    const auto to_unix_time = [now = now(),
+                               wall](const std::optional<Instant>& at) -> std::optional<control::UnixTime> {
         if (!at) return std::nullopt;
         return wall - (now - *at);
     };
     control::HealthReport out;
-    out.verdict = conductor_.policy().situation().verdict;
-    out.since = on_the_wall(conductor_.verdict_since());
-    auto reports = conductor_.health_report();
+    out.verdict = control_loop_.policy().situation().verdict;
+    out.since = to_unix_time(control_loop_.verdict_since());
+    auto reports = control_loop_.health_report();
     const auto plugin_ids = deps_.plugins.check_plugins();
     CONDUCTOR_CHECK(reports.size() == plugin_ids.size());
     for (std::size_t i = 0; i < reports.size(); ++i) {
-        const auto since = control::shown_since(reports[i], on_the_wall(reports[i].since), wall);
+        const auto since = control::shown_since(reports[i], to_unix_time(reports[i].since), wall);
         out.checks.push_back({std::move(reports[i]), plugin_ids[i], since});
     }
     return out;
@@ -148,7 +149,7 @@ void ControlRuntime::report(std::function<void(cluster_view::Report)> done) {
 }
 
 cluster_view::Report ControlRuntime::report_with(const peer_status::Status& status) const {
-    const auto& situation = conductor_.policy().situation();
+    const auto& situation = control_loop_.policy().situation();
     const auto stamp = event_stamp();
     cluster_view::Report out;
     out.id = stamp.member;
@@ -164,16 +165,16 @@ cluster_view::Report ControlRuntime::report_with(const peer_status::Status& stat
         out.servers.push_back({server.id.text(), server.address, server.suffrage == consensus::Suffrage::voter,
                                peers_.rpc_url(server.id)});
     out.membership_version = membership.version.value();
-    out.not_ready = conductor_.stopped() ? "stopped" : readiness_.not_ready();
+    out.not_ready = control_loop_.stopped() ? "stopped" : readiness_.not_ready();
 
     out.health = to_text(status.health);
-    out.health_reason = failing_gates(conductor_);
+    out.health_reason = failing_gates(control_loop_);
     out.paused = situation.paused;
-    out.overridden = conductor_.leader_overridden();
+    out.overridden = control_loop_.leader_overridden();
     if (situation.active != control::Active::unknown && !situation.node_silent)
         out.sequencing = situation.sequencing();
     out.publishes_unstored = reminders_.publishes_unstored();
-    const auto& failure = conductor_.policy().start_refusal();
+    const auto& failure = control_loop_.policy().start_refusal();
     if (failure && situation.active != control::Active::yes) out.start_error = start_error_text(*failure);
     out.head = reported_block(status.head);
     out.stored_head = reported_block(stored_head());

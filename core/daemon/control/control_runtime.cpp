@@ -29,7 +29,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  raft_node_->payload_json(number, std::move(done));
              },
              deps_.worker}},
-      group_{self_, fetched_payload_},
+      cluster_port_{self_, fetched_payload_},
       cluster_admin_{deps_.core,
                      self_,
                      settings.raft.transfer_timeout,
@@ -37,24 +37,26 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                       [this](BlockHash hash, ClusterAdmin::PayloadDone done) {
                           node_.newest_payload(hash, settings_.node.timeout, std::move(done));
                       }}},
-      conductor_{policy_settings(settings, std::random_device{}(), deps_.chain),
-                 health_scheduler_settings(settings, deps_.plugins.plans()),
-                 {loop_, node_, group_, log_, deps_.plugins.checks(),
-                  [this](const control::Eligibility& eligibility) { group_.set_eligibility(eligibility); },
-                  deps_.leave, [this] { return leader_contact(); }}},
+      control_loop_{
+          policy_settings(settings, std::random_device{}(), deps_.chain),
+          health_scheduler_settings(settings, deps_.plugins.plans()),
+          {loop_, node_, cluster_port_, log_, deps_.plugins.checks(),
+           [this](const control::Eligibility& eligibility) { cluster_port_.set_eligibility(eligibility); },
+           deps_.leave, [this] { return leader_contact(); }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
              [this](peer_status::View view) {
-                 if (settings_.raft.fast_failover) group_.peers_seen(view, settings_.raft.lease_timeout);
-                 conductor_.peers_seen(std::move(view));
+                 if (settings_.raft.fast_failover) cluster_port_.peers_seen(view, settings_.raft.lease_timeout);
+                 control_loop_.peers_seen(std::move(view));
              }},
       // Half of the time that a polling member waits, which leaves the other half for the network.
       execution_head_{deps_.core, execution_node(settings), settings.peers.poll_timeout / 2},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
-    conductor_.membership_changed(false);  // until the log has been read
+    control_loop_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
     log_.on_line(
-        [this](const control::Line& line) { history_.observe(line, conductor_.policy().situation()); });
-    if (auto* strategy = deps_.plugins.transfer()) group_.rank_by(*strategy, [this] { return peers_.view(); });
+        [this](const control::Line& line) { history_.observe(line, control_loop_.policy().situation()); });
+    if (auto* strategy = deps_.plugins.transfer())
+        cluster_port_.rank_by(*strategy, [this] { return peers_.view(); });
 }
 
 void ControlRuntime::listen_to(chain_log::Events& events) {
@@ -62,13 +64,13 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         log(term);
         history_.elected();
         outage_.elected(raft_node_->raft().last().index);
-        conductor_.elected(term);
+        control_loop_.elected(term);
     };
     events.stepped_down = [this, log = std::move(events.stepped_down)](const consensus::SteppedDown& down) {
         log(down);
         history_.stepped_down(down.term, down.why);
         outage_.leader_known(loop_.now(), false);
-        conductor_.stepped_down(down.term);
+        control_loop_.stepped_down(down.term);
     };
     // This member's own leadership is reported later, by `elected`. If it counted as a known leader now, the
     // loop would act as a follower and stop the sequencer that it found running after a restart.
@@ -78,14 +80,14 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         if (!own) outage_.leader_known(loop_.now(), known);
         if (known) readiness_.reached_by_leader();
         history_.leader_changed(leader.id, leader_silence());
-        conductor_.leader_changed(known);
+        control_loop_.leader_changed(known);
     };
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
         log(head);
         if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
             if (const auto took = outage_.head_moved(loop_.now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
-        conductor_.head_moved({head.number, head.hash});
+        control_loop_.head_moved({head.number, head.hash});
     };
     events.applied = [this](Duration took) { deps_.metrics.apply_time.observe(took); };
     events.stored = [this](Duration took) { deps_.metrics.log_store_time.observe(took); };
@@ -96,12 +98,12 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     events.members_changed = [this] { update_members(); };
     // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
     if (settings_.values.text("commit.on-sibling") == "refuse")
-        events.sibling_refused = [this] { conductor_.sibling_refused(); };
+        events.sibling_refused = [this] { control_loop_.sibling_refused(); };
 }
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
-    group_.open(raft_node);
+    cluster_port_.open(raft_node);
     cluster_admin_.open(raft_node);
     tick();
     enable_loop_if_ready();
@@ -110,20 +112,20 @@ void ControlRuntime::open(chain_log::ChainLog& raft_node) {
 // The loop also waits for the store. A process that still holds the directory may be leading with the same
 // node, and its sequencer must not be stopped.
 void ControlRuntime::enable_loop_if_ready() {
-    if (probe_succeeded_ && raft_node_ != nullptr) conductor_.node_ready();
+    if (probe_succeeded_ && raft_node_ != nullptr) control_loop_.node_ready();
 }
 
 void ControlRuntime::restore_started_by_hand() {
     started_by_hand_ = true;
-    conductor_.started_by_hand();
+    control_loop_.started_by_hand();
 }
 
 void ControlRuntime::shut_down(std::function<void()> finished) {
-    if (const auto line =
-            control::Reminders::at_shutdown(conductor_.policy().situation(), settings_.values.flag("paused")))
+    if (const auto line = control::Reminders::at_shutdown(control_loop_.policy().situation(),
+                                                          settings_.values.flag("paused")))
         log_.say(*line);
     check_reminders();
-    conductor_.shut_down(std::move(finished));
+    control_loop_.shut_down(std::move(finished));
 }
 
 std::optional<Instant> ControlRuntime::leader_contact() const {
@@ -152,7 +154,7 @@ void ControlRuntime::tick() {
 
 void ControlRuntime::check_reminders() {
     if (!raft_runs() || stopping_) return;
-    const auto& situation = conductor_.policy().situation();
+    const auto& situation = control_loop_.policy().situation();
     const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
                                        stored_head(), readiness_.address_mismatch()};
     for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.say(line);
@@ -163,7 +165,7 @@ void ControlRuntime::check_reminders() {
     if (std::exchange(started_by_hand_, by_hand) != by_hand) deps_.save_started_by_hand(by_hand);
 }
 
-void ControlRuntime::ask_node(std::function<void(std::string)> done) {
+void ControlRuntime::probe_node(std::function<void(std::string)> done) {
     probe_.emplace(
         probe_loop_, settings_.node.timeout,
         [this](Duration limit, std::function<void(control::Answer)> answered) {
@@ -188,47 +190,47 @@ void ControlRuntime::ask_node(std::function<void(std::string)> done) {
 void ControlRuntime::update_members() {
     boost::asio::post(deps_.core, [this] {
         if (raft_node_ == nullptr || stopping_) return;
-        conductor_.membership_changed(readiness_.listed().has_value());
-        peers_.meet(raft_node_->membership());
+        control_loop_.membership_changed(readiness_.listed().has_value());
+        peers_.set_members(raft_node_->membership());
     });
 }
 
 void ControlRuntime::update_gauges() {
-    const auto& policy = conductor_.policy();
+    const auto& policy = control_loop_.policy();
     const auto& situation = policy.situation();
     deps_.metrics.leader.set(situation.leads);
     deps_.metrics.healthy.set(situation.verdict.healthy);
     deps_.metrics.active.set(situation.sequencing());
-    deps_.metrics.ready.set(!conductor_.stopped() && readiness_.not_ready().empty());
+    deps_.metrics.ready.set(!control_loop_.stopped() && readiness_.not_ready().empty());
     deps_.metrics.unstored_publishing.set(reminders_.publishes_unstored());
     deps_.metrics.paused.set(situation.paused);
     deps_.metrics.overridden.set(situation.overridden);
     deps_.metrics.start_wedged.set(policy.start_wedged(loop_.now()));
     deps_.metrics.show(peers_.figures());
-    const auto idle = outage_.looked(loop_.now(), situation.active == control::Active::no, peers_.view());
+    const auto idle = outage_.sample(loop_.now(), situation.active == control::Active::no, peers_.view());
     deps_.metrics.time_without_sequencer.add({}, idle);
     if (!raft_runs()) return;
 
     const auto& raft = raft_node_->raft();
-    metrics::RaftFigures group;
-    group.term = raft.term().value();
-    group.commit_index = raft.commit_index().value();
-    group.applied_index = raft_node_->applied_index().value();
-    group.cluster_version = raft.latest_configuration_index().value();
+    metrics::RaftFigures cluster;
+    cluster.term = raft.term().value();
+    cluster.commit_index = raft.commit_index().value();
+    cluster.applied_index = raft_node_->applied_index().value();
+    cluster.cluster_version = raft.latest_configuration_index().value();
     for (const auto& server : raft.latest_configuration().servers)
-        ++(server.suffrage == consensus::Suffrage::voter ? group.voters : group.non_voters);
+        ++(server.suffrage == consensus::Suffrage::voter ? cluster.voters : cluster.non_voters);
     for (const auto& contact : raft.contacts()) {
         metrics::RaftPeer peer{contact.id.text(), std::nullopt, std::nullopt};
         if (contact.at != Instant::min()) peer.last_contact = loop_.now() - contact.at;
         if (contact.next) peer.next_index = contact.next->value();
-        group.peers.push_back(std::move(peer));
+        cluster.peers.push_back(std::move(peer));
     }
-    deps_.metrics.show(group);
-    show_chain();
+    deps_.metrics.show(cluster);
+    update_chain_gauges();
 }
 
 // The node's head is the one from the last tick().
-void ControlRuntime::show_chain() {
+void ControlRuntime::update_chain_gauges() {
     metrics::ChainFigures chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
     if (el_head_) chain.el_head = el_head_->number.value();

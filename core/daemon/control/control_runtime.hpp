@@ -36,7 +36,7 @@ public:
         boost::asio::io_context& core;
         PluginManager& plugins;
         metrics::Metrics& metrics;
-        const control::GroupView& group;
+        const control::GroupView& cluster;
         peer_status::AddressBook peers;
         ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
@@ -49,8 +49,8 @@ public:
     ControlRuntime(const ControlRuntime&) = delete;
     ControlRuntime& operator=(const ControlRuntime&) = delete;
 
-    [[nodiscard]] control::ControlLoop& conductor() { return conductor_; }
-    [[nodiscard]] const control::ControlLoop& conductor() const { return conductor_; }
+    [[nodiscard]] control::ControlLoop& control_loop() { return control_loop_; }
+    [[nodiscard]] const control::ControlLoop& control_loop() const { return control_loop_; }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
     [[nodiscard]] Readiness& readiness() { return readiness_; }
     [[nodiscard]] const Readiness& readiness() const { return readiness_; }
@@ -69,7 +69,7 @@ public:
     void open(chain_log::ChainLog& raft_node);
     /// Probes the node; the driver must be open. `done` receives a fatal error or an empty text. The loop
     /// begins to act once the probe has succeeded and open() has been called.
-    void ask_node(std::function<void(std::string)> done);
+    void probe_node(std::function<void(std::string)> done);
     /// The previous process left a sequencer running that it had not started. Call it before open().
     void restore_started_by_hand();
     /// Begins the shutdown of the control loop; `finished` follows.
@@ -92,7 +92,7 @@ private:
     [[nodiscard]] std::optional<peer_status::Head> stored_head() const;
     void enable_loop_if_ready();
     void update_members();
-    void show_chain();
+    void update_chain_gauges();
     void tick();
     [[nodiscard]] std::optional<Instant> leader_contact() const;
     [[nodiscard]] Duration leader_silence() const;
@@ -104,7 +104,7 @@ private:
     chain_log::ChainLog* raft_node_{nullptr};
     bool stopping_{false};
     bool probe_succeeded_{false};  ///< the probe of the node has succeeded
-    Readiness readiness_{deps_.group, self_};
+    Readiness readiness_{deps_.cluster, self_};
     LeadershipHistory history_{[this] { return event_stamp(); }};
     AsioLoop loop_;
     AsioLoop probe_loop_;
@@ -112,9 +112,9 @@ private:
     ControlLog log_;
     FetchedPayload fetched_payload_;
     NodePort node_;
-    GroupPort group_;
+    GroupPort cluster_port_;
     ClusterAdmin cluster_admin_;
-    control::ControlLoop conductor_;
+    control::ControlLoop control_loop_;
     PeerWatch peers_;
     ExecutionHead execution_head_;
     std::optional<NodeProbe> probe_;

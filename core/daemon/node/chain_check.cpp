@@ -16,7 +16,7 @@ namespace {
 
 // The check ends after 5 minutes. The health checks report a node that stays unreachable.
 constexpr int attempts = 20;
-constexpr auto between = std::chrono::seconds{15};
+constexpr auto retry_interval = std::chrono::seconds{15};
 
 }  // namespace
 
@@ -59,7 +59,7 @@ asio::awaitable<void> ChainCheck::run() {
         }
         compare(responses);
         if (pending_.empty()) break;
-        co_await pause_for(between);
+        co_await pause_for(retry_interval);
     }
 }
 
@@ -84,7 +84,7 @@ void ChainCheck::compare(const Responses& responses) const {
     std::vector<std::string> methods;
     for (const auto& [method, reported] : responses) {
         const auto found = mismatches(facts_, reported);
-        for (const auto& one : found) differences.emplace(one.fact, one);
+        for (const auto& mismatch : found) differences.emplace(mismatch.fact, mismatch);
         if (found.empty())
             logging::info("node matches the configured network", {{"network", source}, {"method", method}});
         else

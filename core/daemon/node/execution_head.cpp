@@ -28,10 +28,10 @@ std::optional<peer_status::Head> head_in(std::string_view block) {
 void ExecutionHead::ask(Done done) {
     if (!node_) return done(std::nullopt);
     waiting_.push_back(std::move(done));
-    if (waiting_.size() == 1) tasks_.spawn(core_.get_executor(), question());
+    if (waiting_.size() == 1) tasks_.spawn(core_.get_executor(), query());
 }
 
-boost::asio::awaitable<void> ExecutionHead::question() {
+boost::asio::awaitable<void> ExecutionHead::query() {
     http::RpcCall call{*node_, "eth_getBlockByNumber", R"(["latest",false])"};
     call.limit = limit_;
     call.answer_limit = answer_limit;

@@ -30,7 +30,7 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> question();
+    boost::asio::awaitable<void> query();
 
     boost::asio::io_context& core_;
     Result<http::Endpoint, ErrorText> node_;

@@ -49,7 +49,7 @@ control::HeadIs head_of(const plugin::Block& block) {
 Result<payload::Envelope, ErrorText> checked_payload(const std::string& json, const peer_status::Head& block) {
     const auto envelope = payload::envelope_from_json(json, {});
     if (!envelope) return ErrorText{envelope.error().message};
-    if (const auto honest = payload::check_block_hash(*envelope); !honest) return honest.error();
+    if (const auto verified = payload::check_block_hash(*envelope); !verified) return verified.error();
     if (envelope->number != block.number || envelope->hash != block.hash)
         return ErrorText{"the node returned block " + to_hex(envelope->hash) + ", expected " +
                          to_hex(block.hash)};
@@ -96,13 +96,14 @@ void NodePort::make(const control::Action& action, Done done) {
 }
 
 void NodePort::probe(Duration limit, Done done) {
-    const auto begin = [this] { driver_.conductor_enabled(left(), end_with(&active_of)); };
+    const auto begin = [this] { driver_.conductor_enabled(time_left(), end_with(&active_of)); };
     enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done)});
 }
 
 void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) {
     const auto begin = [this, hash] {
-        driver_.unsafe_head(left(), while_alive([this, hash](const auto& head) { fetch_newest(head, hash); }));
+        driver_.unsafe_head(time_left(),
+                            while_alive([this, hash](const auto& head) { fetch_newest(head, hash); }));
     };
     const auto answered = [this, done = std::move(done)](const Answer& answer) {
         if (const auto* failed = std::get_if<control::Failed>(&answer)) return done(ErrorText{failed->text});
@@ -111,12 +112,12 @@ void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) 
     enqueue({Kind::newest, control::Call{}, begin, deps_.core.now() + limit, answered});
 }
 
-void NodePort::enqueue(QueuedCall asked) {
+void NodePort::enqueue(QueuedCall queued) {
     const auto same_kind = [&](const QueuedCall& other) {
-        return !other.abandoned && other.kind == asked.kind;
+        return !other.abandoned && other.kind == queued.kind;
     };
     CONDUCTOR_CHECK(!(current_ && same_kind(*current_)) && std::ranges::none_of(waiting_, same_kind));
-    waiting_.push_back(std::move(asked));
+    waiting_.push_back(std::move(queued));
     begin_next();
 }
 
@@ -129,7 +130,7 @@ void NodePort::begin_next() {
 }
 
 void NodePort::abandon(control::Call call) {
-    std::erase_if(waiting_, [&](const QueuedCall& asked) { return asked.call == call; });
+    std::erase_if(waiting_, [&](const QueuedCall& queued) { return queued.call == call; });
     if (!current_ || current_->call != call) return;
     current_->abandoned = true;
     // The log read may hang indefinitely. The driver was not called yet, so the next call can start now.
@@ -137,21 +138,23 @@ void NodePort::abandon(control::Call call) {
     deps_.driver.cancel();
 }
 
-Duration NodePort::left() const {
+Duration NodePort::time_left() const {
     return std::max(current_->until - deps_.core.now(), Duration{std::chrono::milliseconds{1}});
 }
 
 void NodePort::perform(const control::Task& task) {
-    if (std::holds_alternative<control::AskActive>(task)) return driver_.active(left(), end_with(&active_of));
-    if (std::holds_alternative<control::AskHead>(task)) return driver_.unsafe_head(left(), end_with(&head_of));
+    if (std::holds_alternative<control::AskActive>(task))
+        return driver_.active(time_left(), end_with(&active_of));
+    if (std::holds_alternative<control::AskHead>(task))
+        return driver_.unsafe_head(time_left(), end_with(&head_of));
     if (const auto* query = std::get_if<control::AskBlock>(&task))
-        return driver_.block_at(query->number, left(), end_with(&head_of));
+        return driver_.block_at(query->number, time_left(), end_with(&head_of));
     if (const auto* post = std::get_if<control::PostPayload>(&task)) return post_payload(post->number);
     if (const auto* wanted = std::get_if<control::FetchPayload>(&task)) return fetch(wanted->block);
     if (const auto* start = std::get_if<control::StartSequencer>(&task))
-        return driver_.start(start->head, left(), end_with(std::identity{}));
+        return driver_.start(start->head, time_left(), end_with(std::identity{}));
     CONDUCTOR_CHECK(std::holds_alternative<control::StopSequencer>(task));  // all other tasks go to Raft
-    driver_.stop(left(), end_with(std::identity{}));
+    driver_.stop(time_left(), end_with(std::identity{}));
 }
 
 void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash) {
@@ -163,7 +166,7 @@ void NodePort::fetch_newest(const Result<plugin::Block, plugin::CallError>& newe
 }
 
 void NodePort::fetch(const peer_status::Head& block) {
-    driver_.payload_at(block.number, left(),
+    driver_.payload_at(block.number, time_left(),
                        while_alive([this, block](auto json) { fetched(std::move(json), block); }));
 }
 
@@ -190,18 +193,18 @@ void NodePort::post_payload(BlockNumber number) {
         if (!reading_ || reads_ != read) return;
         reading_ = false;
         if (!json) return ended(control::Failed{FailureKind::other, json.error().text});
-        driver_.post_payload(*json, left(), end_with(std::identity{}));
+        driver_.post_payload(*json, time_left(), end_with(std::identity{}));
     };
-    deps_.ring_payload(number, while_alive(post));
+    deps_.stored_payload(number, while_alive(post));
 }
 
 void NodePort::ended(Answer answer) {
     CONDUCTOR_CHECK(current_.has_value());
-    const auto over = std::move(*current_);
+    const auto finished = std::move(*current_);
     current_.reset();
     reading_ = false;
     begin_next();
-    if (!over.abandoned) over.done(std::move(answer));
+    if (!finished.abandoned) finished.done(std::move(answer));
 }
 
 }  // namespace conductor::daemon

@@ -27,7 +27,7 @@ public:
         plugin::Instance& driver;  ///< open; must outlive this object and its calls
         FetchedPayload& fetched_payload;
         /// Reads a recent payload from the log as a JSON envelope. Calls back on the core thread.
-        std::function<void(BlockNumber, JsonDone)> ring_payload;
+        std::function<void(BlockNumber, JsonDone)> stored_payload;
         /// Runs slow work, such as decoding and hashing a block, on another thread.
         std::function<void(std::function<void()>)> worker;
     };
@@ -61,11 +61,11 @@ private:
     /// A callback for the driver that ends the current call with the converted result, or with the error.
     template <class Convert>
     auto end_with(Convert convert);
-    void enqueue(QueuedCall asked);
+    void enqueue(QueuedCall queued);
     void begin_next();
     void perform(const control::Task& task);
     void ended(control::Answer answer);
-    [[nodiscard]] Duration left() const;
+    [[nodiscard]] Duration time_left() const;
     void post_payload(BlockNumber number);
     void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash);
     void fetch(const peer_status::Head& block);

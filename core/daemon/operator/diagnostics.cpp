@@ -63,10 +63,11 @@ std::string probe_json(const ProbeResult& result) {
     return has_finished(result) ? result.get() : R"({"error":"no result within 6s"})";
 }
 
-boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, const control::GroupView& group) {
+boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state,
+                                                    const control::GroupView& cluster) {
     try {
         const auto targets = state.targets;
-        const auto servers = group.membership().servers;
+        const auto servers = cluster.membership().servers;
         const auto connections =
             state.connections.run([targets, servers] { return probe_connections(*targets, servers); });
         const auto disk = state.disk.run([targets] { return probe_disk(targets->settings); });
@@ -82,10 +83,10 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, con
 
 }  // namespace
 
-void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& group, ProbeTargets targets) {
+void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& cluster, ProbeTargets targets) {
     const auto state = std::make_shared<DiagnosticsState>(std::move(targets));
     table.add<>("conductor_diagnostics", rpc::Access::read,
-                [state, &group] { return run_diagnostics(*state, group); });
+                [state, &cluster] { return run_diagnostics(*state, cluster); });
 }
 
 }  // namespace conductor::daemon

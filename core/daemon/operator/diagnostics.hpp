@@ -10,7 +10,7 @@
 
 namespace conductor::daemon {
 
-/// `group` outlives the RPC server.
-void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& group, ProbeTargets targets);
+/// `cluster` outlives the RPC server.
+void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& cluster, ProbeTargets targets);
 
 }  // namespace conductor::daemon

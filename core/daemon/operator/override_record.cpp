@@ -37,10 +37,10 @@ std::string to_text(const OverrideRecord& record) {
 
 OverrideRecord parse_record(std::string_view text) {
     OverrideRecord record;
-    for (const auto one : text::split(text, '\n')) {
-        if (one.starts_with(since_key)) record.since = wall_of(one.substr(since_key.size()));
-        if (one.starts_with(until_key)) record.until = wall_of(one.substr(until_key.size()));
-        if (one.starts_with(by_key)) record.by = one.substr(by_key.size());
+    for (const auto entry : text::split(text, '\n')) {
+        if (entry.starts_with(since_key)) record.since = wall_of(entry.substr(since_key.size()));
+        if (entry.starts_with(until_key)) record.until = wall_of(entry.substr(until_key.size()));
+        if (entry.starts_with(by_key)) record.by = entry.substr(by_key.size());
     }
     return record;
 }
@@ -50,7 +50,7 @@ storage::FileResult<void> write_record(storage::FileSystem& files, const std::st
     const auto path = directory + "/" + name;
     const auto draft = path + ".new";
     const auto text = to_text(record);
-    if (auto made = files.make_directory(directory); !made) return made;
+    if (auto created = files.make_directory(directory); !created) return created;
     auto file = files.open(draft, storage::OpenMode::create_new);
     if (!file) return file.error();
     if (auto written = storage::write_all(**file, 0, byte_view(text)); !written) return written;

@@ -34,7 +34,7 @@ std::chrono::seconds age_of(const OverrideRecord& record) {
 }
 
 /// The remaining time. It never exceeds the requested duration, even if the clock has been set back.
-std::chrono::milliseconds left_of(const OverrideRecord& record) {
+std::chrono::milliseconds time_left(const OverrideRecord& record) {
     if (!record.until) return std::chrono::milliseconds::max();
     const auto left = *record.until - wall_now();
     return record.since ? std::min(left, *record.until - *record.since) : left;
@@ -119,20 +119,20 @@ void PersistentOverrides::set_override_ended(bool ended) {
                    ended ? std::optional{OverrideRecord{wall_now(), std::nullopt, {}}} : std::nullopt);
 }
 
-void PersistentOverrides::override_leader(control::LeaderOverride order, control::OperatorDone done) {
+void PersistentOverrides::override_leader(control::LeaderOverride request, control::OperatorDone done) {
     const std::lock_guard lock{mutex_};
-    OverrideRecord record{wall_now(), std::nullopt, order.by};
-    if (order.lasts) record.until = *record.since + *order.lasts;
-    set_override(std::move(order), std::move(record), std::move(done));
+    OverrideRecord record{wall_now(), std::nullopt, request.by};
+    if (request.lasts) record.until = *record.since + *request.lasts;
+    set_override(std::move(request), std::move(record), std::move(done));
 }
 
-void PersistentOverrides::set_override(control::LeaderOverride order, OverrideRecord record,
+void PersistentOverrides::set_override(control::LeaderOverride request, OverrideRecord record,
                                        control::OperatorDone done) {
     changed_here_ = true;
-    if (order.on || active_) set_override_ended(!order.on);
-    writer_->store(override_name, order.on ? std::optional{record} : std::nullopt);
-    activate(order.on ? std::optional{std::move(record)} : std::nullopt);
-    next_.override_leader(std::move(order), after_write(std::move(done), override_name, override_time_limit));
+    if (request.on || active_) set_override_ended(!request.on);
+    writer_->store(override_name, request.on ? std::optional{record} : std::nullopt);
+    activate(request.on ? std::optional{std::move(record)} : std::nullopt);
+    next_.override_leader(std::move(request), after_write(std::move(done), override_name, override_time_limit));
 }
 
 // ---- reminder and expiry of an override ---------------------------------------------------------------------
@@ -141,7 +141,7 @@ void PersistentOverrides::activate(std::optional<OverrideRecord> record) {
     ++changes_;
     active_.reset();
     if (record) {
-        const auto left = left_of(*record);
+        const auto left = time_left(*record);
         const auto began = now();
         active_ = ActiveOverride{std::move(*record), {}, began + reminder_};
         if (active_->record.until)
@@ -212,16 +212,16 @@ void PersistentOverrides::restore(const SavedOverrides& before) {
         return next_.override_leader({}, [](const std::string&) {});
     }
     // An override that expired while the process was down is removed without taking effect.
-    const auto left = left_of(*before.overridden);
+    const auto left = time_left(*before.overridden);
     if (left <= std::chrono::milliseconds{0}) {
         active_ = ActiveOverride{*before.overridden, {}, {}};
         return expire();
     }
     activate(before.overridden);
     log_reminder(now());
-    control::LeaderOverride order{true, std::nullopt, before.overridden->by};
-    if (before.overridden->until) order.lasts = std::chrono::ceil<std::chrono::seconds>(left);
-    next_.override_leader(std::move(order), [](const std::string&) {});
+    control::LeaderOverride request{true, std::nullopt, before.overridden->by};
+    if (before.overridden->until) request.lasts = std::chrono::ceil<std::chrono::seconds>(left);
+    next_.override_leader(std::move(request), [](const std::string&) {});
 }
 
 }  // namespace conductor::daemon

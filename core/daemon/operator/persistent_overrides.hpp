@@ -63,7 +63,7 @@ public:
 
     void pause(std::string by, control::OperatorDone done) override;
     void resume(control::OperatorDone done) override;
-    void override_leader(control::LeaderOverride order, control::OperatorDone done) override;
+    void override_leader(control::LeaderOverride request, control::OperatorDone done) override;
     void waive_peer_check(control::OperatorDone done) override { next_.waive_peer_check(std::move(done)); }
     void stop(control::OperatorDone done) override { next_.stop(std::move(done)); }
 
@@ -78,7 +78,7 @@ private:
         Instant remind{};
     };
     // The caller holds the mutex, except for check_timer(), which takes it.
-    void set_override(control::LeaderOverride order, OverrideRecord record, control::OperatorDone done);
+    void set_override(control::LeaderOverride request, OverrideRecord record, control::OperatorDone done);
     void activate(std::optional<OverrideRecord> record);
     void check_timer();
     void log_reminder(Instant at) const;

@@ -140,9 +140,11 @@ private:
         json::Object listed;
         for (const auto& [name, value] : facts) listed.add(name, value);
         json::Array different;
-        for (const auto& one : mismatches(targets_.chain, facts))
-            different.add(
-                json::Object{}.add("fact", one.fact).add("expected", one.configured).add("found", one.node));
+        for (const auto& mismatch : mismatches(targets_.chain, facts))
+            different.add(json::Object{}
+                              .add("fact", mismatch.fact)
+                              .add("expected", mismatch.configured)
+                              .add("found", mismatch.node));
         out.add("facts", listed).add("mismatches", different);
     }
 

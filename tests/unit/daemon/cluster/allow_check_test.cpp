@@ -26,7 +26,7 @@ std::vector<std::string> lines_about(const std::vector<std::string>& networks,
     boost::asio::io_context core;
     AllowCheck check{core, raft};
     for (const auto& servers : memberships) {
-        check.meet(servers);
+        check.set_members(servers);
         core.restart();
         core.run_for(10s);  // ends when all are checked
     }

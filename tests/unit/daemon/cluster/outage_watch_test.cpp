@@ -45,12 +45,12 @@ TEST_CASE("a failover that another member ends is not measured here", "[daemon][
 TEST_CASE("an interval counts as idle only if all sequencers are known to be stopped at both ends",
           "[daemon][outage]") {
     OutageWatch watch;
-    CHECK(watch.looked(outage_began, true, {}) == Duration::zero());
-    CHECK(watch.looked(outage_began + 1s, true, seen(true, peer_status::Tristate::no)) == Duration{1s});
-    CHECK(watch.looked(outage_began + 2s, true, seen(true, peer_status::Tristate::yes)) == Duration::zero());
-    CHECK(watch.looked(outage_began + 3s, true, seen(false, peer_status::Tristate::unknown)) ==
+    CHECK(watch.sample(outage_began, true, {}) == Duration::zero());
+    CHECK(watch.sample(outage_began + 1s, true, seen(true, peer_status::Tristate::no)) == Duration{1s});
+    CHECK(watch.sample(outage_began + 2s, true, seen(true, peer_status::Tristate::yes)) == Duration::zero());
+    CHECK(watch.sample(outage_began + 3s, true, seen(false, peer_status::Tristate::unknown)) ==
           Duration::zero());
-    CHECK(watch.looked(outage_began + 4s, true, {}) == Duration::zero());
-    CHECK(watch.looked(outage_began + 6s, true, {}) == Duration{2s});
-    CHECK(watch.looked(outage_began + 7s, false, {}) == Duration::zero());
+    CHECK(watch.sample(outage_began + 4s, true, {}) == Duration::zero());
+    CHECK(watch.sample(outage_began + 6s, true, {}) == Duration{2s});
+    CHECK(watch.sample(outage_began + 7s, false, {}) == Duration::zero());
 }

@@ -27,7 +27,8 @@ ChainFacts base_mainnet() {
 
 std::string named(const std::vector<Mismatch>& all) {
     std::string out;
-    for (const auto& one : all) out += one.fact + ": " + one.configured + " / " + one.node + "\n";
+    for (const auto& mismatch : all)
+        out += mismatch.fact + ": " + mismatch.configured + " / " + mismatch.node + "\n";
     return out;
 }
 
