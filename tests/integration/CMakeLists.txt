@@ -14,7 +14,7 @@ add_dependencies(test_conductord conductord driver-op-node health-op-node simnod
 
 # The daemon beside the sequencer's node.
 conductor_test(sequencing
-  SOURCES conductord.cpp recorded_stage.cpp sequencing.cpp sequencing_commits.cpp sequencing_faults.cpp sequencing_metrics.cpp
+  SOURCES conductord.cpp recorded_hosts.cpp sequencing.cpp sequencing_commits.cpp sequencing_faults.cpp sequencing_metrics.cpp
           sequencing_operator.cpp sequencing_plugin_faults.cpp sequencing_reload.cpp sequencing_scenarios.cpp sequencing_starts.cpp
   LINK conductor_test_support conductor_test_blocks conductor_test_recordings conductor_storage
   LABELS integration)
@@ -25,11 +25,11 @@ add_dependencies(test_sequencing conductord simnode disk_faults sample crash-in-
   short-entry short-descriptor short-table no-symbol misses-symbol needs-absent)
 
 # Three daemons beside three nodes.
-conductor_test(group
-  SOURCES conductord.cpp group_test.cpp
+conductor_test(cluster
+  SOURCES conductord.cpp cluster_test.cpp
   LINK conductor_test_sites
   LABELS integration)
-add_dependencies(test_group conductord simnode)
+add_dependencies(test_cluster conductord simnode)
 
 # First deployment, restarts, the loss of a majority, new addresses.
 conductor_test(operating
@@ -45,29 +45,29 @@ conductor_test(failover
   LABELS integration)
 add_dependencies(test_failover conductord simnode)
 
-# What goes wrong between them, and under them.
-conductor_test(group_faults
-  SOURCES conductord.cpp group_clock_test.cpp group_disk_test.cpp group_links_test.cpp group_members_test.cpp group_wire_test.cpp
+# Faults of the network, the disks and the clocks of a cluster.
+conductor_test(cluster_faults
+  SOURCES conductord.cpp cluster_clock_test.cpp cluster_disk_test.cpp cluster_links_test.cpp cluster_members_test.cpp cluster_wire_test.cpp
           heartbeat_test.cpp faulty_member.cpp raft_client.cpp
   LINK conductor_test_sites conductor_wire
   LABELS integration)
-target_compile_definitions(test_group_faults PRIVATE
+target_compile_definitions(test_cluster_faults PRIVATE
   CONDUCTOR_DISK_FAULTS_LIBRARY="$<TARGET_FILE:disk_faults>"
   CONDUCTOR_WALL_CLOCK_LIBRARY="$<TARGET_FILE:wall_clock>")
-add_dependencies(test_group_faults conductord simnode disk_faults wall_clock)
+add_dependencies(test_cluster_faults conductord simnode disk_faults wall_clock)
 
-# What operators do with them.
-conductor_test(group_scenarios
-  SOURCES conductord.cpp group_scenarios_test.cpp
+# Membership changes, transfers and recovery by an operator.
+conductor_test(cluster_scenarios
+  SOURCES conductord.cpp cluster_scenarios_test.cpp
   LINK conductor_test_sites
   LABELS integration)
-add_dependencies(test_group_scenarios conductord simnode)
-# Who takes over depends on what answers within 300 ms; ctest runs two tests at a time.
-set_tests_properties(failover group_scenarios PROPERTIES RUN_SERIAL TRUE)
+add_dependencies(test_cluster_scenarios conductord simnode)
+# The next leader depends on the responses that arrive within 300 ms; ctest runs two tests at a time.
+set_tests_properties(failover cluster_scenarios PROPERTIES RUN_SERIAL TRUE)
 
-# What the real programs were recorded to say, against the daemon.
+# Compares the daemon with recordings of op-conductor.
 conductor_test(corpus
-  SOURCES conductord.cpp corpus.cpp log_lines.cpp recorded_logs_test.cpp recorded_rpc_test.cpp recorded_stage.cpp recorded_starts_test.cpp
+  SOURCES conductord.cpp corpus.cpp log_lines.cpp recorded_logs_test.cpp recorded_rpc_test.cpp recorded_hosts.cpp recorded_starts_test.cpp
           sequencing.cpp
   LINK conductor_test_support conductor_test_blocks conductor_test_recordings conductor_storage
   LABELS integration)

@@ -44,7 +44,7 @@ std::string form(const json::RawValue& value) {
             json::ElementCursor elements{value};
             while (const auto element = elements.next()) forms.insert(form(*element));
             std::string out;
-            for (const auto& one : forms) out += (out.empty() ? "" : " or ") + one;
+            for (const auto& alternative : forms) out += (out.empty() ? "" : " or ") + alternative;
             return "[" + out + "]";
         }
         case json::Kind::object:
@@ -166,14 +166,14 @@ AdmittedTable::Row* AdmittedTable::covering(const RecordedCase& recorded) {
     return found == rows_.end() ? nullptr : &*found;
 }
 
-std::string AdmittedTable::judge(const RecordedCase& recorded, std::size_t column, const std::string& ours,
-                                 bool differs) {
+std::string AdmittedTable::check_case(const RecordedCase& recorded, std::size_t column,
+                                      const std::string& actual, bool differs) {
     auto* row = covering(recorded);
-    const std::string admitted{row == nullptr ? "as recorded" : row->ours.at(column)};
+    const std::string admitted{row == nullptr ? "as recorded" : row->actual.at(column)};
     if (row != nullptr && admitted != "as recorded") row->used = true;
     if (!differs) return admitted == "as recorded" ? "" : "as recorded, although the page says: " + admitted;
-    if (admitted == "as recorded") return "no row for: " + ours;
-    return ours == admitted ? "" : "the page says: " + admitted + "\nnot: " + ours;
+    if (admitted == "as recorded") return "no row for: " + actual;
+    return actual == admitted ? "" : "the page says: " + admitted + "\nnot: " + actual;
 }
 
 std::vector<std::string> AdmittedTable::unused() const {

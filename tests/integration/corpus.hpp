@@ -41,15 +41,15 @@ class AdmittedTable {
 public:
     explicit AdmittedTable(std::string_view heading);
     /// Returns an error for a difference without a row or a row without a difference; otherwise an empty text.
-    [[nodiscard]] std::string judge(const RecordedCase& recorded, std::size_t column, const std::string& ours,
-                                    bool differs);
+    [[nodiscard]] std::string check_case(const RecordedCase& recorded, std::size_t column,
+                                         const std::string& actual, bool differs);
     /// Rows that matched no case.
     [[nodiscard]] std::vector<std::string> unused() const;
 
 private:
     struct Row {
         std::string cases;
-        std::vector<std::string> ours;
+        std::vector<std::string> actual;
         bool used{false};
     };
     [[nodiscard]] Row* covering(const RecordedCase& recorded);

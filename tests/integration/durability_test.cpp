@@ -58,7 +58,7 @@ struct Faulty {
         client = daemon.client(15s);
     }
     void heal() const { std::filesystem::remove(work.path() / "fault"); }
-    void fault(const std::string& what) const { std::ofstream{work.path() / "fault"} << what; }
+    void fault(const std::string& kind) const { std::ofstream{work.path() / "fault"} << kind; }
 
     TempDir work{"conductord-faults"};
     ConductorDaemon daemon{{conductord_program(),

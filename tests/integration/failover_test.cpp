@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <sstream>
 
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -50,11 +50,11 @@ void lose_a_disk(Sites& sites, Account& account, std::uint64_t& number) {
 }
 
 /// Counts how often a leader is seen within 4 s, which is four heartbeat timeouts.
-int leaders_seen(Sites& sites, const std::vector<std::size_t>& who) {
+int leaders_seen(Sites& sites, const std::vector<std::size_t>& members) {
     int seen = 0;
     const auto until = std::chrono::steady_clock::now() + 4s;
     while (std::chrono::steady_clock::now() < until) {
-        for (const auto i : who)
+        for (const auto i : members)
             if (sites.call(i, "conductor_leader").find("\"result\":true") != std::string::npos) ++seen;
         std::this_thread::sleep_for(20ms);
     }

@@ -74,7 +74,7 @@ void FaultyMember::serve(int socket) {
     while (!ending_.load() && life == life_.load()) {
         pollfd look{socket, POLLIN, 0};
         const int ready = ::poll(&look, 1, 100);
-        if (ready == 0 && !held.empty()) say(socket, std::exchange(held, {}), Manner::sane);
+        if (ready == 0 && !held.empty()) send_reply(socket, std::exchange(held, {}), Behavior::sane);
         if (ready <= 0) continue;
         std::uint8_t bytes[65536];
         const auto got = ::recv(socket, bytes, sizeof bytes, 0);
@@ -86,60 +86,61 @@ void FaultyMember::serve(int socket) {
             received.erase(received.begin(),
                            received.begin() + static_cast<std::ptrdiff_t>((*framed)->consumed));
             ++asked_;
-            const auto manner = manner_.load();
-            const auto words = answer((*framed)->message, manner, held);
-            if (!words.empty()) say(socket, words, manner);
-            if (manner == Manner::truncated) ::shutdown(socket, SHUT_RDWR);
+            const auto behavior = behavior_.load();
+            const auto words = answer((*framed)->message, behavior, held);
+            if (!words.empty()) send_reply(socket, words, behavior);
+            if (behavior == Behavior::truncated) ::shutdown(socket, SHUT_RDWR);
         }
     }
     ::close(socket);
 }
 
-std::string FaultyMember::answer(const wire::Request& request, Manner manner, std::string& held) {
+std::string FaultyMember::answer(const wire::Request& request, Behavior behavior, std::string& held) {
     const auto sane = bytes_of(sane_reply(request, {ServerId{id_}, address_}));
-    switch (manner) {
-        case Manner::silent:
+    switch (behavior) {
+        case Behavior::silent:
             return {};
-        case Manner::truncated:
+        case Behavior::truncated:
             return sane.substr(0, sane.size() / 2);
-        case Manner::wrong_type:
+        case Behavior::wrong_type:
             return "\xa0\x81\xa4"
                    "Term"
                    "\xa4"
                    "four";
-        case Manner::nested:
+        case Behavior::nested:
             return "\xa0" + std::string(1200, '\x91');
-        case Manner::garbage:
+        case Behavior::garbage:
             return "\xc1\xff\x00\x13 HTTP/1.1 400 Bad Request\r\n\r\n";
-        case Manner::swapped:
+        case Behavior::swapped:
             if (!held.empty()) return sane + std::exchange(held, {});
             held = sane;
             return {};
-        case Manner::sane:
-        case Manner::endless:
-        case Manner::slow:
+        case Behavior::sane:
+        case Behavior::endless:
+        case Behavior::slow:
             break;
     }
     return std::exchange(held, {}) + sane;
 }
 
-void FaultyMember::say(int socket, const std::string& bytes, Manner manner) {
+void FaultyMember::send_reply(int socket, const std::string& bytes, Behavior behavior) {
     const auto send = [&](const char* data, std::size_t size) {
         return ::send(socket, data, size, MSG_NOSIGNAL) == static_cast<ssize_t>(size);
     };
-    if (manner == Manner::slow) {
+    if (behavior == Behavior::slow) {
         for (const auto byte : bytes)
             for (int tenth = 0; tenth < 10; ++tenth) {
-                if (ending_.load() || manner_.load() != Manner::slow) return;
+                if (ending_.load() || behavior_.load() != Behavior::slow) return;
                 if (tenth == 0 && !send(&byte, 1)) return;
                 std::this_thread::sleep_for(std::chrono::milliseconds{100});
             }
         return;
     }
-    if (manner == Manner::endless) {
+    if (behavior == Behavior::endless) {
         const std::string text(65536, 'a');
         if (!send("\xdb\xff\xff\xff\xff", 5)) return;
-        while (!ending_.load() && manner_.load() == Manner::endless && send(text.data(), text.size())) continue;
+        while (!ending_.load() && behavior_.load() == Behavior::endless && send(text.data(), text.size()))
+            continue;
         return;
     }
     (void)send(bytes.data(), bytes.size());

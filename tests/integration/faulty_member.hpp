@@ -13,7 +13,7 @@
 
 namespace conductor::test {
 
-enum class Manner : std::uint8_t {
+enum class Behavior : std::uint8_t {
     sane,
     silent,      ///< reads, and answers nothing
     truncated,   ///< half an answer, then the end
@@ -34,8 +34,8 @@ public:
 
     [[nodiscard]] std::string address() const { return address_; }
     /// Ends its connections, so that it is asked again at once.
-    void behave(Manner manner) {
-        manner_.store(manner);
+    void behave(Behavior behavior) {
+        behavior_.store(behavior);
         ++life_;
     }
     /// Requests that it has read.
@@ -45,12 +45,12 @@ private:
     void accept();
     void serve(int socket);
     /// The response bytes, possibly none. `held` keeps a deferred response.
-    [[nodiscard]] std::string answer(const wire::Request& request, Manner manner, std::string& held);
-    void say(int socket, const std::string& bytes, Manner manner);
+    [[nodiscard]] std::string answer(const wire::Request& request, Behavior behavior, std::string& held);
+    void send_reply(int socket, const std::string& bytes, Behavior behavior);
 
     std::string id_;
     std::string address_;
-    std::atomic<Manner> manner_{Manner::sane};
+    std::atomic<Behavior> behavior_{Behavior::sane};
     std::atomic<std::uint64_t> life_{0};
     std::atomic<std::uint64_t> asked_{0};
     std::atomic<bool> ending_{false};

@@ -67,7 +67,7 @@ double longest_answer(const std::string& address, const std::atomic<bool>& over)
 }  // namespace
 
 TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, and while the disk hangs",
-          "[group][wire][C-10]") {
+          "[cluster][wire][C-10]") {
     const TempDir work{"heartbeats"};
     const auto order = work.path() / "fault";
     ConductorDaemon daemon{{conductord_program(),

@@ -4,7 +4,7 @@
 #include <csignal>
 
 #include "core/cluster_view/report.hpp"
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 #include "tests/integration/sequencing.hpp"
 
 using namespace conductor;
@@ -156,7 +156,7 @@ TEST_CASE("a leader reports a node that publishes without committing, until the 
           "[operating]") {
     SequencingHost host{"unstored", measured()};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     REQUIRE(start_by_hand(host.node()));
     CHECK(logs_event(host.daemon(), "active_while_paused"));
     REQUIRE(host.ask("conductor_resume") == "null");
@@ -182,7 +182,7 @@ TEST_CASE(
     CHECK_THAT(report_of(host.daemon()).not_ready, Contains("conductorctl member add"));
 
     CHECK(host.ask("conductor_bootstrap") == "null");
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.ask("conductor_paused") == "true");
     CHECK(host.status("/readyz") == 200);
     CHECK_THAT(host.ask("conductor_bootstrap"), Contains("bootstrap only works on new clusters"));

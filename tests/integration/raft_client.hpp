@@ -12,9 +12,9 @@ namespace conductor::test {
 /// A connection to a raft port; -1: refused.
 [[nodiscard]] int dial(const std::string& address);
 [[nodiscard]] bool send_all(int socket, const std::string& bytes);
-/// A request as it travels; of a snapshot, with its payload.
+/// The encoded request. That of a snapshot includes its payload.
 [[nodiscard]] std::string bytes_of(const consensus::Sender& from, const consensus::Message& message);
-/// The next answer on that connection, which nothing else is read from; nothing: closed, or late.
+/// The next response; empty after a close or a timeout. No other code may read from the connection.
 [[nodiscard]] std::optional<wire::Reply> answer_on(int socket, wire::Rpc asked,
                                                    std::chrono::milliseconds limit);
 

@@ -27,9 +27,9 @@ std::string plain_value(const std::string& key, const std::string& value) {
 
 /// The difference between a recorded line and the most similar one of the daemon, as docs/divergence.md lists
 /// it.
-std::string nearest(const LogLine& recorded, const std::vector<LogLine>& ours) {
+std::string nearest(const LogLine& recorded, const std::vector<LogLine>& actual) {
     std::string best{"absent"};
-    for (const auto& line : ours) {
+    for (const auto& line : actual) {
         if (line.message != recorded.message) continue;
         std::string differs;
         if (line.level != recorded.level) differs += ", level " + line.level;
@@ -47,18 +47,18 @@ std::string nearest(const LogLine& recorded, const std::vector<LogLine>& ours) {
 
 int compare(AdmittedTable& admitted, std::size_t column, const std::string& story, const std::string& file,
             const std::string& output) {
-    const auto ours = log_lines(output);
+    const auto actual = log_lines(output);
     std::set<std::string> seen;
     int compared = 0;
     for (const auto& line : log_lines(rpc::test::file_text("logging/" + file))) {
-        auto said = line.message;
-        for (const auto& [key, value] : line.fields) said += " " + key + "=" + plain_value(key, value);
-        if (!seen.insert(line.level + " " + said).second) continue;
+        auto summary = line.message;
+        for (const auto& [key, value] : line.fields) summary += " " + key + "=" + plain_value(key, value);
+        if (!seen.insert(line.level + " " + summary).second) continue;
         ++compared;
-        const auto differs = nearest(line, ours);
-        const RecordedCase recorded{file.substr(0, file.find('.')), story, said};
-        INFO(file << ": " << line.level << " " << said);
-        const auto wrong = admitted.judge(recorded, column, differs, !differs.empty());
+        const auto differs = nearest(line, actual);
+        const RecordedCase recorded{file.substr(0, file.find('.')), story, summary};
+        INFO(file << ": " << line.level << " " << summary);
+        const auto wrong = admitted.check_case(recorded, column, differs, !differs.empty());
         CHECK(wrong == "");
     }
     return compared;
@@ -75,7 +75,7 @@ Variables spoken(const std::string& format, const std::string& level, const std:
 std::string bootstrap_story(const std::string& format, const std::string& compat) {
     SequencingHost host{"bootstrap-" + format + "-" + compat, spoken(format, "debug", compat)};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_leader", "true"));
+    REQUIRE(host.returns("conductor_leader", "true"));
     CHECK(host.ask("conductor_paused") == "true");
     REQUIRE(host.logs("sequencer is healthy"));
     CHECK(host.ask("conductor_resume") == "null");

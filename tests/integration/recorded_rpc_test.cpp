@@ -7,7 +7,7 @@
 #include <set>
 
 #include "tests/integration/corpus.hpp"
-#include "tests/integration/recorded_stage.hpp"
+#include "tests/integration/recorded_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -43,22 +43,22 @@ struct Replay {
     std::size_t column;
     int compared{0};
 
-    void judge(const RecordedCase& recorded, const Answer& ours, const Answer& theirs) {
+    void check_case(const RecordedCase& recorded, const Answer& actual, const Answer& expected) {
         ++compared;
-        const auto wrong = admitted.judge(recorded, column, summary(ours), !(ours == theirs));
-        INFO("ours   " << ours << "\n theirs " << theirs);
+        const auto wrong = admitted.check_case(recorded, column, summary(actual), !(actual == expected));
+        INFO("ours   " << actual << "\n theirs " << expected);
         CHECK(wrong == "");
     }
 
-    void play(RecordedStage& stage, const std::string& flavour, const Line& line) {
+    void play(RecordedHosts& hosts, const std::string& flavour, const Line& line) {
         const RecordedCase recorded{flavour, line.need("state"), line.need("name")};
         INFO(flavour << "/" << recorded.state << "/" << recorded.name);
-        if (RecordedStage::phase(line) == 4) return after_stop(stage, recorded);
-        auto& host = stage.host_for(line);
+        if (RecordedHosts::phase(line) == 4) return after_stop(hosts, recorded);
+        auto& host = hosts.host_for(line);
         const auto version = host.ask("health_status");
         rpc::test::RawClient client{host.daemon().port()};
         std::string sent;
-        for (const auto& request : one_or_several(line, "request", "requests")) sent += stage.bytes(request);
+        for (const auto& request : one_or_several(line, "request", "requests")) sent += hosts.bytes(request);
         (void)client.send(sent);  // the server may respond and close before everything is sent
         if (recorded.name.find("end of stream") != std::string::npos) client.end_sending();
 
@@ -67,22 +67,22 @@ struct Replay {
             const auto answer = client.receive(sent.starts_with("HEAD "));
             CHECK(answer.has_value());
             if (!answer) return;
-            const auto ours = comparable(*answer, version.substr(1, version.size() - 2));
-            const auto theirs = comparable(response, flavour == "okx" ? "v1.19.0" : "untagged");
-            judge(recorded, ours, theirs);
-            same = same && ours == theirs;
+            const auto actual = comparable(*answer, version.substr(1, version.size() - 2));
+            const auto expected = comparable(response, flavour == "okx" ? "v1.19.0" : "untagged");
+            check_case(recorded, actual, expected);
+            same = same && actual == expected;
         }
         if (!same) return;
         if (line.text("then") == "server closed the connection") CHECK(client.closed_within(2s));
         if (line.text("then") == "timeout") CHECK_FALSE(client.closed_within(100ms));
     }
 
-    void after_stop(RecordedStage& stage, const RecordedCase& recorded) {
-        const auto code = stage.follower().daemon().process().wait(time_limit);
-        const auto refused = !stage.follower().daemon().client()->get("/healthz").has_value();
+    void after_stop(RecordedHosts& hosts, const RecordedCase& recorded) {
+        const auto code = hosts.follower().daemon().process().wait(time_limit);
+        const auto refused = !hosts.follower().daemon().client()->get("/healthz").has_value();
         CHECK(refused);
-        judge(recorded, {0, {}, code ? "exit " + std::to_string(*code) : "process alive"},
-              {0, {}, "process alive"});
+        check_case(recorded, {0, {}, code ? "exit " + std::to_string(*code) : "process alive"},
+                   {0, {}, "process alive"});
     }
 };
 
@@ -90,15 +90,15 @@ int replay(AdmittedTable& admitted, std::size_t column, const std::string& compa
     Replay replay{admitted, column};
     std::set<std::string> left_out;
     for (const std::string flavour : {"okx", "base"}) {
-        RecordedStage stage{flavour, compat};
-        REQUIRE(stage.set() == "");
+        RecordedHosts hosts{flavour, compat};
+        REQUIRE(hosts.set() == "");
         auto lines = rpc::test::recorded_lines("rpc/" + flavour + ".jsonl.gz");
-        std::ranges::stable_sort(lines, {}, RecordedStage::phase);
+        std::ranges::stable_sort(lines, {}, RecordedHosts::phase);
         int phase = 0;
         for (const auto& line : lines) {
             if (needs_others(flavour + "/" + line.need("name"), line, left_out)) continue;
-            for (; phase < RecordedStage::phase(line); ++phase) stage.change_to(phase + 1);
-            replay.play(stage, flavour, line);
+            for (; phase < RecordedHosts::phase(line); ++phase) hosts.change_to(phase + 1);
+            replay.play(hosts, flavour, line);
         }
     }
     CHECK(left_out.size() == beyond_one_node.size());

@@ -8,7 +8,7 @@
 
 #include "tests/integration/corpus.hpp"
 #include "tests/integration/log_lines.hpp"
-#include "tests/integration/recorded_stage.hpp"
+#include "tests/integration/recorded_hosts.hpp"
 #include "tests/support/pattern.hpp"
 
 using namespace conductor;
@@ -119,13 +119,13 @@ End our_end(const Place& place, const Line& line, const std::string& compat, int
 }
 
 /// Our message may add further problems, the name of the flag, or similar names.
-bool says_as_much(const End& ours, const End& theirs) {
-    const auto colon = theirs.text.find(": ");
+bool covers(const End& actual, const End& expected) {
+    const auto colon = expected.text.find(": ");
     const bool same = colon == std::string::npos
-                          ? ours.text == theirs.text
-                          : ours.text.starts_with(theirs.text.substr(0, colon + 2)) &&
-                                ours.text.find(theirs.text.substr(colon + 2)) != std::string::npos;
-    return same && ours.usage == theirs.usage;
+                          ? actual.text == expected.text
+                          : actual.text.starts_with(expected.text.substr(0, colon + 2)) &&
+                                actual.text.find(expected.text.substr(colon + 2)) != std::string::npos;
+    return same && actual.usage == expected.usage;
 }
 
 }  // namespace
@@ -137,13 +137,15 @@ TEST_CASE("a real daemon ends the recorded starts as op-conductor did, but for t
     int compared = 0;
     for (const std::string flavour : {"okx", "base"}) {
         for (const auto& line : rpc::test::recorded_lines("config/bad-starts-" + flavour + ".jsonl.gz")) {
-            const auto theirs = recorded_end(place, line);
+            const auto expected = recorded_end(place, line);
             for (std::size_t column = 0; column < 2; ++column) {
                 const RecordedCase recorded{flavour, column == 0 ? "none" : "go", line.need("name")};
-                const auto ours = our_end(place, line, recorded.state, ++compared);
+                const auto actual = our_end(place, line, recorded.state, ++compared);
                 INFO(flavour << "/" << recorded.name << ", compat=" << recorded.state);
-                INFO("ours   " << ours.text << ours.usage << "\n theirs " << theirs.text << theirs.usage);
-                const auto wrong = admitted.judge(recorded, column, ours.text, !says_as_much(ours, theirs));
+                INFO("ours   " << actual.text << actual.usage << "\n theirs " << expected.text
+                               << expected.usage);
+                const auto wrong =
+                    admitted.check_case(recorded, column, actual.text, !covers(actual, expected));
                 CHECK(wrong == "");
             }
         }

@@ -67,12 +67,13 @@ bool SequencingHost::start_daemon() {
 }
 
 bool SequencingHost::sequence(std::uint64_t blocks) {
-    if (!start_daemon() || !says("conductor_leader", "true") || !says("conductor_paused", "true")) return false;
+    if (!start_daemon() || !returns("conductor_leader", "true") || !returns("conductor_paused", "true"))
+        return false;
     return ask("conductor_resume") == "null" && produces(blocks);
 }
 
 std::string SequencingHost::sequence_by_hand() {
-    if (!start_daemon() || !says("conductor_leader", "true") || !says("conductor_paused", "true"))
+    if (!start_daemon() || !returns("conductor_leader", "true") || !returns("conductor_paused", "true"))
         return "does not lead paused";
     const auto started = node_.cl("admin_startSequencer", "[\"" + node_.head_hash() + "\"]");
     if (result_of(started) != "null") return "not started by hand: " + started;
@@ -110,7 +111,8 @@ int SequencingHost::status(std::string_view path) {
     return answer ? answer->status : 0;
 }
 
-bool SequencingHost::says(std::string_view method, std::string_view result, std::chrono::milliseconds limit) {
+bool SequencingHost::returns(std::string_view method, std::string_view result,
+                             std::chrono::milliseconds limit) {
     return eventually(limit, [&] { return ask(method) == result; });
 }
 

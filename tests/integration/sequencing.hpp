@@ -55,8 +55,8 @@ public:
     /// The `result` of a call on the daemon, or its whole answer where it has none.
     [[nodiscard]] std::string ask(std::string_view method, std::string_view params = "[]");
     [[nodiscard]] int status(std::string_view path);
-    [[nodiscard]] bool says(std::string_view method, std::string_view result,
-                            std::chrono::milliseconds limit = time_limit);
+    [[nodiscard]] bool returns(std::string_view method, std::string_view result,
+                               std::chrono::milliseconds limit = time_limit);
     /// Whether the log has `text`, within `limit`.
     [[nodiscard]] bool logs(const std::string& text, std::chrono::milliseconds limit = time_limit);
     [[nodiscard]] std::uint64_t logged(const std::string& text);
@@ -72,7 +72,7 @@ public:
     /// Ends every fault of the node.
     void heal();
     /// Makes the unsafe head look too old, or undoes that.
-    void make_head_stale(bool sick) { (void)node_.sim("sim_skew", sick ? "[100000,0]" : "[0,0]"); }
+    void make_head_stale(bool unhealthy) { (void)node_.sim("sim_skew", unhealthy ? "[100000,0]" : "[0,0]"); }
 
 private:
     const std::string name_;

@@ -111,7 +111,7 @@ TEST_CASE("a block that is too large to post is posted once, and started on as s
     std::this_thread::sleep_for(1s);  // several retries of the start
     CHECK(host.logged(entry_error) == 1);
     CHECK(host.calls("admin_startSequencer") == starts);
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
 
     const auto control = host.node().control_url();
     const auto port = static_cast<std::uint16_t>(std::stoul(control.substr(control.rfind(':') + 1)));

@@ -6,7 +6,7 @@
 
 #include "core/raft/storage/log_store.hpp"
 #include "core/raft/storage/posix_files.hpp"
-#include "tests/integration/recorded_stage.hpp"
+#include "tests/integration/recorded_hosts.hpp"
 #include "tests/integration/sequencing.hpp"
 
 using namespace conductor;
@@ -85,7 +85,7 @@ TEST_CASE("a daemon without its node is alive but not ready, and sequences once 
     host.node().kill();
     host.daemon().start();
     REQUIRE(host.daemon().serves(time_limit));
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.status("/livez") == 200);
     CHECK(host.status("/readyz") == 503);
     host.node().start();
@@ -103,7 +103,7 @@ TEST_CASE("the daemon serves RPC and waits while op-node has no conductor enable
     (void)host.node().sim("sim_conductorEnabled", "[false]");
     host.daemon().start();
     REQUIRE(host.logs("event=conductor_not_enabled"));
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.status("/readyz") == 503);
     (void)host.node().sim("sim_conductorEnabled", "[true]");
     CHECK(eventually(time_limit, [&] { return host.status("/readyz") == 200; }));
@@ -177,7 +177,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
             best = std::min(best, pause.took - std::max(earlier.took, later.took));
             host.heal();
             host.make_head_stale(false);
-            REQUIRE(host.says("conductor_sequencerHealthy", "true"));
+            REQUIRE(host.returns("conductor_sequencerHealthy", "true"));
             REQUIRE(eventually(time_limit, [&] { return host.ask("conductor_resume") == "null"; }));
             REQUIRE(host.produces(1));
         }
@@ -188,7 +188,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
 TEST_CASE("a resume fails with the reason while admin_sequencerActive fails", "[sequencing][faults]") {
     SequencingHost host{"mute", impatient};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     host.fault("cl", R"({"method":"admin_sequencerActive","kind":"error","text":"mute for a test"})");
     CHECK(host.ask("conductor_resume").find("mute for a test") != std::string::npos);
     CHECK(host.ask("conductor_paused") == "true");
@@ -198,12 +198,12 @@ TEST_CASE("a resume fails with the reason while admin_sequencerActive fails", "[
 TEST_CASE("a start that takes effect but returns an error is not repeated", "[sequencing][faults]") {
     SequencingHost host{"obeyed"};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     host.fault("cl",
                R"({"method":"admin_startSequencer","kind":"error","text":"lost","effect":true,"times":1})");
     CHECK(host.ask("conductor_resume") == "null");
     CHECK(host.produces(3));
-    CHECK(host.says("conductor_active", "true"));
+    CHECK(host.returns("conductor_active", "true"));
     CHECK(host.daemon().process().running());
 }
 
@@ -244,12 +244,12 @@ TEST_CASE("SIGTERM ends a daemon with code 0 in every phase of its start", "[seq
     }
     SECTION("once it leads") {
         REQUIRE(host.start_daemon());
-        REQUIRE(host.says("conductor_leader", "true"));
+        REQUIRE(host.returns("conductor_leader", "true"));
     }
     SECTION("during a start that hangs") {
         host.fault("cl", R"({"method":"admin_startSequencer","kind":"hang","ms":20000})");
         REQUIRE(host.start_daemon());
-        REQUIRE(host.says("conductor_paused", "true"));
+        REQUIRE(host.returns("conductor_paused", "true"));
         CHECK(host.ask("conductor_resume") == "null");
         REQUIRE(eventually(time_limit, [&] { return host.calls("admin_startSequencer") > 0; }));
     }

@@ -19,7 +19,7 @@ bool above_zero(SequencingHost& host, const std::string& series) {
 TEST_CASE("every metric that applies to a single member has a value", "[sequencing][metrics]") {
     SequencingHost host{"metrics", measured()};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     CHECK(above_zero(host, "time_without_active_sequencer_seconds_total"));
     REQUIRE(host.ask("conductor_resume") == "null");
     REQUIRE(host.produces(3));
@@ -59,7 +59,7 @@ TEST_CASE("metrics show a failing check, and omit values that no check reads fro
     SequencingHost host{"metrics-sick", measured()};
     REQUIRE(host.sequence());
     host.make_head_stale(true);
-    CHECK(host.says("conductor_sequencerHealthy", "false"));
+    CHECK(host.returns("conductor_sequencerHealthy", "false"));
     CHECK(eventually(time_limit, [&] {
         return host.figure("health_check_ok{check=\"op-node-sync\"}") == 0.0 &&
                host.figure("health_check_ok{check=\"op-node-peers\"}") == 1.0 &&

@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <thread>
 
-#include "tests/integration/recorded_stage.hpp"
+#include "tests/integration/recorded_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -70,7 +70,7 @@ TEST_CASE("an override changes the responses and the proxy of a non-leader until
           "[sequencing][S-30][S-31]") {
     SequencingHost host{"override", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_leader", "false"));
+    REQUIRE(host.returns("conductor_leader", "false"));
     CHECK(host.ask("conductor_overrideLeader", "[true]") == "null");
     CHECK(host.ask("conductor_leader") == "true");
     CHECK(host.ask("conductor_leaderOverridden") == "true");
@@ -93,7 +93,7 @@ TEST_CASE("an override with a time to live ends by itself, whether the daemon is
     REQUIRE(host.start_daemon());
     CHECK(host.ask("conductor_overrideLeader", "[true,1]") == "null");
     CHECK(host.ask("conductor_leaderOverridden") == "true");
-    CHECK(host.says("conductor_leaderOverridden", "false"));
+    CHECK(host.returns("conductor_leaderOverridden", "false"));
     CHECK(host.ask("conductor_leader") == "false");
     CHECK(host.logged("leadership override has expired") == 1);
 
@@ -110,7 +110,7 @@ TEST_CASE("an override with a time to live ends by itself, whether the daemon is
     host.daemon().process().kill_hard();
     std::this_thread::sleep_for(1100ms);
     REQUIRE(host.start_daemon());
-    CHECK(host.says("conductor_leaderOverridden", "false"));
+    CHECK(host.returns("conductor_leaderOverridden", "false"));
     CHECK(eventually(time_limit, [&] { return !std::filesystem::exists(mark); }));
 }
 
@@ -130,12 +130,13 @@ TEST_CASE("a web page may read, may write only from a listed origin, and a large
     const std::string batch{R"([{"jsonrpc":"2.0","id":1,"method":"conductor_overrideLeader","params":[true]},)"
                             R"({"jsonrpc":"2.0","id":2,"method":"conductor_leader"},)"
                             R"({"jsonrpc":"2.0","id":3,"method":"conductor_resume"}])"};
-    const auto judged = posted(host, page + sized(batch), "/", "application/json", batch);
-    REQUIRE(judged.has_value());
-    CHECK(judged->body == R"([{"jsonrpc":"2.0","id":1,"error":{"code":-32000,"message":"origin not allowed"}},)"
-                          R"({"jsonrpc":"2.0","id":2,"result":true},)"
-                          R"({"jsonrpc":"2.0","id":3,"error":{"code":-32000,"message":"origin not allowed"}}])"
-                          "\n");
+    const auto checked = posted(host, page + sized(batch), "/", "application/json", batch);
+    REQUIRE(checked.has_value());
+    CHECK(checked->body ==
+          R"([{"jsonrpc":"2.0","id":1,"error":{"code":-32000,"message":"origin not allowed"}},)"
+          R"({"jsonrpc":"2.0","id":2,"result":true},)"
+          R"({"jsonrpc":"2.0","id":3,"error":{"code":-32000,"message":"origin not allowed"}}])"
+          "\n");
     CHECK(host.ask("conductor_leaderOverridden") == "false");
     CHECK(host.ask("conductor_paused") == "true");
     const std::string bytes{"application/octet-stream"};
@@ -152,9 +153,9 @@ TEST_CASE("a web page may read, may write only from a listed origin, and a large
     for (const std::string path : {"/", "/commit-unsafe-payload"}) {
         CAPTURE(path);
         const auto asks_first = [&](const std::string& length) {
-            const auto told = posted(host, "Expect: 100-continue\r\nContent-Length: " + length, path,
-                                     path == "/" ? "application/json" : bytes);
-            return told ? told->status : 0;
+            const auto reply = posted(host, "Expect: 100-continue\r\nContent-Length: " + length, path,
+                                      path == "/" ? "application/json" : bytes);
+            return reply ? reply->status : 0;
         };
         CHECK(asks_first("9") == 100);
         CHECK(asks_first("99999999") == 413);

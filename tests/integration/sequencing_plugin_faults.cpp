@@ -68,7 +68,7 @@ TEST_CASE("a gate that keeps failing is unhealthy after hold_for", "[sequencing]
     REQUIRE(host->start_daemon());
     REQUIRE(host->logs(std::string{cannot_look} + "\"judge threw\""));
     CHECK(host->ask("conductor_sequencerHealthy") == "true");
-    CHECK(host->says("conductor_sequencerHealthy", "false"));
+    CHECK(host->returns("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("err=\"sequencer is not healthy: other\""));
     CHECK(host->logged(holds) == 0);
 }
@@ -131,9 +131,9 @@ TEST_CASE("a plugin that ends the process is named in its last line and leaves a
     CAPTURE(end.mode);
     PluginHost host{std::string{"fault-"} + end.mode, "org.example.sample",
                     std::string{"mode = \""} + end.mode + "\""};
-    const auto said = host.refusal(end.code);
-    CHECK(said.find(std::string{") "} + end.words) != std::string::npos);
-    CHECK(said.find("conductord: plugin \"extra\" (org.example.sample, ") != std::string::npos);
+    const auto logged = host.refusal(end.code);
+    CHECK(logged.find(std::string{") "} + end.words) != std::string::npos);
+    CHECK(logged.find("conductord: plugin \"extra\" (org.example.sample, ") != std::string::npos);
     std::ifstream marks{host->work() / "data" / "plugin-crashes"};
     std::string mark;
     CHECK(std::getline(marks, mark));
@@ -143,9 +143,9 @@ TEST_CASE("a plugin that ends the process is named in its last line and leaves a
 TEST_CASE("a library whose code hangs while it is loaded is refused in bounded time",
           "[sequencing][plugins][faults]") {
     PluginHost host{"fault-describe", "org.example.raw.hangs_in_describe"};
-    const auto said = host.refusal(1);
-    CHECK(said.find(".toml:6:10: plugin \\\"org.example.raw.hangs_in_describe\\\" cannot be loaded: its "
-                    "constructors or "
-                    "describe() did not return within 5 s") != std::string::npos);
-    CHECK(said.find("Application failed") != std::string::npos);
+    const auto logged = host.refusal(1);
+    CHECK(logged.find(".toml:6:10: plugin \\\"org.example.raw.hangs_in_describe\\\" cannot be loaded: its "
+                      "constructors or "
+                      "describe() did not return within 5 s") != std::string::npos);
+    CHECK(logged.find("Application failed") != std::string::npos);
 }

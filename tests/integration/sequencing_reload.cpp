@@ -104,10 +104,10 @@ TEST_CASE("a CONDUCTOR_SINGLE plugin is replaced, or restored if the new instanc
     REQUIRE(host->sequence(1));
     host.write("mode = \"throw-in-create\"");
     CHECK(host->ask("conductor_reload").find(R"("kept":["extra"])") != std::string::npos);
-    CHECK(host->says("conductor_sequencerHealthy", "true"));
+    CHECK(host->returns("conductor_sequencerHealthy", "true"));
     host.write("mode = \"unhealthy\"");
     CHECK(host->ask("conductor_reload").find(R"("reloaded":["extra"])") != std::string::npos);
-    CHECK(host->says("conductor_sequencerHealthy", "false"));
+    CHECK(host->returns("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("msg=\"health check reports an unhealthy sequencer\" check=extra reason=single.bad"));
 }
 
@@ -123,9 +123,9 @@ TEST_CASE("any number of instances may change in one reload", "[sequencing][relo
     host.write("mode = \"healthy\"", {}, others("healthy"));
     REQUIRE(host->sequence(1));
     host.write("mode = \"degraded\"", {}, others("degraded"));
-    const auto told = host->ask("conductor_reload");
-    CHECK(told.find(R"("kept":[],"needsRestart":[],"options":[]})") != std::string::npos);
-    for (int i = 0; i < 9; ++i) CHECK(told.find("\"other-" + std::to_string(i) + '"') != std::string::npos);
+    const auto reply = host->ask("conductor_reload");
+    CHECK(reply.find(R"("kept":[],"needsRestart":[],"options":[]})") != std::string::npos);
+    for (int i = 0; i < 9; ++i) CHECK(reply.find("\"other-" + std::to_string(i) + '"') != std::string::npos);
     CHECK(shows(host, "\"state\":\"degraded, "));
 }
 
@@ -153,12 +153,12 @@ TEST_CASE("conductor_effectiveConfig shows the source of each option and no secr
     variables["OP_CONDUCTOR_PEERS_RPC"] = "seq-2=http://someone:hidden@127.0.0.1:9";
     SequencingHost host{"effective-config", variables};
     REQUIRE(host.start_daemon());
-    const auto told = host.ask("conductor_effectiveConfig");
-    INFO(told);
-    CHECK(told.find(R"("storage.lock-wait":{"value":"7s","from":"variable"})") != std::string::npos);
-    CHECK(told.find(R"("raft.join":{"value":"auto","from":"default"})") != std::string::npos);
-    CHECK(told.find(R"("endpoints":[)") != std::string::npos);
-    CHECK(told.find("hidden") == std::string::npos);
+    const auto reply = host.ask("conductor_effectiveConfig");
+    INFO(reply);
+    CHECK(reply.find(R"("storage.lock-wait":{"value":"7s","from":"variable"})") != std::string::npos);
+    CHECK(reply.find(R"("raft.join":{"value":"auto","from":"default"})") != std::string::npos);
+    CHECK(reply.find(R"("endpoints":[)") != std::string::npos);
+    CHECK(reply.find("hidden") == std::string::npos);
     CHECK(host.logs("method=conductor_effectiveConfig params=[] peer=127.0.0.1:"));
 }
 

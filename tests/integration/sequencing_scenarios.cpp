@@ -22,7 +22,7 @@ constexpr const char* post_call = "admin_postUnsafePayload";
 constexpr auto some_rounds = 800ms;
 
 /// The daemon becomes unhealthy while another process holds its directory, so it is F-F-F when it is elected.
-void start_sick(SequencingHost& host) {
+void start_unhealthy(SequencingHost& host) {
     storage::PosixFiles files;
     storage::StoreOptions options;
     options.directory = host.daemon().store().string();
@@ -30,8 +30,8 @@ void start_sick(SequencingHost& host) {
     REQUIRE(held.has_value());
     host.make_head_stale(true);
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_sequencerHealthy", "false"));
-    CHECK(host.says("conductor_leader", "false"));
+    REQUIRE(host.returns("conductor_sequencerHealthy", "false"));
+    CHECK(host.returns("conductor_leader", "false"));
 }
 
 /// Produces blocks, then stops sequencer and daemon. The node stays at the replicated head.
@@ -47,12 +47,12 @@ TEST_CASE("a sole voter that is resumed before the first commit starts from its 
           "[sequencing][S-5]") {
     SequencingHost host{"empty"};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_leader", "true"));
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_leader", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     CHECK(host.calls(start_call) == 0);
     CHECK(host.ask("conductor_resume") == "null");
     CHECK(host.produces(3));
-    CHECK(host.says("conductor_active", "true"));
+    CHECK(host.returns("conductor_active", "true"));
     CHECK(host.calls(start_call) == 1);
     CHECK(host.logged("no unsafe head") == 0);
     CHECK(host.status("/readyz") == 200);
@@ -65,7 +65,7 @@ TEST_CASE(
     leave_chain(host, 3);
     (void)host.node().sim("sim_fork", "[2,0]");
     const auto starts = host.calls(start_call);
-    start_sick(host);
+    start_unhealthy(host);
     CHECK(host.logs("failed to start sequencer, transferring leadership instead"));
     CHECK(host.logs("unsafe head mismatch"));
     CHECK(host.logs("cannot find peer"));
@@ -78,15 +78,15 @@ TEST_CASE("a follower starts, stops and transfers nothing while its health comes
     SequencingHost host{"follower", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     host.make_head_stale(true);
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_sequencerHealthy", "false"));
+    REQUIRE(host.returns("conductor_sequencerHealthy", "false"));
     host.make_head_stale(false);
-    REQUIRE(host.says("conductor_sequencerHealthy", "true"));
+    REQUIRE(host.returns("conductor_sequencerHealthy", "true"));
     host.make_head_stale(true);
-    REQUIRE(host.says("conductor_sequencerHealthy", "false"));
+    REQUIRE(host.returns("conductor_sequencerHealthy", "false"));
     CHECK(host.calls(start_call) == 0);
     CHECK(host.calls(stop_call) == 0);
     CHECK(host.logged("transferring leadership") == 0);
-    CHECK(host.says("conductor_leader", "false"));
+    CHECK(host.returns("conductor_leader", "false"));
 }
 
 TEST_CASE("a new leader at the replicated head starts exactly once, with that hash", "[sequencing][S-37]") {
@@ -95,7 +95,7 @@ TEST_CASE("a new leader at the replicated head starts exactly once, with that ha
     const auto starts = host.calls(start_call);
     const auto head = host.node().head_hash();
     REQUIRE(host.start_daemon());
-    CHECK(host.says("conductor_active", "true"));
+    CHECK(host.returns("conductor_active", "true"));
     CHECK(host.produces(2));
     CHECK(host.calls(start_call) == starts + 1);
     CHECK(host.logs("head=" + head));
@@ -120,8 +120,8 @@ TEST_CASE("a restarted daemon that regains leadership leaves its producing node 
     const auto starts = host.calls(start_call);
     host.daemon().process().kill_hard();
     REQUIRE(host.start_daemon());
-    CHECK(host.says("conductor_leader", "true"));
-    CHECK(host.says("conductor_active", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
+    CHECK(host.returns("conductor_active", "true"));
     CHECK(host.produces(3));
     CHECK(host.calls(stop_call) == 0);
     CHECK(host.calls(start_call) == starts);
@@ -136,11 +136,11 @@ TEST_CASE("an unhealthy sole voter stops, finds no successor, and sequences agai
     CHECK(host.logs("stopped sequencer"));
     CHECK(host.logs("cannot find peer"));
     CHECK(host.calls(stop_call) == 1);
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
     host.make_head_stale(false);
     CHECK(host.produces(2));
-    CHECK(host.says("conductor_active", "true"));
-    CHECK(host.says("conductor_sequencerHealthy", "true"));
+    CHECK(host.returns("conductor_active", "true"));
+    CHECK(host.returns("conductor_sequencerHealthy", "true"));
 }
 
 TEST_CASE("a failed stop is retried until it succeeds", "[sequencing][S-39]") {
@@ -159,14 +159,14 @@ TEST_CASE("on a stalled chain a new leader starts although it is not healthy, an
     SequencingHost host{"stalled"};
     leave_chain(host);
     const auto stops = host.calls(stop_call);
-    start_sick(host);
+    start_unhealthy(host);
     CHECK(host.logs("started sequencer"));
     CHECK(host.logs("waiting for sequencing to become healthy by itself"));
     CHECK(host.produces(2));
     CHECK(host.calls(stop_call) == stops);
     CHECK(host.logged("transferring leadership") == 0);
     host.make_head_stale(false);
-    CHECK(host.says("conductor_sequencerHealthy", "true"));
+    CHECK(host.returns("conductor_sequencerHealthy", "true"));
     CHECK(host.produces(2));
     CHECK(host.calls(stop_call) == stops);
 }
@@ -216,9 +216,9 @@ TEST_CASE("a paused leader makes no call when its health changes, and a second p
     const auto starts = host.calls(start_call);
     for (int i = 0; i < 2; ++i) {
         host.make_head_stale(true);
-        REQUIRE(host.says("conductor_sequencerHealthy", "false"));
+        REQUIRE(host.returns("conductor_sequencerHealthy", "false"));
         host.make_head_stale(false);
-        REQUIRE(host.says("conductor_sequencerHealthy", "true"));
+        REQUIRE(host.returns("conductor_sequencerHealthy", "true"));
     }
     CHECK(host.calls(start_call) == starts);
     CHECK(host.calls(stop_call) == 0);
@@ -249,7 +249,7 @@ TEST_CASE("the leader restarts a sequencer that was stopped by hand", "[sequenci
     REQUIRE(host.sequence());
     (void)host.node().sim("sim_stopSequencing");
     CHECK(host.produces(2));
-    CHECK(host.says("conductor_active", "true"));
+    CHECK(host.returns("conductor_active", "true"));
 }
 
 TEST_CASE("a leader whose node is blocks behind posts each in order and starts", "[sequencing][S-46]") {
@@ -365,8 +365,8 @@ TEST_CASE("under compat=go a leader that is resumed before the first commit has 
           "[sequencing][S-74]") {
     SequencingHost host{"go-empty", {{"OP_CONDUCTOR_COMPAT", "go"}}};
     REQUIRE(host.start_daemon());
-    REQUIRE(host.says("conductor_leader", "true"));
-    REQUIRE(host.says("conductor_paused", "true"));
+    REQUIRE(host.returns("conductor_leader", "true"));
+    REQUIRE(host.returns("conductor_paused", "true"));
     CHECK(host.ask("conductor_resume") == "null");
     CHECK(host.logs("no unsafe head"));
     CHECK(host.calls(start_call) == 0);

@@ -58,8 +58,8 @@ TEST_CASE("exactly the runbook's variables start a daemon that leads and lets it
     const auto named = process.line_with("RAFT_SERVER_ID_PREFIX serves as server id", time_limit);
     REQUIRE(named.has_value());
     CHECK(named->find("lvl=warn") != std::string::npos);
-    const auto said = process.output();
-    CHECK(said.find("RAFT_SERVER_ID_PREFIX") == said.rfind("RAFT_SERVER_ID_PREFIX"));
+    const auto logged = process.output();
+    CHECK(logged.find("RAFT_SERVER_ID_PREFIX") == logged.rfind("RAFT_SERVER_ID_PREFIX"));
     const auto defaulted = process.line_with("consensus.addr", time_limit);
     REQUIRE(defaulted.has_value());
     CHECK(defaulted->find("127.0.0.1") != std::string::npos);
@@ -139,7 +139,7 @@ TEST_CASE("a node of another network causes a warning and is still controlled",
     CHECK(host.logs("optimism_rollupConfig differences="));
     CHECK(host.logs("forks.canyon"));
     CHECK(host.logged("event=network_mismatch") == 1);
-    CHECK(host.says("conductor_leader", "true"));
+    CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.daemon().stop() == 0);
 }
 
@@ -153,7 +153,7 @@ TEST_CASE("the largest limits that op-conductor accepts are accepted", "[sequenc
     REQUIRE(host.start_daemon());
     CHECK(host.logs("peer count is below minimum"));
     host.make_head_stale(true);
-    CHECK(host.says("conductor_sequencerHealthy", "false"));
+    CHECK(host.returns("conductor_sequencerHealthy", "false"));
     CHECK(host.logged("unsafe head is falling behind") == 0);
 }
 
@@ -162,53 +162,53 @@ TEST_CASE("a check from the configuration file is added to those from flags", "[
     REQUIRE(host->sequence(1));
     REQUIRE(host->logs("sequencer is healthy"));
     host->make_head_stale(true);
-    CHECK(host->says("conductor_sequencerHealthy", "false"));
+    CHECK(host->returns("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("unsafe head is falling behind the unsafe interval"));
 }
 
 TEST_CASE("a check from the configuration file affects health like those from flags", "[sequencing][plugins]") {
     PluginHost host{"decides", "org.example.sample", "mode = \"unhealthy\""};
     REQUIRE(host->start_daemon());
-    CHECK(host->says("conductor_sequencerHealthy", "false"));
+    CHECK(host->returns("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("err=\"sequencer is not healthy\""));
     CHECK(host->logs("msg=\"health check reports an unhealthy sequencer\" check=extra reason="));
 }
 
 TEST_CASE("the error for a missing plugin names the directories that were searched", "[sequencing][plugins]") {
     PluginHost host{"missing", "org.example.smaple"};
-    const auto said = host.refusal(1);
-    CHECK(said.find("plugin \\\"org.example.smaple\\\" is not installed") != std::string::npos);
-    CHECK(said.find(CONDUCTOR_TEST_PLUGINS) != std::string::npos);
-    CHECK(said.find(".toml:6:10") != std::string::npos);
+    const auto logged = host.refusal(1);
+    CHECK(logged.find("plugin \\\"org.example.smaple\\\" is not installed") != std::string::npos);
+    CHECK(logged.find(CONDUCTOR_TEST_PLUGINS) != std::string::npos);
+    CHECK(logged.find(".toml:6:10") != std::string::npos);
 }
 
 TEST_CASE("every wrong option of a plugin is reported with its line and a suggestion",
           "[sequencing][plugins]") {
     PluginHost host{"bad-options", "org.example.sample",
                     "mod = \"healthy\", min = 2000, time_limit = \"soon\""};
-    const auto said = host.refusal(1);
-    INFO(said);
-    CHECK(said.find("did you mean \\\"mode\\\"?") != std::string::npos);
-    CHECK(said.find("is out of range") != std::string::npos);
+    const auto logged = host.refusal(1);
+    INFO(logged);
+    CHECK(logged.find("did you mean \\\"mode\\\"?") != std::string::npos);
+    CHECK(logged.find("is out of range") != std::string::npos);
 
-    CHECK(said.find("Application failed") != std::string::npos);
+    CHECK(logged.find("Application failed") != std::string::npos);
 }
 
 TEST_CASE("a value that is invalid for any option is refused with its line", "[sequencing][plugins]") {
     PluginHost host{"no-option", "org.example.sample", "mode = 2026-01-01, paths = [[1]]"};
-    const auto said = host.refusal(1);
-    INFO(said);
-    CHECK(said.find("mode: a date or time is not a valid option value") != std::string::npos);
-    CHECK(said.find("paths: an array is not a valid option value") != std::string::npos);
+    const auto logged = host.refusal(1);
+    INFO(logged);
+    CHECK(logged.find("mode: a date or time is not a valid option value") != std::string::npos);
+    CHECK(logged.find("paths: an array is not a valid option value") != std::string::npos);
 }
 
 TEST_CASE("a file that is no library is no plugin", "[sequencing][plugins]") {
     const TempDir plugins{"sequencing-no-library"};
     std::ofstream{plugins.path() / "sample.so"} << "#!/bin/sh\n";
     PluginHost host{"no-library", "org.example.sample", {}, plugins.path()};
-    const auto said = host.refusal(1);
-    CHECK(said.find("is not installed") != std::string::npos);
-    CHECK(said.find("skipped: " + (plugins.path() / "sample.so").string() + ": not a shared library") !=
+    const auto logged = host.refusal(1);
+    CHECK(logged.find("is not installed") != std::string::npos);
+    CHECK(logged.find("skipped: " + (plugins.path() / "sample.so").string() + ": not a shared library") !=
           std::string::npos);
 }
 
@@ -240,11 +240,11 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
                                 Wrong{"misses_symbol", "undefined symbol: conductor_test_no_such_function"},
                                 Wrong{"needs_absent", "libabsent.so: cannot open shared object file"});
     PluginHost host{wrong.variant, std::string{"org.example.raw."} + wrong.variant};
-    const auto said = host.refusal(1);
-    INFO(said);
-    CHECK(said.find(std::string{"org.example.raw."} + wrong.variant) != std::string::npos);
-    CHECK(said.find(wrong.words) != std::string::npos);
-    CHECK(said.find("failed to load plugins") != std::string::npos);
+    const auto logged = host.refusal(1);
+    INFO(logged);
+    CHECK(logged.find(std::string{"org.example.raw."} + wrong.variant) != std::string::npos);
+    CHECK(logged.find(wrong.words) != std::string::npos);
+    CHECK(logged.find("failed to load plugins") != std::string::npos);
 }
 
 TEST_CASE("a plugin that hangs in its creation ends the daemon in bounded time", "[sequencing][plugins]") {
@@ -265,9 +265,9 @@ TEST_CASE("a hanging health check neither stops the node nor blocks the shutdown
 TEST_CASE("after a crash in a plugin's constructor the last log line names the library",
           "[sequencing][plugins]") {
     PluginHost host{"falls", "org.example.unborn"};
-    const auto said = host.refusal(128 + SIGABRT);
-    CHECK(last_line(said).find(fixture("crash-in-constructor").string()) != std::string::npos);
-    CHECK(said.find("the driver is mapped\n") != std::string::npos);  // bundled plugins are loaded first
+    const auto logged = host.refusal(128 + SIGABRT);
+    CHECK(last_line(logged).find(fixture("crash-in-constructor").string()) != std::string::npos);
+    CHECK(logged.find("the driver is mapped\n") != std::string::npos);  // bundled plugins are loaded first
     // The third start no longer loads it.
     (void)host.refusal(128 + SIGABRT);
     REQUIRE(host->start_daemon());
@@ -282,7 +282,7 @@ TEST_CASE("a plugin that crashed the daemon twice is left out at the third start
     REQUIRE(host->start_daemon());
     CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
     CHECK(host->logs("starting paused: a gate health check is disabled"));
-    CHECK(host->says("conductor_paused", "true"));
+    CHECK(host->returns("conductor_paused", "true"));
     CHECK(host->ask("conductor_plugins").find("org.example.sample") == std::string::npos);
 }
 

@@ -86,11 +86,11 @@ void Cluster::keep_breaking(std::uint64_t run) {
 
 // ---- start and crash ----
 
-void Cluster::boot(std::size_t who) {
-    auto& member = members_[who];
+void Cluster::boot(std::size_t member_index) {
+    auto& member = members_[member_index];
     const bool wipe = faults_.wipe && !wiped_ && members_.size() >= 3 && member.life > 1;
     if (wipe) {
-        wiped_ = who;
+        wiped_ = member_index;
         member.disk = {};
     }
     ++member.life;
@@ -123,9 +123,9 @@ void Cluster::boot(std::size_t who) {
     if (faults_.rot && in_charge && rotten_.empty() && !member.disk.log.empty() && below(2) == 0) {
         const auto found =
             std::next(member.disk.log.begin(), static_cast<std::ptrdiff_t>(below(member.disk.log.size())));
-        if (found->first > member.applied) rotten_[who] = found->first;
+        if (found->first > member.applied) rotten_[member_index] = found->first;
     }
-    if (const auto bad = rotten_.find(who); bad != rotten_.end()) {
+    if (const auto bad = rotten_.find(member_index); bad != rotten_.end()) {
         if (bad->second > member.applied && member.disk.log.count(bad->second) != 0) {
             stored.corrupt.push_back(LogIndex{bad->second});
             member.memory.erase(bad->second);
@@ -138,14 +138,15 @@ void Cluster::boot(std::size_t who) {
     settings.self = member.sender;
     settings.seed = random_.next();
     member.machine = std::make_unique<raft::Raft>(settings, std::move(stored), now_);
-    const bool forgot = wiped_ == who && member.disk.hard_state == raft::HardState{} && member.disk.log.empty();
-    if (forgot) step(who, raft::VoteHoldChanged{raft::VoteHold::held});
-    schedule_alarm(who);
+    const bool forgot =
+        wiped_ == member_index && member.disk.hard_state == raft::HardState{} && member.disk.log.empty();
+    if (forgot) step(member_index, raft::VoteHoldChanged{raft::VoteHold::held});
+    schedule_alarm(member_index);
 }
 
 // Any prefix of the unflushed writes may reach the disk, and of the next write perhaps only the hard state.
-void Cluster::crash(std::size_t who) {
-    auto& member = members_[who];
+void Cluster::crash(std::size_t member_index) {
+    auto& member = members_[member_index];
     auto keep = below(member.flushing.size() + 1);
     for (auto& flush : member.flushing) {
         if (keep == 0) {
@@ -158,10 +159,11 @@ void Cluster::crash(std::size_t who) {
     member.running = false;
     member.machine.reset();
     ++member.life;
-    std::erase_if(asked_,
-                  [&](const auto& item) { return item.second.of == who && (lost(item.second, 1ms), true); });
-    at(now_ + random_.between(1ms, 3s), [this, who] {
-        if (!members_[who].running) boot(who);
+    std::erase_if(asked_, [&](const auto& item) {
+        return item.second.of == member_index && (lost(item.second, 1ms), true);
+    });
+    at(now_ + random_.between(1ms, 3s), [this, member_index] {
+        if (!members_[member_index].running) boot(member_index);
     });
 }
 
@@ -180,12 +182,12 @@ void Cluster::Disk::apply(const raft::Write& write, const std::string& payload_o
 
 // ---- the node loop ----
 
-void Cluster::step(std::size_t who, const raft::Input& input) {
-    auto& member = members_[who];
+void Cluster::step(std::size_t member_index, const raft::Input& input) {
+    auto& member = members_[member_index];
     if (!member.running) return;
     if (member.frozen_until > now_) {
-        at(member.frozen_until, [this, who, input, life = member.life] {
-            if (members_[who].life == life) step(who, input);
+        at(member.frozen_until, [this, member_index, input, life = member.life] {
+            if (members_[member_index].life == life) step(member_index, input);
         });
         return;
     }
@@ -196,30 +198,30 @@ void Cluster::step(std::size_t who, const raft::Input& input) {
         line << out;
         tell_(now_, member.id, input, line.str());
     }
-    note(who);
+    note(member_index);
     note(member.machine->term().value());
     note(member.machine->commit_index().value());
-    perform(who, std::move(out));
-    check(who);
-    schedule_alarm(who);
+    perform(member_index, std::move(out));
+    check(member_index);
+    schedule_alarm(member_index);
 }
 
-void Cluster::perform(std::size_t who, raft::Output out) {
-    auto& member = members_[who];
+void Cluster::perform(std::size_t member_index, raft::Output out) {
+    auto& member = members_[member_index];
     if (out.write) mirror(member, *out.write);
     for (auto& envelope : out.send_now) {
         const bool reply = !std::holds_alternative<raft::AppendRequest>(envelope.message) &&
                            !std::holds_alternative<raft::VoteRequest>(envelope.message) &&
                            !std::holds_alternative<raft::SnapshotRequest>(envelope.message) &&
                            !std::holds_alternative<raft::TimeoutNowRequest>(envelope.message);
-        reply ? answer(who, std::move(envelope)) : post(who, std::move(envelope));
+        reply ? answer(member_index, std::move(envelope)) : post(member_index, std::move(envelope));
     }
     if (out.write) {
         const auto payload = out.write->snapshot_payload
                                  ? std::string{as_text(out.write->snapshot_payload->span())}
                                  : member.state;
         member.flushing.push_back({std::move(*out.write), payload});
-        schedule_flush(who);
+        schedule_flush(member_index);
     }
     for (auto& promise : out.send_when_durable) {
         if (promise.kept_by <= member.flushed) fail("a promise was made for a write that is done");
@@ -228,22 +230,22 @@ void Cluster::perform(std::size_t who, raft::Output out) {
     for (const auto exchange : out.close_connection) {
         const auto asked = asked_.find(exchange);
         if (asked == asked_.end()) fail("hung up on nobody");
-        connection_.erase({asked->second.by, who});
+        connection_.erase({asked->second.by, member_index});
         lost(asked->second, 1ms);
         asked_.erase(asked);
     }
     for (const auto& id : out.reconnect) {
         for (std::size_t to = 0; to < members_.size(); ++to)
-            if (members_[to].id == id) connection_.erase({who, to});
+            if (members_[to].id == id) connection_.erase({member_index, to});
     }
     if (out.elected) {
         const auto term = out.elected->term.value();
-        const auto [known, fresh] = leaders_.emplace(term, who);
-        if (!fresh && known->second != who) fail("two leaders in term " + std::to_string(term));
+        const auto [known, fresh] = leaders_.emplace(term, member_index);
+        if (!fresh && known->second != member_index) fail("two leaders in term " + std::to_string(term));
     }
     if (out.commit) {
         apply(member, out.commit->value());
-        step(who, raft::Applied{*out.commit, member.has_head});
+        step(member_index, raft::Applied{*out.commit, member.has_head});
     }
 }
 
@@ -297,15 +299,16 @@ void Cluster::apply(Member& member, Index commit) {
     acknowledged_ = std::max(acknowledged_, commit);
 }
 
-void Cluster::schedule_flush(std::size_t who) {
-    auto& member = members_[who];
+void Cluster::schedule_flush(std::size_t member_index) {
+    auto& member = members_[member_index];
     if (member.flush_scheduled || member.stalled || member.flushing.empty()) return;
     member.flush_scheduled = true;
-    at(now_ + upto(faults_.flush), [this, who, life = member.life] {
-        auto& m = members_[who];
+    at(now_ + upto(faults_.flush), [this, member_index, life = member.life] {
+        auto& m = members_[member_index];
         if (m.life != life || !m.running) return;
         m.flush_scheduled = false;
-        if (m.frozen_until > now_) return at(m.frozen_until, [this, who] { schedule_flush(who); });
+        if (m.frozen_until > now_)
+            return at(m.frozen_until, [this, member_index] { schedule_flush(member_index); });
         if (m.stalled || m.flushing.empty()) return;
         const auto flush = std::move(m.flushing.front());
         m.flushing.pop_front();
@@ -314,34 +317,34 @@ void Cluster::schedule_flush(std::size_t who) {
         auto promises = std::exchange(m.promises, {});
         for (auto& promise : promises) {
             if (promise.kept_by <= m.flushed) {
-                answer(who, std::move(promise.reply));
+                answer(member_index, std::move(promise.reply));
             } else {
                 m.promises.push_back(std::move(promise));
             }
         }
-        step(who, raft::Persisted{m.flushed});
-        schedule_flush(who);
+        step(member_index, raft::Persisted{m.flushed});
+        schedule_flush(member_index);
     });
 }
 
-void Cluster::schedule_alarm(std::size_t who) {
-    auto& member = members_[who];
+void Cluster::schedule_alarm(std::size_t member_index) {
+    auto& member = members_[member_index];
     if (!member.running) return;
     const auto when = std::max(member.machine->next_deadline(), member.frozen_until);
     if (when >= member.alarm && member.alarm > now_) return;
     if (when == Instant::max()) return;
     member.alarm = when;
-    at(when, [this, who, life = member.life] {
-        auto& m = members_[who];
+    at(when, [this, member_index, life = member.life] {
+        auto& m = members_[member_index];
         if (m.life != life || !m.running) return;
         m.alarm = Instant::max();
         if (now_ >= m.machine->next_deadline() && now_ >= m.frozen_until) {
-            step(who, raft::Tick{});
-            if (m.running && m.machine->next_deadline() <= now_) step(who, raft::Tick{});
+            step(member_index, raft::Tick{});
+            if (m.running && m.machine->next_deadline() <= now_) step(member_index, raft::Tick{});
             if (m.running && m.machine->next_deadline() <= now_)
                 fail("woken at a moment when nothing could be done");
         }
-        schedule_alarm(who);
+        schedule_alarm(member_index);
     });
 }
 

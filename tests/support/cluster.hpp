@@ -58,7 +58,7 @@ public:
 
     /// Runs on under `faults`, proposing all the while.
     void run(Duration span, const Faults& faults);
-    /// Ends all faults; then a leader must be found and a proposal of then committed everywhere.
+    /// Ends all faults; then a leader must be found and a new proposal committed everywhere.
     void settle(Duration limit);
 
     [[nodiscard]] std::uint64_t steps() const { return steps_; }
@@ -120,20 +120,20 @@ private:
     void keep_proposing(std::uint64_t run);
     void keep_breaking(std::uint64_t run);
     void at(Instant when, std::function<void()> run);
-    void boot(std::size_t who);
-    void crash(std::size_t who);
-    void step(std::size_t who, const raft::Input& input);
-    void perform(std::size_t who, raft::Output out);
+    void boot(std::size_t member_index);
+    void crash(std::size_t member_index);
+    void step(std::size_t member_index, const raft::Input& input);
+    void perform(std::size_t member_index, raft::Output out);
     void mirror(Member& member, const raft::Write& write);
     void apply(Member& member, Index commit);
     void post(std::size_t from, raft::OutgoingMessage envelope);
     void answer(std::size_t from, raft::OutgoingMessage envelope);
     void lost(const Asked& asked, Duration after);
-    void schedule_flush(std::size_t who);
-    void schedule_alarm(std::size_t who);
+    void schedule_flush(std::size_t member_index);
+    void schedule_alarm(std::size_t member_index);
     void trouble();
     void propose();
-    void check(std::size_t who);
+    void check(std::size_t member_index);
     void fail(const std::string& what) const;
     [[nodiscard]] bool passes(std::size_t from, std::size_t to, bool bulk);
     [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random_.next() % limit; }

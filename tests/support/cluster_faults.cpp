@@ -41,30 +41,30 @@ std::optional<std::size_t> Cluster::leader() const {
 }
 
 void Cluster::propose() {
-    const auto who = below(4) == 0 ? std::optional{below(members_.size())} : leader();
-    if (!who || members_[*who].frozen_until > now_) return;
+    const auto member_index = below(4) == 0 ? std::optional{below(members_.size())} : leader();
+    if (!member_index || members_[*member_index].frozen_until > now_) return;
     const raft::RequestId ask{next_ask_++};
-    if (below(5) == 0) return step(*who, raft::ReadIndexRequest{ask});
-    step(*who, raft::Proposed{ask, Bytes::copy_of(std::string_view{std::to_string(ask.value())})});
+    if (below(5) == 0) return step(*member_index, raft::ReadIndexRequest{ask});
+    step(*member_index, raft::Proposed{ask, Bytes::copy_of(std::string_view{std::to_string(ask.value())})});
 }
 
 void Cluster::trouble() {
-    const auto who = below(members_.size());
+    const auto member_index = below(members_.size());
     const auto other = below(members_.size());
-    auto& member = members_[who];
+    auto& member = members_[member_index];
     const bool awake = member.running && member.frozen_until <= now_;
     switch (below(11)) {
         case 0:
-            if (faults_.crashes && member.running) crash(who);
+            if (faults_.crashes && member.running) crash(member_index);
             break;
         case 1:
-            if (faults_.cuts && who != other) cut_.insert({who, other});
+            if (faults_.cuts && member_index != other) cut_.insert({member_index, other});
             break;
         case 2:
             if (!faults_.cuts) break;
             for (std::size_t i = 0; i < members_.size(); ++i) {
-                cut_.insert({who, i});
-                cut_.insert({i, who});
+                cut_.insert({member_index, i});
+                cut_.insert({i, member_index});
             }
             break;
         case 3:
@@ -87,26 +87,26 @@ void Cluster::trouble() {
         case 7:
             if (!faults_.stalls || !awake) break;
             member.stalled = !member.stalled;
-            step(who, raft::StoreChanged{member.stalled ? raft::StoreCondition::stalled
-                                                        : raft::StoreCondition::well});
-            schedule_flush(who);
+            step(member_index, raft::StoreChanged{member.stalled ? raft::StoreCondition::stalled
+                                                                 : raft::StoreCondition::well});
+            schedule_flush(member_index);
             break;
         case 8:
             if (!faults_.pauses || !awake) break;
             if (below(2) == 0) {
                 member.frozen_until = now_ + random_.between(10ms, 3s);
             } else {
-                step(who, raft::EligibilityChanged{below(2) == 0, below(2) == 0, "paused"});
+                step(member_index, raft::EligibilityChanged{below(2) == 0, below(2) == 0, "paused"});
             }
             break;
         case 9:
             if (!faults_.refusals || !awake) break;
             for (const auto& chief : members_)
                 if (chief.id == member.machine->leader().id && !chief.running)
-                    return step(who, raft::LeaderGone{});
+                    return step(member_index, raft::LeaderGone{});
             break;
         default:
-            if (faults_.bulk_holes) holes_.insert(who);
+            if (faults_.bulk_holes) holes_.insert(member_index);
             break;
     }
 }
@@ -147,14 +147,14 @@ void Cluster::settle(Duration limit) {
 
 // ---- rules ----
 
-void Cluster::check(std::size_t who) {
-    const auto& member = members_[who];
+void Cluster::check(std::size_t member_index) {
+    const auto& member = members_[member_index];
     if (!member.running) return;
     const auto& machine = *member.machine;
     if (machine.role() == raft::Role::leader) {
         const auto term = machine.term().value();
-        const auto [known, fresh] = leaders_.emplace(term, who);
-        if (!fresh && known->second != who) fail("two leaders in term " + std::to_string(term));
+        const auto [known, fresh] = leaders_.emplace(term, member_index);
+        if (!fresh && known->second != member_index) fail("two leaders in term " + std::to_string(term));
         // Leader completeness: every later leader has each committed entry.
         if (fresh) {
             for (const auto& [index, what] : agreed_) {
@@ -173,7 +173,7 @@ void Cluster::check(std::size_t who) {
         fail("the latest configuration is not the last in the log");
     if (!machine.holds_lease(now_)) return;
     for (std::size_t i = 0; i < members_.size(); ++i) {
-        if (i == who || !members_[i].running) continue;
+        if (i == member_index || !members_[i].running) continue;
         if (members_[i].machine->holds_lease(now_))
             fail("two leaders hold a lease: " + members_[i].id.text() + " and " + member.id.text());
     }

@@ -1,6 +1,6 @@
-// A real conductord (or any other program of ours) as a child process, for integration tests and the demo. It
-// never outlives its owner: the destructor kills it by process id. Output goes to a file that can be read
-// while the process runs. Blocking; one thread.
+// A real conductord (or another program of this project) as a child process, for integration tests and the
+// demo. It never outlives its owner: the destructor kills it by process id. Output goes to a file that can be
+// read while the process runs. Blocking; one thread.
 #pragma once
 
 #include <sys/types.h>

@@ -162,7 +162,7 @@ class HostsTest(unittest.TestCase):
         self.addCleanup(self.hosts.close)
         return self.hosts
 
-    def assert_says(self, done, *parts):
+    def assert_prints(self, done, *parts):
         for part in parts:
             if part not in done.text:
                 self.fail(f"{part!r} is missing in:\n{done.text}")

@@ -38,16 +38,16 @@ class Inspect(HostsTest):
 
     def test_an_unknown_id_gets_the_nearest_one(self):
         for command in ("transfer --to", "pause", "health", "drain", "member remove", "override on", "sequencer move"):
-            self.assert_says(run_tool(f"{self.rpc} {command} seq3", 2), 'did you mean "seq-3"?')
+            self.assert_prints(run_tool(f"{self.rpc} {command} seq3", 2), 'did you mean "seq-3"?')
 
     def test_another_program_is_called_no_conductor(self):
         engine = self.hosts[1].variables["OP_CONDUCTOR_EXECUTION_RPC"]
         for command, code in (("status", 1), ("pause --all", 1), ("bootstrap", 1), ("reload", 1), ("plugin list", 0)):
-            self.assert_says(run_tool(f"--rpc {engine} {command}", code), "this is no conductor")
-        self.assert_says(run_tool(f"{self.rpc} reload --dry-run", 1), "RPC_ENABLE_ADMIN")
+            self.assert_prints(run_tool(f"--rpc {engine} {command}", code), "this is no conductor")
+        self.assert_prints(run_tool(f"{self.rpc} reload --dry-run", 1), "RPC_ENABLE_ADMIN")
 
     def test_a_fix_repeats_the_address_but_no_password(self):
-        self.assert_says(run_tool(f"{self.rpc} sequencer stop", 1), f"conductorctl pause --all {self.rpc}")
+        self.assert_prints(run_tool(f"{self.rpc} sequencer stop", 1), f"conductorctl pause --all {self.rpc}")
         self.assertNotIn("hunter2", run_tool(self.rpc.replace("//", "//me:hunter2@") + " sequencer stop", 1).text)
 
     def test_members_that_hang_or_send_nonsense_become_rows(self):
@@ -57,7 +57,7 @@ class Inspect(HostsTest):
             done = run_tool(f"-c {file} status --timeout 1s", 3)
             self.assertRegex(done.stdout, r"seq-2 +unreachable.*\nseq-3 +unreachable")
             self.assertNotIn("\x1b", done.text)
-        self.assert_says(run_tool(f"-c {file} transfer", 1), "does not respond")
+        self.assert_prints(run_tool(f"-c {file} transfer", 1), "does not respond")
         self.assert_shape("status", run_tool(f"-c {file} status -o json", 3))
 
     def test_all_members_are_asked_at_once(self):
@@ -72,17 +72,17 @@ class Inspect(HostsTest):
 
     def test_two_leaders_are_critical_and_block_changes(self):
         file = self.hosts.cluster_file(urls={2: serve(self, reporting(self.hosts[2], leader=True))})
-        self.assert_says(run_tool(f"-c {file} status", 3), "CRITICAL", "seq-1, seq-2")
+        self.assert_prints(run_tool(f"-c {file} status", 3), "CRITICAL", "seq-1, seq-2")
         for command in ("transfer --to seq-3", "member remove seq-3 --force", "bootstrap"):
-            self.assert_says(run_tool(f"-c {file} {command}", 1), "seq-1", "seq-2", "lead")
+            self.assert_prints(run_tool(f"-c {file} {command}", 1), "seq-1", "seq-2", "lead")
 
     def test_an_old_cluster_file_is_reported_and_not_applied(self):
         file = self.hosts.cluster_file((1, 2, 4))
-        self.assert_says(run_tool(f"-c {file} status", 3), "seq-3 is a member, but is missing in", "seq-4 does not respond")
+        self.assert_prints(run_tool(f"-c {file} status", 3), "seq-3 is a member, but is missing in", "seq-4 does not respond")
         for command in ("bootstrap", "member sync"):
-            self.assert_says(run_tool(f"{command} {file}", 1), "out of date")
+            self.assert_prints(run_tool(f"{command} {file}", 1), "out of date")
         self.hosts.cluster_file(urls={2: self.hosts[3].url, 3: self.hosts[2].url})
-        self.assert_says(run_tool(f"-c {file} pause seq-2", 1), "has the id seq-3")
+        self.assert_prints(run_tool(f"-c {file} pause seq-2", 1), "has the id seq-3")
 
     def test_https_trusts_the_certificate_of_the_file_or_of_the_option(self):
         folder = self.hosts.folder
@@ -94,7 +94,7 @@ class Inspect(HostsTest):
         file = self.hosts.cluster_file(urls={3: serve(self, reporting(self.hosts[3]), tls)})
         file.write_text('cert_path = "./right.pem"\n' + file.read_text())
         run_tool(f"-c {file} status")
-        self.assert_says(run_tool(f"-c {file} status --cert {folder}/wrong.pem", 3), "certificate")
+        self.assert_prints(run_tool(f"-c {file} status --cert {folder}/wrong.pem", 3), "certificate")
 
     def test_rollup_boost_mode_is_read_and_set(self):
         state = {"execution_mode": "enabled"}
@@ -105,11 +105,11 @@ class Inspect(HostsTest):
             return {"result": state}
         file = self.hosts.cluster_file(more=f'rollup_boost_debug_rpc_url = "{serve(self, debug_api)}"\n'
                                             f'builder_rpc_url = "{self.hosts[4].node_url}"\n')
-        self.assert_says(run_tool(f"-c {file} rollup-boost-mode seq-3 dry_run"), "from enabled to dry_run")
+        self.assert_prints(run_tool(f"-c {file} rollup-boost-mode seq-3 dry_run"), "from enabled to dry_run")
         (row,) = self.assert_shape("rollup-boost-mode", run_tool(f"-c {file} rollup-boost-mode -o json"))["members"]
         self.assertEqual(row["mode"], "dry_run")
         self.assertIsInstance(row["builderLag"], int)
-        self.assert_says(run_tool(f"-c {file} rollup-boost-mode seq-1 disabled", 2), "--debug-rpc")
+        self.assert_prints(run_tool(f"-c {file} rollup-boost-mode seq-1 disabled", 2), "--debug-rpc")
 
     def test_a_terminal_gets_colours_redraws_and_a_question(self):
         tool = f"conductorctl {self.rpc}"

@@ -39,7 +39,7 @@ class Runbook(HostsTest):
                         self.last = self.execute(prompt[1] and self.hosts[int(prompt[1])], prompt[2], int(prompt[3] or 0))
                         commands += 1
                     else:
-                        self.assert_says(self.last, self.hosts[1].localize(line))
+                        self.assert_prints(self.last, self.hosts[1].localize(line))
         return commands
 
     def execute(self, host, line, code=0):
@@ -87,12 +87,12 @@ class Runbook(HostsTest):
                     self.execute(host, line)
         self.follow("From a file")
         self.follow("From a file")
-        self.assert_says(self.last, "Nothing to do")
+        self.assert_prints(self.last, "Nothing to do")
         for host in hosts.all:
             host.ctl(f"transfer --to {host.id}")
             host.crash()
             self.assert_one_growing_chain()
-            self.assert_says(host.ctl("status", 3), f"{host.id} does not respond", f"member replace {host.id}")
+            self.assert_prints(host.ctl("status", 3), f"{host.id} does not respond", f"member replace {host.id}")
             host.start()
             host.ctl("undrain")
 
@@ -140,19 +140,19 @@ class Runbook(HostsTest):
         hosts[2].start()
         advice = "Restart op-node on seq-3 first"
         for done in (hosts[3].ctl("override off"), hosts[1].ctl("status", 3), hosts[1].ctl("transfer --to seq-3", 1)):
-            self.assert_says(done, advice, "conductorctl undrain seq-3")
+            self.assert_prints(done, advice, "conductorctl undrain seq-3")
             self.assertNotIn("conductorctl resume", done.text)
-        self.assert_says(hosts[3].ctl("resume --dry-run"), advice)
+        self.assert_prints(hosts[3].ctl("resume --dry-run"), advice)
         self.execute(hosts[3], "sudo systemctl restart op-node")
         hosts[3].ctl("undrain")
-        self.assert_says(hosts[3].ctl("pause"), "conductorctl resume seq-3")
+        self.assert_prints(hosts[3].ctl("pause"), "conductorctl resume seq-3")
 
     def test_the_disaster_drill_takes_five_commands(self):
         hosts = self.lose_the_majority(3)
-        self.assert_says(hosts[3].ctl("status", 4), "1 of 3 voters", "conductorctl override on seq-3", "conductorctl recover")
-        self.assert_says(hosts[3].ctl("transfer", 4), "no leader")
+        self.assert_prints(hosts[3].ctl("status", 4), "1 of 3 voters", "conductorctl override on seq-3", "conductorctl recover")
+        self.assert_prints(hosts[3].ctl("transfer", 4), "no leader")
         commands = self.follow("A majority is down")
-        self.assert_says(hosts[3].ctl("resume", 1), "override off seq-3")
+        self.assert_prints(hosts[3].ctl("resume", 1), "override off seq-3")
         self.assert_one_growing_chain()
         hosts[1].start()
         hosts[2].start()
@@ -164,12 +164,12 @@ class Runbook(HostsTest):
     def test_one_survivor_recovers_without_losing_a_block(self):
         hosts = self.lose_the_majority(5)
         newest = hosts.published()[-1]
-        self.assert_says(hosts[3].ctl("recover --i-fenced-the-others", 1), "systemctl stop conductord")
+        self.assert_prints(hosts[3].ctl("recover --i-fenced-the-others", 1), "systemctl stop conductord")
         hosts[3].stop()
         hosts[2].start()
-        self.assert_says(hosts[3].ctl("recover --i-fenced-the-others --force", 1), f"still respond: seq-2 at {hosts[2].raft}")
+        self.assert_prints(hosts[3].ctl("recover --i-fenced-the-others --force", 1), f"still respond: seq-2 at {hosts[2].raft}")
         hosts[2].crash()
-        self.assert_says(hosts[3].ctl("recover", 1), hosts[1].raft, hosts[2].raft, "--i-fenced-the-others")
+        self.assert_prints(hosts[3].ctl("recover", 1), hosts[1].raft, hosts[2].raft, "--i-fenced-the-others")
         plan = self.assert_shape("recover", hosts[3].ctl("recover -n -o json"))
         self.assertEqual(plan["head"]["hash"], newest["hash"])
         self.follow("A majority is gone for good")
@@ -183,11 +183,11 @@ class Runbook(HostsTest):
         for host in hosts.all:
             host.start()
         hosts[1].ctl("bootstrap --standby")
-        self.assert_says(hosts[1].ctl("bootstrap --standby"), "Nothing to do")
-        self.assert_says(hosts[1].ctl("status", 3), "All members are paused", "conductorctl resume --all")
+        self.assert_prints(hosts[1].ctl("bootstrap --standby"), "Nothing to do")
+        self.assert_prints(hosts[1].ctl("status", 3), "All members are paused", "conductorctl resume --all")
         hosts[3].crash()
         eventually(lambda: hosts[1].call("conductor_peers")[1]["paused"] is None)
-        self.assert_says(hosts[1].ctl("resume seq-1 --wait 1s", 1), "gave up after 1s", "seq-1 does not sequence")
+        self.assert_prints(hosts[1].ctl("resume seq-1 --wait 1s", 1), "gave up after 1s", "seq-1 does not sequence")
         self.assertEqual(hosts.published(), [])
         self.follow("It waits for other voters")
         self.assert_one_growing_chain()
@@ -198,7 +198,7 @@ class Runbook(HostsTest):
         for host in hosts.all:
             host.sim("sync", False)
         hosts[1].sim("fork", 2, 1)
-        self.assert_says(hosts[1].ctl("reset-head", 1), "would be given up")
+        self.assert_prints(hosts[1].ctl("reset-head", 1), "would be given up")
         self.follow("Unsafe head mismatch")
         leader = self.status(hosts[1])["members"][0]
         self.assertEqual(leader["storedHead"], leader["head"])

@@ -23,7 +23,7 @@ class Usage(HostsTest):
         self.assertGreater(len(commands), 30)
         page = (ROOT / "docs/conductorctl.md").read_text()
         for command in commands:
-            self.assert_says(run_tool(f"help {command}"), f"Usage: conductorctl {command}")
+            self.assert_prints(run_tool(f"help {command}"), f"Usage: conductorctl {command}")
             self.assertTrue(re.search(f"`(conductorctl )?{command}[ `]", page), command)
         rows = re.findall(r"^\| `.*?` \| `(.*?)`", page.split("## Coming from op-conductor-ops")[1], re.M)
         self.assertEqual(len([row for row in rows if row.startswith(tuple(commands))]), 13)
@@ -38,7 +38,7 @@ class Usage(HostsTest):
                            "log --last x": "--last", "rollup-boost-mode a off": "enabled, disabled, dry_run",
                            "status -c /nonexistent": "/nonexistent", "status --network x": "needs a cluster file"}.items():
             with self.subTest(line):
-                self.assert_says(run_tool(f"--rpc {self.url} {line}", 2), text)
+                self.assert_prints(run_tool(f"--rpc {self.url} {line}", 2), text)
 
     def test_a_mistake_in_the_cluster_file_has_its_line(self):
         member = f'[sequencers.seq-1]\nconductor_rpc_url = "{self.url}"\n'
@@ -54,9 +54,9 @@ class Usage(HostsTest):
             file = Path(folder) / "c.toml"
             for content, text in cases.items():
                 file.write_text(content)
-                self.assert_says(run_tool(f"status -c {file}", 2), text)
+                self.assert_prints(run_tool(f"status -c {file}", 2), text)
             file.write_text("\ufeff" + member + 'owner = "ops"\nnode_rpc_url = ""\n', encoding="utf-8", newline="\r\n")
-            self.assert_says(run_tool(f"status -c {file}", 1), f"{self.url}: this is no conductor")
+            self.assert_prints(run_tool(f"status -c {file}", 1), f"{self.url}: this is no conductor")
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-// One sequencer's node as the driver plugin sees it, and the core thread that its answers come back on.
+// Test doubles for the ports of the control loop: the core thread, and a receiver for the result of a call.
 #pragma once
 
 #include <poll.h>
@@ -16,7 +16,7 @@ using plugin::test::Nodes;
 using plugin::test::recorded;
 using plugin::test::World;
 
-/// The core thread of the plugin tests, as the control loop wants it. Ports set no alarm.
+/// The core thread of the plugin tests, as a CoreLoop. Ports set no alarm.
 class WorldLoop final : public control::CoreLoop {
 public:
     explicit WorldLoop(World& world) : post_{world.core.post()} {}
@@ -31,7 +31,7 @@ private:
 };
 
 /// The answer to one call.
-class Told {
+class CallResult {
 public:
     [[nodiscard]] std::function<void(control::Answer)> done() const {
         return [answers = answers_](control::Answer answer) { answers->push_back(std::move(answer)); };

@@ -25,52 +25,52 @@ rpc::CallFacts call_of(std::string_view method, bool changes) {
 TEST_CASE("a call that changes something leaves a line with method, parameters, peer and outcome",
           "[daemon][rpc-log]") {
     const logging::Capture log;
-    daemon::RpcLog told;
+    daemon::RpcLog rpc_log;
     auto facts = call_of("conductor_removeServer", true);
     facts.params = R"(["seq-2",0])";
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     CHECK(log.contains(R"(lvl=info msg="operator's call" method=conductor_removeServer params="[\"seq-2\",0]" )"
                        R"(peer=10.0.0.9:4711 outcome=done event=audit)"));
 
     facts.error = "node is not the leader";
     facts.error_code = -32000;
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     CHECK(log.contains("outcome=\"node is not the leader\""));
     CHECK(log.contains(R"(lvl=warn msg="Served conductor_removeServer" conn=10.0.0.9:4711 reqid=7)"));
 }
 
 TEST_CASE("reads, commits and proxied calls are not audited", "[daemon][rpc-log]") {
     const logging::Capture log;
-    daemon::RpcLog told;
-    told.call_answered(call_of("conductor_leader", false));
-    told.call_answered(call_of("conductor_commitUnsafePayload", true));
-    told.call_answered(call_of("miner_setMaxDASize", true));
+    daemon::RpcLog rpc_log;
+    rpc_log.call_answered(call_of("conductor_leader", false));
+    rpc_log.call_answered(call_of("conductor_commitUnsafePayload", true));
+    rpc_log.call_answered(call_of("miner_setMaxDASize", true));
     CHECK_FALSE(log.contains("operator's call"));
     CHECK(log.contains("lvl=debug msg=\"Served conductor_leader\""));
 }
 
 TEST_CASE("a proxied miner_setMaxDASize is logged as in op-conductor", "[daemon][rpc-log]") {
     const logging::Capture log;
-    daemon::RpcLog told;
+    daemon::RpcLog rpc_log;
     auto facts = call_of("miner_setMaxDASize", true);
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     CHECK(log.contains("lvl=debug msg=\"successfully proxied miner_setMaxDASize call\""));
     facts.error_code = -32601;
     facts.error = "the method miner_setMaxDASize does not exist/is not available";
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     CHECK(log.contains("lvl=debug msg=\"proxy miner_setMaxDASize call returned an RPC error\""));
     facts.error_code = -32000;
     facts.error = "Post \"http://127.0.0.1:1\": dial tcp 127.0.0.1:1: connect: connection refused";
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     CHECK(log.contains("lvl=warn msg=\"proxy miner_setMaxDASize call failed\""));
 }
 
 TEST_CASE("text from a client is truncated in the log", "[daemon][rpc-log]") {
     const logging::Capture log;
-    daemon::RpcLog told;
+    daemon::RpcLog rpc_log;
     const std::string much(100'000, 'x');
     auto facts = call_of("conductor_stop", true);
     facts.asked = facts.id = facts.params = much;
-    told.call_answered(facts);
+    rpc_log.call_answered(facts);
     for (const auto& line : log.lines()) CHECK(line.size() < 1000);
 }

@@ -255,10 +255,10 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     group.lead();
     cluster_admin.open(*group.raft_node);
     const auto last = group.raft_node->raft().last();
-    std::optional<std::string> said;
-    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { said = std::move(error); });
+    std::optional<std::string> reply;
+    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
     REQUIRE(group.until([&] { return group.handed_over(); }));
-    CHECK_FALSE(said.has_value());
+    CHECK_FALSE(reply.has_value());
 
     if (winner != "a") {
         group.lagging = {ServerId{"b"}, ServerId{"c"}};
@@ -271,8 +271,8 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
         group.raft_node->receive(
             {consensus::Exchange{1'000'001}, {ServerId{winner}, winner + ":50050"}, append, {}});
     }
-    REQUIRE(group.until([&] { return said.has_value(); }));
-    CHECK(*said == expected);
+    REQUIRE(group.until([&] { return reply.has_value(); }));
+    CHECK(*reply == expected);
     CHECK(log.contains("leader_id=b addr=b:50050 event=handed_over") == expected.empty());
     bool stopped = false;
     boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
@@ -290,10 +290,10 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     cluster_admin.open(*group.raft_node);
     group.lagging.insert(ServerId{"b"});
     REQUIRE(group.committed(raft_node::test::block(7)) == "ok");
-    std::optional<std::string> said;
-    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { said = std::move(error); });
-    CHECK(group.until([&] { return said.has_value(); }));
-    CHECK(said == "leadership transfer timeout: the leader is a");
+    std::optional<std::string> reply;
+    cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
+    CHECK(group.until([&] { return reply.has_value(); }));
+    CHECK(reply == "leadership transfer timeout: the leader is a");
     CHECK_FALSE(group.handed_over());
     bool stopped = false;
     boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });

@@ -6,7 +6,7 @@
 
 using namespace conductor;
 using namespace conductor::daemon;
-using conductor::daemon::test::Told;
+using conductor::daemon::test::CallResult;
 using conductor::raft_node::test::block;
 using conductor::raft_node::test::MemoryDisk;
 using conductor::raft_node::test::Node;
@@ -18,11 +18,11 @@ namespace {
 class Group {
 public:
     Group() { port.open(*node.raft_node); }
-    Told ask(control::Task task) {
-        Told told;
-        port.make({control::Call{++calls_}, std::move(task), 5s}, told.done());
-        REQUIRE(node.until([&] { return told.arrived(); }));
-        return told;
+    CallResult ask(control::Task task) {
+        CallResult outcome;
+        port.make({control::Call{++calls_}, std::move(task), 5s}, outcome.done());
+        REQUIRE(node.until([&] { return outcome.arrived(); }));
+        return outcome;
     }
 
 private:
@@ -56,11 +56,11 @@ public:
     Strategic& operator=(const Strategic&) = delete;
 
     control::Ranked ranked(std::vector<control::FailedTarget> failed = {}) {
-        const Told told;
+        const CallResult outcome;
         port_.make({control::Call{1}, control::RankTargets{control::Cause::unhealthy, std::move(failed)}, 5s},
-                   told.done());
-        REQUIRE(world_.core.run_until([&] { return told.arrived(); }));
-        return told.as<control::Ranked>();
+                   outcome.done());
+        REQUIRE(world_.core.run_until([&] { return outcome.arrived(); }));
+        return outcome.as<control::Ranked>();
     }
 
     peer_status::View view;
@@ -92,15 +92,15 @@ peer_status::Head head_of(const payload::Envelope& envelope) {
 
 }  // namespace
 
-TEST_CASE("the node is not the leader before its log is open", "[daemon][group]") {
+TEST_CASE("the node is not the leader before its log is open", "[daemon][cluster]") {
     FetchedPayload fetched_payload;
     GroupPort port{ServerId{"a"}, fetched_payload};
-    const Told told;
-    port.make({control::Call{1}, control::ConfirmLead{}, 5s}, told.done());
-    CHECK(told.as<control::Failed>().kind == FailureKind::not_leader);
+    const CallResult outcome;
+    port.make({control::Call{1}, control::ConfirmLead{}, 5s}, outcome.done());
+    CHECK(outcome.as<control::Failed>().kind == FailureKind::not_leader);
 }
 
-TEST_CASE("a leader's confirmation carries term, head and the first number of the ring", "[daemon][group]") {
+TEST_CASE("a leader's confirmation carries term, head and the oldest stored block", "[daemon][cluster]") {
     Group group;
     group.node.bootstrap();
     const auto empty = group.ask(control::ConfirmLead{}).as<control::Confirmed>();
@@ -112,13 +112,13 @@ TEST_CASE("a leader's confirmation carries term, head and the first number of th
     CHECK(full.ring_from == BlockNumber{5});
 }
 
-TEST_CASE("a follower cannot confirm", "[daemon][group]") {
+TEST_CASE("a follower cannot confirm", "[daemon][cluster]") {
     Group group;
     REQUIRE(group.node.until([&] { return group.node.ready; }));
     CHECK(group.ask(control::ConfirmLead{}).as<control::Failed>().kind == FailureKind::not_leader);
 }
 
-TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon][group]") {
+TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon][cluster]") {
     Group group;
     group.node.bootstrap();
     const auto payload = block(9);
@@ -129,14 +129,14 @@ TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon]
     CHECK(again.text == "the payload that was fetched is gone");
 }
 
-TEST_CASE("without a strategy no target is ranked, and consensus finds no peer", "[daemon][group][S-24]") {
+TEST_CASE("without a strategy no target is ranked, and consensus finds no peer", "[daemon][cluster][S-24]") {
     Group group;
     group.node.bootstrap();
     CHECK(group.ask(control::RankTargets{control::Cause::unhealthy, {}}).as<control::Ranked>().targets.empty());
     CHECK(group.ask(control::TransferLead{}).as<control::Failed>().text == "cannot find peer");
 }
 
-TEST_CASE("the strategy gets the peer table, and its order of targets is kept", "[daemon][group]") {
+TEST_CASE("the strategy gets the peer table, and its order of targets is kept", "[daemon][cluster]") {
     Strategic group{"transfer-health-aware", "io.conductord.health-aware"};
     group.view.rows = {saying("b", peer_status::Health::unhealthy), saying("c", peer_status::Health::stalled),
                        saying("d", peer_status::Health::healthy)};
@@ -146,7 +146,7 @@ TEST_CASE("the strategy gets the peer table, and its order of targets is kept", 
     CHECK(group.ranked().targets.empty());
 }
 
-TEST_CASE("the round-robin strategy supplies the fields of op-conductor's log lines", "[daemon][group]") {
+TEST_CASE("the round-robin strategy supplies the fields of op-conductor's log lines", "[daemon][cluster]") {
     Strategic group{"transfer-round-robin", "io.conductord.round-robin"};
     const auto ranked = group.ranked();
     CHECK(ranked.targets == std::vector{ServerId{"b"}, ServerId{"c"}, ServerId{"d"}});
@@ -155,7 +155,7 @@ TEST_CASE("the round-robin strategy supplies the fields of op-conductor's log li
     CHECK(ranked.round_robin->addresses.back() == "10.0.0.4:50050");
 }
 
-TEST_CASE("eligibility that is set before the log is open reaches consensus", "[daemon][group]") {
+TEST_CASE("eligibility that is set before the log is open reaches consensus", "[daemon][cluster]") {
     MemoryDisk disk;
     {
         Node first{disk};

@@ -69,7 +69,7 @@ public:
         chain_log::Events events;
         question.listen_to(events);
         node.emplace(core, std::move(options), disk.open(), links, std::move(events));
-        node->start([this] { question.begin(*node, {own_place, own_place}, [this] { ++founded; }); });
+        node->start([this] { question.begin(*node, {own_place, own_place}, [this] { ++bootstraps; }); });
         REQUIRE(until([&] { return node->vote_hold().has_value(); }));
     }
     ~Blank() {
@@ -106,29 +106,29 @@ public:
         return answer()->granted;
     }
     /// `rival` leads and stores its log here.
-    void feed() {
-        consensus::AppendRequest feed;
-        feed.term = Term{4};
-        feed.first = LogIndex{1};
-        feed.count = 1;
-        feed.commit = LogIndex{1};
+    void replicate() {
+        consensus::AppendRequest replicate;
+        replicate.term = Term{4};
+        replicate.first = LogIndex{1};
+        replicate.count = 1;
+        replicate.commit = LogIndex{1};
         consensus::Entry first;
         first.position = {Term{4}, LogIndex{1}};
         first.type = consensus::EntryType::configuration;
         first.configuration = std::make_shared<consensus::Configuration>(
             consensus::Configuration{{{rival.id, rival.address, {}}, {ServerId{"seq-1"}, own_place, {}}}});
-        feed.entries.push_back(first);
-        node->receive({consensus::Exchange{77}, rival, feed, {}});
-        feed.entries.clear();
-        feed.count = 0;
-        feed.prev = first.position;
-        node->receive({consensus::Exchange{78}, rival, feed, {}});
+        replicate.entries.push_back(first);
+        node->receive({consensus::Exchange{77}, rival, replicate, {}});
+        replicate.entries.clear();
+        replicate.count = 0;
+        replicate.prev = first.position;
+        node->receive({consensus::Exchange{78}, rival, replicate, {}});
     }
     [[nodiscard]] bool votes_after_replication() {
         auto next = std::chrono::steady_clock::now();
         return until([&] {
             if (std::chrono::steady_clock::now() >= next) {
-                feed();
+                replicate();
                 next = std::chrono::steady_clock::now() + 20ms;  // not faster than it is processed
             }
             return node->vote_hold() == VoteHold::none;
@@ -139,7 +139,7 @@ public:
     logging::Capture log;
     boost::asio::io_context core;
     Overheard links;
-    int founded{0};
+    int bootstraps{0};
     RejoinCheck question;
     std::optional<chain_log::ChainLog> node;
 
@@ -285,33 +285,33 @@ TEST_CASE("an empty node with the bootstrap flag creates a cluster unless a cond
     MemoryDisk disk;
     SECTION("at once without peers.rpc") {
         Blank node{disk, settings_of(true), {}};
-        CHECK(node.founded == 1);
+        CHECK(node.bootstraps == 1);
         CHECK(node.node->vote_hold() == VoteHold::none);
     }
     SECTION("with a warning if a conductor is silent") {
         Blank node{disk, settings_of(true), {conductor::test::free_port()}};
-        REQUIRE(node.until([&] { return node.founded == 1; }));
+        REQUIRE(node.until([&] { return node.bootstraps == 1; }));
         CHECK(node.node->vote_hold() == VoteHold::none);
         CHECK(node.logged("seq-2"));
     }
     SECTION("if the others are in no cluster") {
         const auto in_none = conductor_in("");
         Blank node{disk, settings_of(true), {in_none.port()}};
-        CHECK(node.until([&] { return node.founded == 1; }));
+        CHECK(node.until([&] { return node.bootstraps == 1; }));
     }
     SECTION("a group that lists it: the vote is held") {
         const auto lists = conductor_in("12");
         Blank node{disk, settings_of(true), {conductor::test::free_port(), lists.port()}};
         REQUIRE(node.comes_to(VoteHold::held));
         CHECK(node.logged("not bootstrapping"));
-        CHECK(node.founded == 0);
+        CHECK(node.bootstraps == 0);
     }
     SECTION("a group that does not list it") {
         const auto does_not = conductor_in("2");
         Blank node{disk, settings_of(true), {does_not.port()}};
         REQUIRE(node.comes_to(VoteHold::none));
         CHECK(node.logged("not bootstrapping"));
-        CHECK(node.founded == 0);
+        CHECK(node.bootstraps == 0);
     }
 }
 
@@ -325,6 +325,6 @@ TEST_CASE("a node with a log makes no query, with or without the bootstrap flag"
     const auto lists = conductor_in("12");
     Blank again{disk, settings_of(bootstrap), {lists.port()}};
     CHECK(again.node->vote_hold() == VoteHold::none);
-    CHECK(again.founded == (bootstrap ? 1 : 0));  // consensus refuses it, and the log says so
+    CHECK(again.bootstraps == (bootstrap ? 1 : 0));  // consensus refuses it, and the log says so
     CHECK(lists.accepted() == 0);
 }

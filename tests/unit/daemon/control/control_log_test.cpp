@@ -36,10 +36,10 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
     const logging::Capture capture{logging::Level::info};
     metrics::Metrics recorded{"v0"};
     ControlLog log{compat, recorded};
-    control::HealthStatus sick;
-    sick.healthy = false;
+    control::HealthStatus unhealthy;
+    unhealthy.healthy = false;
     for (const auto& verdict :
-         {control::HealthStatus{}, control::HealthStatus{}, sick, control::HealthStatus{}})
+         {control::HealthStatus{}, control::HealthStatus{}, unhealthy, control::HealthStatus{}})
         log.round_ended(verdict);
     CHECK(capture.lines().size() == (compat ? 3 : 2));
 }

@@ -15,30 +15,30 @@ using namespace std::chrono_literals;
 namespace {
 
 config::Settings settings() {
-    config::Settings made;
-    made.raft.server_id = "seq-1";
-    made.values.set("raft.apply-timeout", "6s");
-    made.raft.transfer_timeout = 7s;
-    made.node.timeout = 8s;
-    made.health.interval = 2s;
-    made.health.unsafe_interval = 12s;
-    made.values.set("control.startup-grace", "3s");
-    made.values.set("control.recovery-grace", "31s");
-    made.values.set("control.catchup-timeout", "9s");
-    made.values.set("control.stop-soft-timeout", "1500ms");
-    made.values.set("control.retry-min", "60ms");
-    made.values.set("control.retry-max", "3s");
-    made.values.set("unsafe-repair-depth", "32");
-    return made;
+    config::Settings built;
+    built.raft.server_id = "seq-1";
+    built.values.set("raft.apply-timeout", "6s");
+    built.raft.transfer_timeout = 7s;
+    built.node.timeout = 8s;
+    built.health.interval = 2s;
+    built.health.unsafe_interval = 12s;
+    built.values.set("control.startup-grace", "3s");
+    built.values.set("control.recovery-grace", "31s");
+    built.values.set("control.catchup-timeout", "9s");
+    built.values.set("control.stop-soft-timeout", "1500ms");
+    built.values.set("control.retry-min", "60ms");
+    built.values.set("control.retry-max", "3s");
+    built.values.set("unsafe-repair-depth", "32");
+    return built;
 }
 
 }  // namespace
 
 TEST_CASE("each option of the control loop reaches its setting", "[daemon][settings]") {
-    auto made = settings();
-    made.control.paused = true;
-    made.values.set("control.warn-active-sequencer", "false");
-    const auto policy = policy_settings(made, 7);
+    auto built = settings();
+    built.control.paused = true;
+    built.values.set("control.warn-active-sequencer", "false");
+    const auto policy = policy_settings(built, 7);
     CHECK(policy.self == ServerId{"seq-1"});
     CHECK(policy.paused);
     CHECK_FALSE(policy.fencing);
@@ -56,7 +56,7 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(policy.backoff.min == 60ms);
     CHECK(policy.backoff.max == 3s);
     CHECK(policy.backoff.seed == 7);
-    const auto rounds = health_scheduler_settings(made, {});
+    const auto rounds = health_scheduler_settings(built, {});
     CHECK(rounds.beat == 2s);
     CHECK(rounds.wall_tolerance == 12s);
 }
@@ -72,54 +72,54 @@ TEST_CASE("a recovering leader gets five block times to make progress", "[daemon
 }
 
 TEST_CASE("automatic timeouts follow the election timeout and the unsafe interval", "[daemon][settings]") {
-    config::Settings made;
-    made.raft.election_timeout = 1s;
-    made.health.unsafe_interval = 12s;
-    const auto policy = policy_settings(made, 1);
+    config::Settings built;
+    built.raft.election_timeout = 1s;
+    built.health.unsafe_interval = 12s;
+    const auto policy = policy_settings(built, 1);
     CHECK(policy.rules.startup_grace_span == 3s);
     CHECK(policy.start.catchup_timeout == 36s);
     CHECK(policy.rules.recovery_grace == 36s);
-    made.health.unsafe_interval = config::longest_duration;
-    CHECK(policy_settings(made, 1).start.catchup_timeout > config::longest_duration);
+    built.health.unsafe_interval = config::longest_duration;
+    CHECK(policy_settings(built, 1).start.catchup_timeout > config::longest_duration);
 }
 
 TEST_CASE("a startup grace of zero is off, a catch-up timeout of zero has no limit", "[daemon][settings]") {
-    auto made = settings();
-    made.values.set("control.startup-grace", "0s");
-    made.values.set("control.catchup-timeout", "0s");
-    const auto policy = policy_settings(made, 1);
+    auto built = settings();
+    built.values.set("control.startup-grace", "0s");
+    built.values.set("control.catchup-timeout", "0s");
+    const auto policy = policy_settings(built, 1);
     CHECK(policy.rules.startup_grace_span == 0s);
     CHECK(policy.start.catchup_timeout > 24h);
 }
 
 TEST_CASE("compat=go disables the rules that have no option, and an explicit depth wins",
           "[daemon][settings][S-74]") {
-    auto made = settings();
-    made.compat_go = true;
-    made.values.set("unsafe-repair-depth", "1");
-    const auto go = policy_settings(made, 1);
+    auto built = settings();
+    built.compat_go = true;
+    built.values.set("unsafe-repair-depth", "1");
+    const auto go = policy_settings(built, 1);
     CHECK_FALSE(go.start.repairs);
     CHECK_FALSE(go.start.empty_rule);
     CHECK_FALSE(go.start.peers_withhold);
     CHECK_FALSE(go.rules.start_after_failed_transfer);
-    made.values.set("unsafe-repair-depth", "5");
-    CHECK(policy_settings(made, 1).start.repairs);
-    made.compat_go = false;
-    made.values.set("unsafe-repair-depth", "1");
-    CHECK(policy_settings(made, 1).start.repairs);
+    built.values.set("unsafe-repair-depth", "5");
+    CHECK(policy_settings(built, 1).start.repairs);
+    built.compat_go = false;
+    built.values.set("unsafe-repair-depth", "1");
+    CHECK(policy_settings(built, 1).start.repairs);
 }
 
 TEST_CASE("an unsafe interval of zero still tolerates a clock step of one second", "[daemon][settings]") {
-    auto made = settings();
-    made.health.unsafe_interval = 0s;
-    CHECK(health_scheduler_settings(made, {}).wall_tolerance == 1s);
+    auto built = settings();
+    built.health.unsafe_interval = 0s;
+    CHECK(health_scheduler_settings(built, {}).wall_tolerance == 1s);
 }
 
 TEST_CASE("peers that cannot be dialled as configured are refused at start, by name", "[daemon][settings]") {
-    auto made = settings();
+    auto built = settings();
     const auto refusal = [&](config::PeerRpc entry) {
-        made.peers.rpc = {std::move(entry)};
-        const auto book = address_book(made);
+        built.peers.rpc = {std::move(entry)};
+        const auto book = address_book(built);
         return book ? std::string{} : book.error().text;
     };
     CHECK(refusal({"seq-2", "http://10.0.0.2:8547", {}, {}}).empty());
@@ -139,14 +139,15 @@ TEST_CASE("an address that does not resolve is named after its server", "[daemon
     rpc::MetricsRoute route{figures};
     rpc::RpcObserver silent;
     boost::asio::io_context net;
-    auto made = settings();
-    made.rpc.addr = made.metrics.addr = std::string(64, 'x');  // too long for DNS, so no query is sent
+    auto built = settings();
+    built.rpc.addr = built.metrics.addr = std::string(64, 'x');  // too long for DNS, so no query is sent
     const auto listen_error = [&](const http::HttpServerOptions& options) {
         http::HttpServer server{[&] { return net.get_executor(); }, route, silent, options};
         return server.listen().error().text;
     };
-    CHECK(listen_error(rpc_server_options(made.rpc)).starts_with("cannot resolve rpc address xxx"));
-    CHECK(listen_error(metrics_server_options(made.metrics)).starts_with("cannot resolve metrics address xxx"));
+    CHECK(listen_error(rpc_server_options(built.rpc)).starts_with("cannot resolve rpc address xxx"));
+    CHECK(
+        listen_error(metrics_server_options(built.metrics)).starts_with("cannot resolve metrics address xxx"));
 }
 
 TEST_CASE("the execution layer's head is read whole or not at all", "[daemon]") {

@@ -36,11 +36,11 @@ public:
         };
         port_.emplace(NodePort::Dependencies{loop_, *driver_, fetched_payload,
                                              [this](BlockNumber number, const NodePort::JsonDone& done) {
-                                                 ring_asked.push_back(number.value());
-                                                 if (ring_hangs) return ring_waits.push_back(done);
-                                                 if (!ring.empty())
+                                                 log_reads.push_back(number.value());
+                                                 if (read_hangs) return pending_reads.push_back(done);
+                                                 if (!stored.empty())
                                                      return done(Result<std::string, ErrorText>{
-                                                         boost::system::in_place_value, ring});
+                                                         boost::system::in_place_value, stored});
                                                  done(ErrorText{"payload is not in the ring"});
                                              },
                                              [](const std::function<void()>& work) { work(); }});
@@ -51,21 +51,21 @@ public:
         world_.close(*driver_);
     }
 
-    Told make(control::Task task, Duration limit = 5s) {
-        Told told;
-        port_->make({control::Call{++calls_}, std::move(task), limit}, told.done());
-        return told;
+    CallResult make(control::Task task, Duration limit = 5s) {
+        CallResult outcome;
+        port_->make({control::Call{++calls_}, std::move(task), limit}, outcome.done());
+        return outcome;
     }
-    Told probe() {
-        Told told;
-        port_->probe(5s, told.done());
-        return told;
+    CallResult probe() {
+        CallResult outcome;
+        port_->probe(5s, outcome.done());
+        return outcome;
     }
     using Newest = std::optional<Result<payload::Envelope, ErrorText>>;
     std::shared_ptr<Newest> newest(const BlockHash& hash) {
-        auto told = std::make_shared<Newest>();
-        port_->newest_payload(hash, 5s, [told](const auto& payload) { *told = payload; });
-        return told;
+        auto outcome = std::make_shared<Newest>();
+        port_->newest_payload(hash, 5s, [outcome](const auto& payload) { *outcome = payload; });
+        return outcome;
     }
     void abandon_last() { port_->abandon(control::Call{calls_}); }
     void abandon(std::uint64_t call) { port_->abandon(control::Call{call}); }
@@ -73,10 +73,10 @@ public:
     void run_for(std::chrono::milliseconds time) {
         (void)world_.core.run_until([] { return false; }, time);
     }
-    Told ask(control::Task task) {
-        auto told = make(std::move(task));
-        REQUIRE(until([&] { return told.arrived(); }));
-        return told;
+    CallResult ask(control::Task task) {
+        auto outcome = make(std::move(task));
+        REQUIRE(until([&] { return outcome.arrived(); }));
+        return outcome;
     }
     void hang_on(const std::string& method) { hanging_ = method; }
     void wait_until_it_hangs() {
@@ -99,10 +99,10 @@ private:
 public:
     Nodes nodes{world_};
     FetchedPayload fetched_payload;
-    std::string ring;
-    std::vector<std::uint64_t> ring_asked;
-    bool ring_hangs{false};
-    std::vector<NodePort::JsonDone> ring_waits;
+    std::string stored;
+    std::vector<std::uint64_t> log_reads;
+    bool read_hangs{false};
+    std::vector<NodePort::JsonDone> pending_reads;
 };
 
 /// A block that op-geth holds, as op-node would post it.
@@ -200,9 +200,9 @@ TEST_CASE("a call that is abandoned in the queue is never made", "[daemon][node]
 TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") {
     Rig rig;
     rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
-    rig.ring_hangs = true;
+    rig.read_hangs = true;
     const auto post = rig.make(control::PostPayload{BlockNumber{7}});
-    REQUIRE(rig.ring_waits.size() == 1);
+    REQUIRE(rig.pending_reads.size() == 1);
     rig.abandon_last();
     const auto stop = rig.make(control::StopSequencer{});
     REQUIRE(rig.until([&] { return stop.arrived(); }));
@@ -210,11 +210,11 @@ TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") 
 
     // The late result of the first read must not complete the second call.
     const auto other = rig.make(control::PostPayload{BlockNumber{8}});
-    REQUIRE(rig.ring_waits.size() == 2);
-    rig.ring_waits[0](ErrorText{"late"});
+    REQUIRE(rig.pending_reads.size() == 2);
+    rig.pending_reads[0](ErrorText{"late"});
     rig.run_for(20ms);
     CHECK(other.count() == 0);
-    rig.ring_waits[1](ErrorText{"payload is not in the ring"});
+    rig.pending_reads[1](ErrorText{"payload is not in the ring"});
     REQUIRE(rig.until([&] { return other.arrived(); }));
     CHECK(other.as<control::Failed>().text == "payload is not in the ring");
     CHECK(post.count() == 0);
@@ -228,18 +228,18 @@ TEST_CASE("abandoning a completed call has no effect", "[daemon][node]") {
     CHECK_FALSE(rig.ask(control::AskActive{}).as<control::ActiveIs>().active);
 }
 
-TEST_CASE("a payload to post comes from the ring, and none is posted that the ring lacks", "[daemon][node]") {
+TEST_CASE("a payload to post comes from the log, and a missing one is not posted", "[daemon][node]") {
     Rig rig;
     const auto missing = rig.ask(control::PostPayload{BlockNumber{7}}).as<control::Failed>();
     CHECK(missing.text == "payload is not in the ring");
     CHECK(rig.nodes.asked().empty());
 
     const auto known = recorded("okx", "postUnsafePayload: old block, known");
-    rig.ring = std::string{*plugin::json_slice(known.params, "/0")};
+    rig.stored = std::string{*plugin::json_slice(known.params, "/0")};
     rig.nodes.says("admin_postUnsafePayload", known);
     (void)rig.ask(control::PostPayload{BlockNumber{8}}).as<control::Done>();
-    CHECK(rig.ring_asked == std::vector<std::uint64_t>{7, 8});
-    CHECK(rig.nodes.asked().back() == "node admin_postUnsafePayload [" + rig.ring + "]");
+    CHECK(rig.log_reads == std::vector<std::uint64_t>{7, 8});
+    CHECK(rig.nodes.asked().back() == "node admin_postUnsafePayload [" + rig.stored + "]");
 }
 
 TEST_CASE("a fetched payload is stored after its hash is verified", "[daemon][node][S-65]") {

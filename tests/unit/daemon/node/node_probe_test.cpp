@@ -120,12 +120,12 @@ TEST_CASE("the wait for the node is logged at once and then every minute", "[dae
         probed.answer(refused);
         probed.core.pass(5s);
     }
-    std::vector<std::string> said;
+    std::vector<std::string> warnings;
     for (const auto& line : capture.lines())
-        if (line.find("waiting for the node") != std::string::npos) said.push_back(line);
-    REQUIRE(said.size() == 2);
-    CHECK(said[0].find("attempt=1 attempts=60 err=\"connection refused\"") != std::string::npos);
-    CHECK(said[1].find("attempt=13 ") != std::string::npos);
+        if (line.find("waiting for the node") != std::string::npos) warnings.push_back(line);
+    REQUIRE(warnings.size() == 2);
+    CHECK(warnings[0].find("attempt=1 attempts=60 err=\"connection refused\"") != std::string::npos);
+    CHECK(warnings[1].find("attempt=13 ") != std::string::npos);
 }
 
 TEST_CASE("a destroyed probe makes no further call", "[daemon][probe]") {

@@ -63,11 +63,11 @@ TEST_CASE("the head is read over TLS, also from a block with 100,000 transaction
     TlsNodes nodes{
         json::Object{}.add("number", "0x7").add("hash", hash).add("transactions", transactions).text()};
     ExecutionHead head{nodes.core, execution_node(nodes.settings), 5s};
-    std::optional<peer_status::Head> told;
-    head.ask([&](const auto& newest) { told = newest; });
+    std::optional<peer_status::Head> reported;
+    head.ask([&](const auto& newest) { reported = newest; });
     nodes.core.run_for(10s);
-    REQUIRE(told);
-    CHECK(told->number == BlockNumber{7});
+    REQUIRE(reported);
+    CHECK(reported->number == BlockNumber{7});
 }
 
 TEST_CASE("the network check queries both nodes over TLS", "[daemon][tls]") {

@@ -26,7 +26,7 @@ public:
         take(by.empty() ? "pause" : "pause by " + by, pause_comes_later ? [](const auto&) {} : done);
     }
     void resume(control::OperatorDone done) override {
-        if (slips_in) std::exchange(slips_in, nullptr)();
+        if (before_resume) std::exchange(before_resume, nullptr)();
         take("resume", done);
     }
     void waive_peer_check(control::OperatorDone done) override { take("waive", done); }
@@ -35,27 +35,27 @@ public:
         take(order.on ? "on" : "off", done);
     }
 
-    std::vector<std::string> told;
-    std::string refusal;             ///< of a resume
-    std::function<void()> slips_in;  ///< runs just before the loop receives a resume
-    bool pause_comes_later{false};   ///< the loop does not answer a pause yet
+    std::vector<std::string> requests;
+    std::string refusal;                  ///< of a resume
+    std::function<void()> before_resume;  ///< runs just before the loop receives a resume
+    bool pause_comes_later{false};        ///< the loop does not answer a pause yet
 
 private:
-    void take(const std::string& what, const control::OperatorDone& done) {
-        told.push_back(what);
-        done(what == "resume" ? refusal : std::string{});
+    void take(const std::string& request, const control::OperatorDone& done) {
+        requests.push_back(request);
+        done(request == "resume" ? refusal : std::string{});
     }
 };
 
-class Home {
+class Fixture {
 public:
-    Home() {
+    Fixture() {
         std::string pattern = (fs::temp_directory_path() / "conductor-orders-XXXXXX").string();
         root_ = ::mkdtemp(pattern.data());
     }
-    ~Home() { fs::remove_all(root_); }
+    ~Fixture() { fs::remove_all(root_); }
     [[nodiscard]] std::string directory() const { return (root_ / "seq-1").string(); }
-    [[nodiscard]] SavedOverrides orders() { return read_overrides(files, directory()); }
+    [[nodiscard]] SavedOverrides saved() { return read_overrides(files, directory()); }
 
     storage::PosixFiles files;
     boost::asio::io_context core;
@@ -93,331 +93,350 @@ private:
 }  // namespace
 
 TEST_CASE("an override is on disk before it is acknowledged, and outlives the process until it is cleared",
-          "[daemon][orders][S-65]") {
-    Home home;
-    CHECK_FALSE(home.orders().overridden.has_value());
+          "[daemon][overrides][S-65]") {
+    Fixture fixture;
+    CHECK_FALSE(fixture.saved().overridden.has_value());
     {
-        PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-        CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
-        CHECK(home.orders().overridden.has_value());
+        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                      KeepPause::no};
+        CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
+        CHECK(fixture.saved().overridden.has_value());
     }
-    PersistentOverrides again{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    CHECK(home.answered([&](auto done) { again.override_leader({true}, done); }));
-    CHECK(home.answered([&](auto done) { again.override_leader({false}, done); }));
-    CHECK_FALSE(home.orders().overridden.has_value());
-    CHECK(home.loop.told == std::vector<std::string>{"on", "on", "off"});
+    PersistentOverrides again{fixture.core, fixture.loop, fixture.files, fixture.directory(), KeepPause::no};
+    CHECK(fixture.answered([&](auto done) { again.override_leader({true}, done); }));
+    CHECK(fixture.answered([&](auto done) { again.override_leader({false}, done); }));
+    CHECK_FALSE(fixture.saved().overridden.has_value());
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on", "on", "off"});
 }
 
-TEST_CASE("the end of an override is remembered across restarts until a resume succeeds", "[daemon][orders]") {
-    Home home;
+TEST_CASE("the end of an override is remembered across restarts until a resume succeeds",
+          "[daemon][overrides]") {
+    Fixture fixture;
     const logging::Capture capture;
     {
-        PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-        orders.before_expiry([](const auto& clear) { clear(); });
-        CHECK(home.answered([&](auto done) { orders.override_leader({false}, done); }));
-        CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
-        CHECK_FALSE(orders.override_ended());
+        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                      KeepPause::no};
+        overrides.before_expiry([](const auto& clear) { clear(); });
+        CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
+        CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
+        CHECK_FALSE(overrides.override_ended());
         const auto end = GENERATE(control::LeaderOverride{false}, control::LeaderOverride{true, 1s});
-        CHECK(home.answered([&](auto done) { orders.override_leader(end, done); }));
-        CHECK(home.until([&] { return home.orders().override_ended && !home.orders().overridden; }));
+        CHECK(fixture.answered([&](auto done) { overrides.override_leader(end, done); }));
+        CHECK(fixture.until([&] { return fixture.saved().override_ended && !fixture.saved().overridden; }));
     }
-    PersistentOverrides again{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    again.restore(home.orders());
-    home.loop.refusal = "the node does not respond";
-    CHECK(home.answered([&](auto done) { again.resume(done); }));
+    PersistentOverrides again{fixture.core, fixture.loop, fixture.files, fixture.directory(), KeepPause::no};
+    again.restore(fixture.saved());
+    fixture.loop.refusal = "the node does not respond";
+    CHECK(fixture.answered([&](auto done) { again.resume(done); }));
     CHECK(again.override_ended());
-    home.loop.refusal.clear();
-    CHECK(home.answered([&](auto done) { again.resume(done); }));
+    fixture.loop.refusal.clear();
+    CHECK(fixture.answered([&](auto done) { again.resume(done); }));
     CHECK_FALSE(again.override_ended());
-    CHECK(home.until([&] { return !home.orders().override_ended; }));
+    CHECK(fixture.until([&] { return !fixture.saved().override_ended; }));
 }
 
-TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][orders]") {
-    Home home;
+TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][overrides]") {
+    Fixture fixture;
     const logging::Capture capture;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    CHECK(home.answered([&](auto done) { orders.override_leader({true, 1s, "10.0.0.9:4711"}, done); }));
-    const auto mark = home.orders().overridden;
-    REQUIRE(mark.has_value());
-    CHECK(mark->by == "10.0.0.9:4711");
-    CHECK(mark->until == *mark->since + 1s);
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 1s, "10.0.0.9:4711"}, done); }));
+    const auto record = fixture.saved().overridden;
+    REQUIRE(record.has_value());
+    CHECK(record->by == "10.0.0.9:4711");
+    CHECK(record->until == *record->since + 1s);
 
-    CHECK(home.until([&] { return home.loop.told.back() == "off"; }));
-    CHECK(home.until([&] { return !home.orders().overridden; }));
-    CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
+    CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off"; }));
+    CHECK(fixture.until([&] { return !fixture.saved().overridden; }));
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
     CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("by=10.0.0.9:4711"));
 }
 
-TEST_CASE("a later override request cancels the expiry of the earlier one", "[daemon][orders]") {
+TEST_CASE("a later override request cancels the expiry of the earlier one", "[daemon][overrides]") {
     const bool stays = GENERATE(true, false);
-    Home home;
+    Fixture fixture;
     const logging::Capture capture;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    CHECK(home.answered([&](auto done) { orders.override_leader({true, 1s}, done); }));
-    CHECK(home.answered([&](auto done) { orders.override_leader({stays}, done); }));
-    CHECK_FALSE(home.until([&] { return home.loop.told.size() > 2; }, 1500ms));
-    CHECK(home.orders().overridden.has_value() == stays);
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 1s}, done); }));
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({stays}, done); }));
+    CHECK_FALSE(fixture.until([&] { return fixture.loop.requests.size() > 2; }, 1500ms));
+    CHECK(fixture.saved().overridden.has_value() == stays);
     CHECK_FALSE(capture.contains("has expired"));
 }
 
-TEST_CASE("after a restart an override lasts for its remaining time, if any", "[daemon][orders][S-65]") {
+TEST_CASE("after a restart an override lasts for its remaining time, if any", "[daemon][overrides][S-65]") {
     const bool over = GENERATE(false, true);
-    Home home;
+    Fixture fixture;
     const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
-    const OverrideRecord mark{asked, asked + (over ? 9s : 11s), "10.0.0.9:4711"};
-    REQUIRE(write_record(home.files, home.directory(), "override", mark).has_value());
-    REQUIRE(home.orders().overridden == mark);
+    const OverrideRecord record{asked, asked + (over ? 9s : 11s), "10.0.0.9:4711"};
+    REQUIRE(write_record(fixture.files, fixture.directory(), "override", record).has_value());
+    REQUIRE(fixture.saved().overridden == record);
 
     const logging::Capture capture;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.restore(home.orders());
-    if (!over) CHECK(home.loop.told == std::vector<std::string>{"on"});
-    CHECK(home.until([&] { return home.loop.told.back() == "off" && !home.orders().overridden; }));
-    CHECK(home.loop.told.size() == (over ? 1U : 2U));
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
+    overrides.restore(fixture.saved());
+    if (!over) CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
+    CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off" && !fixture.saved().overridden; }));
+    CHECK(fixture.loop.requests.size() == (over ? 1U : 2U));
     CHECK(capture.contains("leadership override has expired"));
     CHECK(capture.contains("leadership is still overridden by an operator") != over);
 }
 
-TEST_CASE("an expired override ends after its hook, unless the operator has renewed it", "[daemon][orders]") {
+TEST_CASE("an expired override ends after its hook, unless the operator has renewed it",
+          "[daemon][overrides]") {
     const bool renewed = GENERATE(false, true);
-    Home home;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
+    Fixture fixture;
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
     std::function<void()> clear;
-    orders.before_expiry([&](const std::function<void()>& next) { clear = next; });
-    CHECK(home.answered([&](auto done) { orders.override_leader({true, 0s}, done); }));
-    REQUIRE(home.until([&] { return clear != nullptr; }));
-    CHECK(home.loop.told.back() == "on");
-    if (renewed) CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
+    overrides.before_expiry([&](const std::function<void()>& next) { clear = next; });
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 0s}, done); }));
+    REQUIRE(fixture.until([&] { return clear != nullptr; }));
+    CHECK(fixture.loop.requests.back() == "on");
+    if (renewed) CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
     clear();
-    CHECK(home.loop.told.back() == (renewed ? "on" : "off"));
+    CHECK(fixture.loop.requests.back() == (renewed ? "on" : "off"));
 }
 
-TEST_CASE("a clock that was set back does not prolong an override", "[daemon][orders]") {
-    Home home;
+TEST_CASE("a clock that was set back does not prolong an override", "[daemon][overrides]") {
+    Fixture fixture;
     const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;
-    REQUIRE(write_record(home.files, home.directory(), "override", {asked, asked + 1s, {}}).has_value());
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.restore(home.orders());
-    CHECK(home.loop.told == std::vector<std::string>{"on"});
-    CHECK(home.until([&] { return home.loop.told.back() == "off"; }));
+    REQUIRE(write_record(fixture.files, fixture.directory(), "override", {asked, asked + 1s, {}}).has_value());
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
+    overrides.restore(fixture.saved());
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
+    CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off"; }));
 }
 
-TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][orders]") {
+TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][overrides]") {
     const std::string content =
         GENERATE(as<std::string>{}, "", "\n\n", "until_unix_ms soon\n", "until_unix_ms 99999999999999999999\n",
                  "until_unix_ms -1\nby \n", "something else 17\n");
     CAPTURE(content);
-    const auto mark = parse_record(content);
-    CHECK_FALSE(mark.until.has_value());
+    const auto record = parse_record(content);
+    CHECK_FALSE(record.until.has_value());
     CHECK(parse_record(to_text({OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"})) ==
           OverrideRecord{OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"});
 
-    Home home;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
-    orders.restore({mark, std::nullopt});
-    CHECK(home.loop.told == std::vector<std::string>{"on"});
+    Fixture fixture;
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
+    overrides.restore({record, std::nullopt});
+    CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     // The largest possible time must not overflow the timer.
-    orders.restore({parse_record("since_unix_ms 0\nuntil_unix_ms 9223372036854775807\n"), std::nullopt});
-    CHECK_FALSE(home.until([&] { return home.loop.told.back() == "off"; }, 100ms));
+    overrides.restore({parse_record("since_unix_ms 0\nuntil_unix_ms 9223372036854775807\n"), std::nullopt});
+    CHECK_FALSE(fixture.until([&] { return fixture.loop.requests.back() == "off"; }, 100ms));
 }
 
-TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][orders]") {
-    Home home;
+TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][overrides]") {
+    Fixture fixture;
     const logging::Capture capture;
     const auto reminders = [&] {
         return std::ranges::count_if(capture.lines(), [](const std::string& line) {
             return line.find("event=override_stands") != std::string::npos;
         });
     };
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no, 50ms};
-    CHECK(home.answered([&](auto done) { orders.override_leader({true, 60s, "10.0.0.9:4711"}, done); }));
-    CHECK(home.until([&] { return reminders() >= 2; }));
+    PersistentOverrides overrides{fixture.core,        fixture.loop,  fixture.files,
+                                  fixture.directory(), KeepPause::no, 50ms};
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true, 60s, "10.0.0.9:4711"}, done); }));
+    CHECK(fixture.until([&] { return reminders() >= 2; }));
     CHECK(capture.contains("by=10.0.0.9:4711 ends_in="));
-    CHECK(home.answered([&](auto done) { orders.override_leader({false}, done); }));
-    const auto said = reminders();
-    CHECK_FALSE(home.until([&] { return reminders() > said; }, 200ms));
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
+    const auto logged = reminders();
+    CHECK_FALSE(fixture.until([&] { return reminders() > logged; }, 200ms));
 }
 
-TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][orders]") {
+TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][overrides]") {
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
-    Home home;
+    Fixture fixture;
     {
-        PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
-        CHECK(home.answered([&](auto done) { orders.pause("10.0.0.9:4711", done); }));
+        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                      KeepPause::yes};
+        CHECK(fixture.answered([&](auto done) { overrides.pause("10.0.0.9:4711", done); }));
     }
     const logging::Capture capture;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), keep};
-    orders.restore(home.orders());
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(), keep};
+    overrides.restore(fixture.saved());
     const bool kept = keep == KeepPause::yes;
-    CHECK(home.loop.told.size() == (kept ? 2U : 1U));
-    CHECK(home.loop.told.back() == "pause by 10.0.0.9:4711");
+    CHECK(fixture.loop.requests.size() == (kept ? 2U : 1U));
+    CHECK(fixture.loop.requests.back() == "pause by 10.0.0.9:4711");
     CHECK(capture.contains("still paused by an operator, from before the restart") == kept);
 }
 
-TEST_CASE("a pause is saved only with paused.persist", "[daemon][orders]") {
-    Home home;
+TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
+    Fixture fixture;
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), keep};
-    CHECK(home.answered([&](auto done) { orders.pause({}, done); }));
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(), keep};
+    CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     // The response may have come before the write.
-    CHECK(home.until([&] { return home.orders().paused.has_value() == (keep == KeepPause::yes); }));
-    CHECK(home.answered([&](auto done) { orders.resume(done); }));
-    CHECK(home.until([&] { return !home.orders().paused.has_value(); }));
-    CHECK(home.loop.told == std::vector<std::string>{"pause", "resume"});
+    CHECK(fixture.until([&] { return fixture.saved().paused.has_value() == (keep == KeepPause::yes); }));
+    CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
+    CHECK(fixture.until([&] { return !fixture.saved().paused.has_value(); }));
+    CHECK(fixture.loop.requests == std::vector<std::string>{"pause", "resume"});
 }
 
-TEST_CASE("a failed resume keeps the saved pause", "[daemon][orders]") {
-    Home home;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
-    CHECK(home.answered([&](auto done) { orders.pause({}, done); }));
-    REQUIRE(home.until([&] { return home.orders().paused.has_value(); }));
-    home.loop.refusal = "the node is mute";
-    CHECK(home.answered([&](auto done) { orders.resume(done); }));
-    CHECK(home.last_answer == "the node is mute");
-    CHECK(home.orders().paused.has_value());
+TEST_CASE("a failed resume keeps the saved pause", "[daemon][overrides]") {
+    Fixture fixture;
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::yes};
+    CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
+    REQUIRE(fixture.until([&] { return fixture.saved().paused.has_value(); }));
+    fixture.loop.refusal = "the node is mute";
+    CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
+    CHECK(fixture.last_answer == "the node is mute");
+    CHECK(fixture.saved().paused.has_value());
 }
 
-TEST_CASE("a pause that races with a resume stays saved only if it takes effect after it", "[daemon][orders]") {
+TEST_CASE("a pause that races with a resume stays saved only if it takes effect after it",
+          "[daemon][overrides]") {
     const bool after = GENERATE(false, true);
-    Home home;
+    Fixture fixture;
     {
-        PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
-        home.loop.pause_comes_later = after;
-        home.loop.slips_in = [&] { orders.pause({}, [](const auto&) {}); };
-        CHECK(home.answered([&](auto done) { orders.resume(done); }));
+        PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                      KeepPause::yes};
+        fixture.loop.pause_comes_later = after;
+        fixture.loop.before_resume = [&] { overrides.pause({}, [](const auto&) {}); };
+        CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
     }
-    CHECK(home.loop.told == std::vector<std::string>{"pause", "resume"});
-    CHECK(home.orders().paused.has_value() == after);
+    CHECK(fixture.loop.requests == std::vector<std::string>{"pause", "resume"});
+    CHECK(fixture.saved().paused.has_value() == after);
 }
 
-TEST_CASE("changes that the previous owner of the directory made are restored", "[daemon][orders][S-70]") {
-    Home home;
-    const OverrideRecord mark{OverrideRecord::Wall{1s}, std::nullopt, "10.0.0.9:4711"};
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::no};
+TEST_CASE("changes that the previous owner of the directory made are restored", "[daemon][overrides][S-70]") {
+    Fixture fixture;
+    const OverrideRecord record{OverrideRecord::Wall{1s}, std::nullopt, "10.0.0.9:4711"};
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::no};
     SECTION("an override was cleared") {
-        orders.restore({mark, std::nullopt});
-        orders.restore({});
-        CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
+        overrides.restore({record, std::nullopt});
+        overrides.restore({});
+        CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
     }
     SECTION("an override was set") {
-        orders.restore({});
-        orders.restore({mark, std::nullopt});
-        CHECK(home.loop.told == std::vector<std::string>{"on"});
+        overrides.restore({});
+        overrides.restore({record, std::nullopt});
+        CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     }
     SECTION("nothing") {
-        orders.restore({mark, std::nullopt});
-        orders.restore({mark, std::nullopt});
-        CHECK(home.loop.told == std::vector<std::string>{"on"});
+        overrides.restore({record, std::nullopt});
+        overrides.restore({record, std::nullopt});
+        CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     }
     SECTION("a request to this process wins") {
-        orders.restore({mark, std::nullopt});
-        CHECK(home.answered([&](auto done) { orders.override_leader({false}, done); }));
-        orders.restore({mark, std::nullopt});
-        CHECK(home.loop.told == std::vector<std::string>{"on", "off"});
+        overrides.restore({record, std::nullopt});
+        CHECK(fixture.answered([&](auto done) { overrides.override_leader({false}, done); }));
+        overrides.restore({record, std::nullopt});
+        CHECK(fixture.loop.requests == std::vector<std::string>{"on", "off"});
     }
 }
 
-TEST_CASE("a setting is in force unless its file is known not to exist", "[daemon][orders]") {
-    Home home;
-    REQUIRE(write_record(home.files, home.directory(), "paused", {}).has_value());
-    conductor::test::FaultyFiles faulty{home.files};
+TEST_CASE("a setting is in force unless its file is known not to exist", "[daemon][overrides]") {
+    Fixture fixture;
+    REQUIRE(write_record(fixture.files, fixture.directory(), "paused", {}).has_value());
+    conductor::test::FaultyFiles faulty{fixture.files};
     const std::string broken = GENERATE(as<std::string>{}, "open", "list", "read");
     faulty.plan({.operation = broken, .path_part = "seq-1", .code = EIO, .once = false});
-    CHECK(read_overrides(faulty, home.directory()).paused.has_value());
-    CHECK_FALSE(read_overrides(home.files, home.directory()).overridden.has_value());
-    CHECK_FALSE(read_overrides(home.files, home.directory() + "/nowhere").overridden.has_value());
+    CHECK(read_overrides(faulty, fixture.directory()).paused.has_value());
+    CHECK_FALSE(read_overrides(fixture.files, fixture.directory()).overridden.has_value());
+    CHECK_FALSE(read_overrides(fixture.files, fixture.directory() + "/nowhere").overridden.has_value());
     // An invalid path counts as no file.
-    CHECK_FALSE(read_overrides(home.files, "/dev/null/seq-1").overridden.has_value());
-    CHECK_FALSE(read_overrides(home.files, home.directory() + std::string(300, 'x')).overridden.has_value());
+    CHECK_FALSE(read_overrides(fixture.files, "/dev/null/seq-1").overridden.has_value());
+    CHECK_FALSE(
+        read_overrides(fixture.files, fixture.directory() + std::string(300, 'x')).overridden.has_value());
 }
 
 TEST_CASE("with a hanging disk each request takes effect at once and is acknowledged after its time limit",
-          "[daemon][orders]") {
-    Home home;
-    conductor::test::FaultyFiles faulty{home.files};
-    PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::yes};
+          "[daemon][overrides]") {
+    Fixture fixture;
+    conductor::test::FaultyFiles faulty{fixture.files};
+    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
     faulty.hang_syncs("override");
     const logging::Capture capture;
-    const auto overridden = home.answered([&](auto done) { orders.override_leader({true}, done); });
+    const auto overridden = fixture.answered([&](auto done) { overrides.override_leader({true}, done); });
     REQUIRE(overridden.has_value());
     CHECK(*overridden >= PersistentOverrides::override_time_limit);
-    CHECK(home.loop.told.back() == "on");
+    CHECK(fixture.loop.requests.back() == "on");
 
     // This write is queued behind the hanging one.
-    const auto paused = home.answered([&](auto done) { orders.pause({}, done); });
+    const auto paused = fixture.answered([&](auto done) { overrides.pause({}, done); });
     REQUIRE(paused.has_value());
     CHECK(*paused >= PersistentOverrides::pause_time_limit);
-    CHECK(home.loop.told.back() == "pause");
+    CHECK(fixture.loop.requests.back() == "pause");
     CHECK(capture.contains("in force but not saved yet"));
-    CHECK_FALSE(home.orders().paused.has_value());
+    CHECK_FALSE(fixture.saved().paused.has_value());
 
     faulty.release_syncs();
-    CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
-    CHECK(home.orders().paused.has_value());  // saved late
-    CHECK(home.orders().overridden.has_value());
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
+    CHECK(fixture.saved().paused.has_value());  // saved late
+    CHECK(fixture.saved().overridden.has_value());
 }
 
-TEST_CASE("while the disk hangs only the newest content of each file is queued", "[daemon][orders]") {
+TEST_CASE("while the disk hangs only the newest content of each file is queued", "[daemon][overrides]") {
     constexpr std::size_t many{300};
-    Home home;
-    conductor::test::FaultyFiles faulty{home.files};
+    Fixture fixture;
+    conductor::test::FaultyFiles faulty{fixture.files};
     faulty.count("open");
-    PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::yes};
+    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
     faulty.hang_syncs("override");
     const logging::Capture capture;
     std::size_t answered = 0;
     const auto count = [&](const std::string&) { ++answered; };
-    orders.override_leader({true}, count);
+    overrides.override_leader({true}, count);
     faulty.await_hanging_sync();
     for (std::size_t i = 0; i < many; ++i) {
-        orders.override_leader({i % 2 == 0}, count);
-        orders.pause({}, count);
+        overrides.override_leader({i % 2 == 0}, count);
+        overrides.pause({}, count);
     }
-    orders.override_leader({true}, count);
-    CHECK(home.loop.told.size() == 2 * many + 2);  // each has taken effect
+    overrides.override_leader({true}, count);
+    CHECK(fixture.loop.requests.size() == 2 * many + 2);  // each has taken effect
 
     // A replaced request is answered together with its replacement, or after its time limit.
     faulty.release_syncs();
-    const auto work = boost::asio::make_work_guard(home.core);
-    for (const auto began = now(); answered < 2 * many + 2 && now() - began < 5s;) home.core.run_one_for(10ms);
+    const auto work = boost::asio::make_work_guard(fixture.core);
+    for (const auto began = now(); answered < 2 * many + 2 && now() - began < 5s;)
+        fixture.core.run_one_for(10ms);
     CHECK(answered == 2 * many + 2);
     CHECK(faulty.counted() == 3);  // the one that hung, the newest override, the newest pause
-    CHECK(home.orders().overridden.has_value());
-    CHECK(home.orders().paused.has_value());
+    CHECK(fixture.saved().overridden.has_value());
+    CHECK(fixture.saved().paused.has_value());
 }
 
-TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][orders]") {
-    Home home;
-    conductor::test::FaultyFiles faulty{home.files};
-    PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::no};
+TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][overrides]") {
+    Fixture fixture;
+    conductor::test::FaultyFiles faulty{fixture.files};
+    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
     faulty.hang_syncs("override");
-    orders.override_leader({true}, [](const auto&) {});
+    overrides.override_leader({true}, [](const auto&) {});
     faulty.await_hanging_sync();
     bool answered = false;
-    orders.pause({}, [&](const auto&) { answered = true; });
+    overrides.pause({}, [&](const auto&) { answered = true; });
     CHECK(answered);
     faulty.release_syncs();
 }
 
-TEST_CASE("an override that cannot be saved takes effect, with an error in the log", "[daemon][orders]") {
+TEST_CASE("an override that cannot be saved takes effect, with an error in the log", "[daemon][overrides]") {
     const std::string broken = GENERATE(as<std::string>{}, "open", "write", "fdatasync", "rename");
-    Home home;
-    conductor::test::FaultyFiles faulty{home.files};
+    Fixture fixture;
+    conductor::test::FaultyFiles faulty{fixture.files};
     faulty.plan({.operation = broken, .path_part = "override", .code = ENOSPC});
-    PersistentOverrides orders{home.core, home.loop, faulty, home.directory(), KeepPause::no};
+    PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
     const logging::Capture capture;
     CAPTURE(broken);
-    CHECK(home.answered([&](auto done) { orders.override_leader({true}, done); }));
+    CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
     CHECK(faulty.struck() == 1);
     CHECK(capture.contains("a restart will lose it"));
-    CHECK_FALSE(home.orders().overridden.has_value());
+    CHECK_FALSE(fixture.saved().overridden.has_value());
 }
 
-TEST_CASE("requests that save nothing are passed on", "[daemon][orders]") {
-    Home home;
-    PersistentOverrides orders{home.core, home.loop, home.files, home.directory(), KeepPause::yes};
-    orders.waive_peer_check([](const auto&) {});
-    orders.stop([](const auto&) {});
-    CHECK(home.loop.told == std::vector<std::string>{"waive", "stop"});
+TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
+    Fixture fixture;
+    PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
+                                  KeepPause::yes};
+    overrides.waive_peer_check([](const auto&) {});
+    overrides.stop([](const auto&) {});
+    CHECK(fixture.loop.requests == std::vector<std::string>{"waive", "stop"});
 }

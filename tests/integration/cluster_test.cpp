@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -50,8 +50,8 @@ bool all_know(Sites& sites, std::size_t other, const std::string& member) {
 }  // namespace
 
 TEST_CASE("a cluster of three loses no acknowledged block when its leader is killed",
-          "[integration][group][S-3]") {
-    Sites sites{three("conductord-group")};
+          "[integration][cluster][S-3]") {
+    Sites sites{three("conductord-cluster")};
     REQUIRE(sites.form().empty());
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
@@ -95,7 +95,7 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
 }
 
 TEST_CASE("when leader and node are killed, another member sequences on top of every committed block",
-          "[integration][group][S-17]") {
+          "[integration][cluster][S-17]") {
     Sites sites{three("conductord-failover")};
     REQUIRE(sites.form().empty());
     // The operator starts the first block of a network by hand.
@@ -130,7 +130,7 @@ TEST_CASE("when leader and node are killed, another member sequences on top of e
 }
 
 TEST_CASE("members know each other's status, and an unhealthy leader transfers leadership to a healthy member",
-          "[integration][group]") {
+          "[integration][cluster]") {
     Sites sites{three("conductord-peers")};
     sites.introduce();
     REQUIRE(sites.form().empty());
@@ -175,7 +175,7 @@ TEST_CASE("members know each other's status, and an unhealthy leader transfers l
     for (const auto i : {successor, other}) CHECK(sites.at(i).daemon.stop() == 0);
 }
 
-TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one", "[integration][group]") {
+TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one", "[integration][cluster]") {
     Sites sites{three("conductord-successor")};
     sites.introduce();
     REQUIRE(sites.form().empty());
@@ -188,16 +188,16 @@ TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one",
     // Each follower is unhealthy once, so Raft's own choice would be wrong once.
     for (const std::size_t shift : {1U, 2U}) {
         const auto leads = static_cast<std::size_t>(sites.leader());
-        const auto sick = (leads + shift) % 3;
-        const auto successor = 3 - leads - sick;
-        (void)sites.at(sick).node.sim("sim_peerCount", "[0]");
-        REQUIRE(all_know(sites, sick, "\"health\":\"unhealthy\""));
+        const auto unhealthy = (leads + shift) % 3;
+        const auto successor = 3 - leads - unhealthy;
+        (void)sites.at(unhealthy).node.sim("sim_peerCount", "[0]");
+        REQUIRE(all_know(sites, unhealthy, "\"health\":\"unhealthy\""));
         REQUIRE(all_know(sites, successor, "\"health\":\"healthy\""));
         (void)sites.at(leads).node.sim("sim_peerCount", "[0]");
         CHECK(eventually(time_limit, [&] { return sites.leader() == static_cast<int>(successor); }));
         CHECK(sites.at(leads).daemon.process().line_with(
             "\"transferring leadership to target\" target=" + sites.at(successor).id, 5s));
-        for (const auto i : {leads, sick}) {
+        for (const auto i : {leads, unhealthy}) {
             (void)sites.at(i).node.sim("sim_peerCount", "[1]");
             REQUIRE(all_know(sites, i, "\"health\":\"healthy\""));
         }
@@ -205,7 +205,7 @@ TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one",
     }
 }
 
-TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][group]") {
+TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][cluster]") {
     const TempDir work{"conductord-cidr"};
     const auto member = [&](const std::string& id, std::map<std::string, std::string> environment) {
         std::filesystem::create_directories(work.path() / id);
@@ -227,7 +227,7 @@ TEST_CASE("a member outside raft.allow-cidr gets no answer", "[integration][grou
 }
 
 TEST_CASE("a Raft port in use and an unresolvable advertised name fail with op-conductor's errors",
-          "[integration][group]") {
+          "[integration][cluster]") {
     const TempDir work{"conductord-raft-port"};
     ConductorDaemon first{{conductord_program(), work.path(), "seq-1", {}, {}}};
     first.start();
@@ -252,7 +252,7 @@ TEST_CASE("a Raft port in use and an unresolvable advertised name fail with op-c
     CHECK(everywhere.find("local bind address is not advertisable") != std::string::npos);
 }
 
-TEST_CASE("the Raft configuration contains the advertised name", "[integration][group]") {
+TEST_CASE("the Raft configuration contains the advertised name", "[integration][cluster]") {
     const TempDir work{"conductord-advertised"};
     ConductorDaemon daemon{
         {conductord_program(),

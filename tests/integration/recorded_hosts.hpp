@@ -25,10 +25,10 @@ private:
     std::string address_;
 };
 
-class RecordedStage {
+class RecordedHosts {
 public:
     /// `flavour` selects the server ids of the recording. `compat` is the value of OP_CONDUCTOR_COMPAT.
-    RecordedStage(const std::string& flavour, const std::string& compat);
+    RecordedHosts(const std::string& flavour, const std::string& compat);
 
     /// Starts the three daemons and waits for their roles. Returns an error, or an empty text.
     [[nodiscard]] std::string set();
@@ -47,7 +47,7 @@ private:
     std::string follower_id_;
     std::unique_ptr<SequencingHost> leader_, follower_, committer_;
     std::map<std::string, SilentPort> members_;
-    bool sick_{false};
+    bool unhealthy_{false};
 };
 
 }  // namespace conductor::test

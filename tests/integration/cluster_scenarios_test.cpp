@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 #include "tests/support/port.hpp"
 
 using namespace conductor;
@@ -163,7 +163,7 @@ void one_is_well(std::chrono::seconds span) {
 }  // namespace
 
 TEST_CASE("a membership change succeeds only at the leader and with the current version",
-          "[group][scenario][S-6][S-7][S-8][S-11]") {
+          "[cluster][scenario][S-6][S-7][S-8][S-11]") {
     Hosts hosts{"scenario-members"};
     const auto leads = hosts.leader();
     const auto follows = (leads + 1) % 3;
@@ -215,7 +215,7 @@ TEST_CASE("a membership change succeeds only at the leader and with the current 
     CHECK(hosts.sites.leads(leads));
 }
 
-TEST_CASE("a nonvoter never becomes leader when voters die", "[group][scenario][S-6]") {
+TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario][S-6]") {
     Hosts hosts{"scenario-nonvoter"};
     const auto leads = hosts.leader();
     const auto demoted = (leads + 1) % 3;
@@ -241,7 +241,7 @@ TEST_CASE("a nonvoter never becomes leader when voters die", "[group][scenario][
 }
 
 TEST_CASE("a voter that is demoted and promoted misses no block and causes no election",
-          "[group][scenario][S-9]") {
+          "[cluster][scenario][S-9]") {
     Hosts hosts{"scenario-demote"};
     hosts.sequence();
     const auto leads = hosts.leader();
@@ -260,7 +260,7 @@ TEST_CASE("a voter that is demoted and promoted misses no block and causes no el
 }
 
 TEST_CASE("a leader that removes itself gets a successor, keeps running, and can be added again",
-          "[group][scenario][S-10]") {
+          "[cluster][scenario][S-10]") {
     Hosts hosts{"scenario-remove-self"};
     hosts.sequence();
     const auto old = hosts.leader();
@@ -278,7 +278,7 @@ TEST_CASE("a leader that removes itself gets a successor, keeps running, and can
 }
 
 TEST_CASE("sequencing follows leadership transfers by RPC, with and without a target",
-          "[group][scenario][S-13][S-14][S-15]") {
+          "[cluster][scenario][S-13][S-14][S-15]") {
     Hosts hosts{"scenario-transfer"};
     hosts.sequence();
     const auto first = hosts.leader();
@@ -320,7 +320,7 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
 }
 
 TEST_CASE("when the leader's node dies another host sequences, and no number is published twice",
-          "[group][scenario][S-16]") {
+          "[cluster][scenario][S-16]") {
     Hosts hosts{"scenario-node-dies"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -335,7 +335,7 @@ TEST_CASE("when the leader's node dies another host sequences, and no number is 
 }
 
 TEST_CASE("a leader cut off publishes nothing once its lease has ended, and follows when it is back",
-          "[group][scenario][S-18]") {
+          "[cluster][scenario][S-18]") {
     Hosts hosts{"scenario-cut"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -362,7 +362,7 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
 
 TEST_CASE(
     "when only the leader's conductor dies its node publishes nothing, and the restarted conductor stops it",
-    "[group][scenario][S-17][S-19]") {
+    "[cluster][scenario][S-17][S-19]") {
     Hosts hosts{"scenario-conductor-dies"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -385,7 +385,7 @@ TEST_CASE(
 }
 
 TEST_CASE("without both standbys the leader stops publishing, and continues by itself when they return",
-          "[group][scenario][S-20]") {
+          "[cluster][scenario][S-20]") {
     Hosts hosts{"scenario-standbys-die"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -411,7 +411,7 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
 }
 
 TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries no transfer",
-          "[group][scenario][S-21]") {
+          "[cluster][scenario][S-21]") {
     Hosts hosts{"scenario-standbys-ill"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -427,17 +427,17 @@ TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries
 }
 
 TEST_CASE("the only healthy member leads after at most two transfers, and stays leader",
-          "[group][scenario][S-22]") {
+          "[cluster][scenario][S-22]") {
     one_is_well(8s);
 }
 
-TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][group][scenario][S-22]") {
+TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][cluster][scenario][S-22]") {
     one_is_well(300s);
 }
 
 TEST_CASE(
     "three hosts redeployed one after the other, each started paused and resumed, lose three slots at most",
-    "[group][scenario][S-28]") {
+    "[cluster][scenario][S-28]") {
     Hosts hosts{"scenario-rolling"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -464,7 +464,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a follower is replaced with no change of leader and never fewer than two voters",
-          "[group][scenario][S-29]") {
+          "[cluster][scenario][S-29]") {
     Hosts hosts{"scenario-replace"};
     const auto leads = hosts.leader();
     const auto old = (leads + 1) % 3;
@@ -498,7 +498,7 @@ TEST_CASE("a follower is replaced with no change of leader and never fewer than 
 }
 
 TEST_CASE("after an override the cluster continues on the overridden node's chain without wiping a disk",
-          "[group][scenario][S-32][S-65]") {
+          "[cluster][scenario][S-32][S-65]") {
     Hosts hosts{"scenario-disaster"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());

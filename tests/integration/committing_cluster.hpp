@@ -5,12 +5,12 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 
 namespace conductor::test {
 
-struct CommittingGroup {
-    explicit CommittingGroup(SitesSetup setup) : sites{std::move(setup)} {}
+struct CommittingCluster {
+    explicit CommittingCluster(SitesSetup setup) : sites{std::move(setup)} {}
 
     /// Forms the cluster and commits `count` blocks through its first leader.
     void begin(int count) {

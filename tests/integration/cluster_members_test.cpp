@@ -1,7 +1,7 @@
 // Conflicting members: duplicate ids and addresses, and a member of another cluster.
 #include <catch2/catch.hpp>
 
-#include "tests/integration/group.hpp"
+#include "tests/integration/cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -9,12 +9,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// A conductor beside the group, with no node.
+/// A conductor beside the cluster, with no node.
 class Newcomer {
 public:
     Newcomer(Sites& sites, const std::string& id, const std::string& folder, bool bootstrap)
         : daemon_{{conductord_program(),
-                   made(sites.work() / folder),
+                   created(sites.work() / folder),
                    id,
                    {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", bootstrap ? "true" : "false"},
                     {"OP_CONDUCTOR_PAUSED", "true"},
@@ -31,7 +31,7 @@ public:
     [[nodiscard]] const std::string& address() const { return address_; }
 
 private:
-    static std::filesystem::path made(const std::filesystem::path& directory) {
+    static std::filesystem::path created(const std::filesystem::path& directory) {
         std::filesystem::create_directories(directory);
         return directory;
     }
@@ -66,51 +66,52 @@ struct Settled {
 }  // namespace
 
 TEST_CASE("an address that a member has is not given to another id, nor an id to two members",
-          "[group][members]") {
-    Settled group{"group-duplicates"};
-    const auto leads = group.leader();
+          "[cluster][members]") {
+    Settled cluster{"cluster-duplicates"};
+    const auto leads = cluster.leader();
     const auto away = (leads + 1) % 3;
-    const auto& id = group.sites.at(away).id;
-    const auto address = group.sites.at(away).daemon.raft_address();
-    const auto before = group.members();
-    CHECK(group.add("seq-9", address).find("found duplicate address in configuration") != std::string::npos);
-    CHECK(group.members() == before);
+    const auto& id = cluster.sites.at(away).id;
+    const auto address = cluster.sites.at(away).daemon.raft_address();
+    const auto before = cluster.members();
+    CHECK(cluster.add("seq-9", address).find("found duplicate address in configuration") != std::string::npos);
+    CHECK(cluster.members() == before);
 
     // Adding the same id at another address moves the member. Open connections stay with the old process. When
     // that stops, the empty new one must catch up before it counts.
-    Newcomer twin{group.sites, id, "twin", false};
-    INFO(group.add(id, twin.address()));
-    CHECK(eventually(time_limit, [&] { return group.members().find(twin.address()) != std::string::npos; }));
-    CHECK(group.members().find(address) == std::string::npos);
+    Newcomer twin{cluster.sites, id, "twin", false};
+    INFO(cluster.add(id, twin.address()));
+    CHECK(eventually(time_limit, [&] { return cluster.members().find(twin.address()) != std::string::npos; }));
+    CHECK(cluster.members().find(address) == std::string::npos);
     const auto unshaken = [&](std::chrono::milliseconds span) {
         const auto until = std::chrono::steady_clock::now() + span;
         while (std::chrono::steady_clock::now() < until) {
-            group.commit(1);
-            CHECK(group.sites.leads(leads));
+            cluster.commit(1);
+            CHECK(cluster.sites.leads(leads));
         }
     };
     unshaken(3s);
-    CHECK_FALSE(group.sites.leads(away));
-    CHECK(group.sites.stop(away) == 0);
+    CHECK_FALSE(cluster.sites.leads(away));
+    CHECK(cluster.sites.stop(away) == 0);
     unshaken(1s);
     CHECK(eventually(time_limit, [&] {
-        return head_of(twin.daemon()) == static_cast<double>(group.number) &&
-               group.members().find("\"" + twin.address() + "\",\"suffrage\":0") != std::string::npos;
+        return head_of(twin.daemon()) == static_cast<double>(cluster.number) &&
+               cluster.members().find("\"" + twin.address() + "\",\"suffrage\":0") != std::string::npos;
     }));
     // Without the third member, the majority depends on the new process.
-    group.sites.kill(3 - leads - away);
+    cluster.sites.kill(3 - leads - away);
     unshaken(1s);
     CHECK(twin.daemon().stop() == 0);
-    CHECK(compare_log(twin.daemon().store(), group.account) == "");
+    CHECK(compare_log(twin.daemon().store(), cluster.account) == "");
 }
 
-TEST_CASE("the leader of another cluster is not added, and neither cluster is disturbed", "[group][members]") {
-    const int restarts = GENERATE(0, 4);  // each raises its term, above that of the group in the end
+TEST_CASE("the leader of another cluster is not added, and neither cluster is disturbed",
+          "[cluster][members]") {
+    const int restarts = GENERATE(0, 4);  // each raises its term, above that of the cluster in the end
     INFO(restarts << " restarts");
-    Settled group{"group-foreign"};
-    const auto leads = group.leader();
-    const auto before = group.members();
-    Newcomer foreign{group.sites, "seq-4", "foreign", true};
+    Settled cluster{"cluster-foreign"};
+    const auto leads = cluster.leader();
+    const auto before = cluster.members();
+    Newcomer foreign{cluster.sites, "seq-4", "foreign", true};
     Account elsewhere;
     for (std::uint64_t i = 0; i < 50; ++i) {
         if (i == 0 || (i % 10 == 0 && static_cast<int>(i / 10) <= restarts)) {
@@ -123,18 +124,18 @@ TEST_CASE("the leader of another cluster is not added, and neither cluster is di
         REQUIRE(elsewhere.commit(*foreign.daemon().client(), small_block(5'000'000 + i)) == "");
     }
 
-    const auto answer = group.add("seq-4", foreign.address());
+    const auto answer = cluster.add("seq-4", foreign.address());
     CHECK(answer.find("failed to add voter: seq-4 did not catch up, it says: this node is the only voter of "
                       "another cluster") != std::string::npos);
-    CHECK(eventually(time_limit, [&] { return group.members().find("seq-4") == std::string::npos; }));
-    group.commit(20);
-    CHECK(group.sites.leads(leads));
+    CHECK(eventually(time_limit, [&] { return cluster.members().find("seq-4") == std::string::npos; }));
+    cluster.commit(20);
+    CHECK(cluster.sites.leads(leads));
     CHECK(foreign.daemon().leads());
-    REQUIRE(group.sites.all_reach(group.number));
+    REQUIRE(cluster.sites.all_reach(cluster.number));
     for (std::size_t i = 0; i < 3; ++i) {
-        INFO(group.sites.at(i).id);
-        CHECK(group.sites.stop(i) == 0);
-        CHECK(compare_log(group.sites.at(i).daemon.store(), group.account) == "");
+        INFO(cluster.sites.at(i).id);
+        CHECK(cluster.sites.stop(i) == 0);
+        CHECK(compare_log(cluster.sites.at(i).daemon.store(), cluster.account) == "");
     }
     CHECK(foreign.daemon().stop() == 0);
     CHECK(compare_log(foreign.daemon().store(), elsewhere) == "");

@@ -1,11 +1,11 @@
-// Disks of a group that are full, slow, or hang all at once.
+// Disks of a cluster that are full, slow, or hang all at once.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <filesystem>
 #include <fstream>
 #include <thread>
 
-#include "tests/integration/committing_group.hpp"
+#include "tests/integration/committing_cluster.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor;
@@ -15,8 +15,8 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A cluster with injectable disk faults.
-struct OnFaultyDisks : CommittingGroup {
-    explicit OnFaultyDisks(const std::string& name) : CommittingGroup{three(name)} {
+struct OnFaultyDisks : CommittingCluster {
+    explicit OnFaultyDisks(const std::string& name) : CommittingCluster{three(name)} {
         for (std::size_t i = 0; i < sites.size(); ++i) {
             sites.at(i).daemon.set("LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY);
             sites.at(i).daemon.set("CONDUCTOR_DISK_FAULTS", fault_file(i).string());
@@ -26,34 +26,34 @@ struct OnFaultyDisks : CommittingGroup {
     [[nodiscard]] std::filesystem::path fault_file(std::size_t which) {
         return sites.work() / sites.at(which).id / "fault";
     }
-    void fault(std::size_t which, const std::string& what) { std::ofstream{fault_file(which)} << what; }
+    void fault(std::size_t which, const std::string& kind) { std::ofstream{fault_file(which)} << kind; }
     void heal(std::size_t which) { std::filesystem::remove(fault_file(which)); }
 };
 
 }  // namespace
 
 TEST_CASE("a full disk ends its own member with 74, and the other two go on without a block lost",
-          "[group][disk]") {
+          "[cluster][disk]") {
     const bool of_leader = GENERATE(true, false);
     INFO((of_leader ? "the leader's" : "a follower's"));
-    OnFaultyDisks group{of_leader ? "group-full-leader" : "group-full-follower"};
-    const auto victim = of_leader ? group.leader : (group.leader + 1) % 3;
-    group.sites.at(victim).runs = false;
-    group.fault(victim, "full");
+    OnFaultyDisks cluster{of_leader ? "cluster-full-leader" : "cluster-full-follower"};
+    const auto victim = of_leader ? cluster.leader : (cluster.leader + 1) % 3;
+    cluster.sites.at(victim).runs = false;
+    cluster.fault(victim, "full");
     // The other two are a quorum, and may have it before the leader finds no room.
-    const auto block = small_block(++group.number);
-    const auto said = group.account.commit(*group.sites.at(group.leader).daemon.client(), block);
-    if (!of_leader) CHECK(said == "");
-    auto& process = group.sites.at(victim).daemon.process();
+    const auto block = small_block(++cluster.number);
+    const auto error = cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
+    if (!of_leader) CHECK(error == "");
+    auto& process = cluster.sites.at(victim).daemon.process();
     CHECK(process.wait(5s) == 74);
     CHECK(process.output().find("No space left on device") != std::string::npos);
-    group.commit(20);
-    if (!of_leader) CHECK(group.sites.leads(group.leader));
+    cluster.commit(20);
+    if (!of_leader) CHECK(cluster.sites.leads(cluster.leader));
 
-    group.heal(victim);
-    REQUIRE(group.sites.start(victim));
-    group.commit(5);
-    group.account_for_all();
+    cluster.heal(victim);
+    REQUIRE(cluster.sites.start(victim));
+    cluster.commit(5);
+    cluster.account_for_all();
 }
 
 namespace {
@@ -75,7 +75,7 @@ std::ptrdiff_t segments_in(const std::filesystem::path& store) {
 
 /// Flips one bit at offset `within` of this block's entry or, if `copy` is 1, of its snapshot. Returns false if
 /// there is no such copy.
-bool rot(const std::filesystem::path& store, const RecordedBlock& block, std::size_t within, int copy = 0) {
+bool corrupt(const std::filesystem::path& store, const RecordedBlock& block, std::size_t within, int copy = 0) {
     const auto front = block.envelope.ssz.span().first(536);
     const auto same = [](char a, std::uint8_t b) { return static_cast<std::uint8_t>(a) == b; };
     for (const auto& file : std::filesystem::directory_iterator{store / "segments"}) {
@@ -97,55 +97,55 @@ bool rot(const std::filesystem::path& store, const RecordedBlock& block, std::si
 }  // namespace
 
 TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snapshot",
-          "[group][disk][corrupt]") {
-    CommittingGroup group{three("group-rot")};
-    group.begin(3);
+          "[cluster][disk][corrupt]") {
+    CommittingCluster cluster{three("cluster-rot")};
+    cluster.begin(3);
     const auto commit_large = [&](int count) {
         for (int i = 0; i < count; ++i)
-            REQUIRE(group.sites.commit(group.account, large_block(++group.number)) == "");
+            REQUIRE(cluster.sites.commit(cluster.account, large_block(++cluster.number)) == "");
     };
-    const auto first = group.number + 1;
+    const auto first = cluster.number + 1;
     commit_large(40);
-    REQUIRE(group.sites.all_reach(group.number));
-    REQUIRE(group.sites.leads(group.leader));
+    REQUIRE(cluster.sites.all_reach(cluster.number));
+    REQUIRE(cluster.sites.leads(cluster.leader));
 
-    const auto follower = (group.leader + 1) % 3;
-    auto& broken = group.sites.at(follower).daemon;
-    REQUIRE(group.sites.stop(follower) == 0);
+    const auto follower = (cluster.leader + 1) % 3;
+    auto& broken = cluster.sites.at(follower).daemon;
+    REQUIRE(cluster.sites.stop(follower) == 0);
     REQUIRE(segments_in(broken.store()) >= 2);
-    REQUIRE(rot(broken.store(), large_block(first + 2), 40));
-    REQUIRE(group.sites.start(follower));
-    group.commit(2);
-    REQUIRE(group.sites.all_reach(group.number));
+    REQUIRE(corrupt(broken.store(), large_block(first + 2), 40));
+    REQUIRE(cluster.sites.start(follower));
+    cluster.commit(2);
+    REQUIRE(cluster.sites.all_reach(cluster.number));
     CHECK(broken.process().running());
     CHECK(broken.process().output().find("an entry of the log cannot be read") != std::string::npos);
-    CHECK(group.sites.stop(follower) == 0);
-    CHECK(compare_log(broken.store(), group.account) == "");
-    REQUIRE(group.sites.start(follower));
-    group.commit(1);
-    REQUIRE(group.sites.all_reach(group.number));
+    CHECK(cluster.sites.stop(follower) == 0);
+    CHECK(compare_log(broken.store(), cluster.account) == "");
+    REQUIRE(cluster.sites.start(follower));
+    cluster.commit(1);
+    REQUIRE(cluster.sites.all_reach(cluster.number));
 
-    const auto away = 3 - group.leader - follower;
-    const auto leader = static_cast<std::size_t>(group.sites.leader());
+    const auto away = 3 - cluster.leader - follower;
+    const auto leader = static_cast<std::size_t>(cluster.sites.leader());
     REQUIRE(leader != away);
-    group.sites.kill(away);
-    const auto lacks = group.number + 1;
+    cluster.sites.kill(away);
+    const auto lacks = cluster.number + 1;
     commit_large(16);  // more than the leader keeps in memory
-    REQUIRE(group.sites.leads(leader));
-    REQUIRE(rot(group.sites.at(leader).daemon.store(), large_block(lacks), 200'000));
-    REQUIRE(group.sites.start(away));
-    REQUIRE(group.sites.all_reach(group.number));
-    for (std::size_t i = 0; i < 3; ++i) CHECK(group.sites.at(i).daemon.process().running());
-    CHECK(group.sites.leads(leader));
-    CHECK(group.sites.at(leader).daemon.process().output().find("an entry of the log cannot be read") !=
+    REQUIRE(cluster.sites.leads(leader));
+    REQUIRE(corrupt(cluster.sites.at(leader).daemon.store(), large_block(lacks), 200'000));
+    REQUIRE(cluster.sites.start(away));
+    REQUIRE(cluster.sites.all_reach(cluster.number));
+    for (std::size_t i = 0; i < 3; ++i) CHECK(cluster.sites.at(i).daemon.process().running());
+    CHECK(cluster.sites.leads(leader));
+    CHECK(cluster.sites.at(leader).daemon.process().output().find("an entry of the log cannot be read") !=
           std::string::npos);
-    group.commit(3);
-    CHECK(group.sites.all_reach(group.number));
+    cluster.commit(3);
+    CHECK(cluster.sites.all_reach(cluster.number));
 }
 
 TEST_CASE(
     "a sole voter that cannot read its newest block leads without it on the operator's word, and not before",
-    "[group][disk][corrupt]") {
+    "[cluster][disk][corrupt]") {
     const TempDir work{"sole-rot"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
@@ -155,7 +155,7 @@ TEST_CASE(
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
     std::this_thread::sleep_for(2s);  // a later record calls it durable by then: it is not a torn write
     REQUIRE(daemon.stop() == 0);
-    REQUIRE(rot(daemon.store(), large_block(1'000'003), 200'000));
+    REQUIRE(corrupt(daemon.store(), large_block(1'000'003), 200'000));
 
     daemon.start();
     REQUIRE(daemon.serves());
@@ -176,7 +176,7 @@ TEST_CASE(
     CHECK(daemon.process().output().find("log_damaged") == std::string::npos);
 }
 
-TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[group][disk][corrupt]") {
+TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster][disk][corrupt]") {
     const TempDir work{"snapshot-rot"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.set("OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL", "20ms");
@@ -191,7 +191,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[group][d
     std::this_thread::sleep_for(2s);  // as above
     REQUIRE(daemon.stop() == 0);
     std::uint64_t newest = 1'000'005;
-    while (newest > 1'000'000 && !rot(daemon.store(), large_block(newest), 200'000, 1)) --newest;
+    while (newest > 1'000'000 && !corrupt(daemon.store(), large_block(newest), 200'000, 1)) --newest;
     REQUIRE(newest > 1'000'000);
 
     for (int start = 0; start < 2; ++start) {
@@ -204,27 +204,27 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[group][d
 }
 
 TEST_CASE("when all three disks hang for three seconds no member exits, and a leader returns",
-          "[group][disk][S-68]") {
-    OnFaultyDisks group{"group-all-hang"};
-    for (std::size_t i = 0; i < 3; ++i) group.fault(i, "hang 3");
+          "[cluster][disk][S-68]") {
+    OnFaultyDisks cluster{"cluster-all-hang"};
+    for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "hang 3");
     const auto since = std::chrono::steady_clock::now();
-    const auto block = small_block(++group.number);
-    (void)group.account.commit(*group.sites.at(group.leader).daemon.client(), block);
-    group.commit(1);
+    const auto block = small_block(++cluster.number);
+    (void)cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
+    cluster.commit(1);
     CHECK(std::chrono::steady_clock::now() - since < 9s);
-    for (std::size_t i = 0; i < 3; ++i) CHECK(group.sites.at(i).daemon.process().running());
-    group.commit(20);
-    group.account_for_all();
+    for (std::size_t i = 0; i < 3; ++i) CHECK(cluster.sites.at(i).daemon.process().running());
+    cluster.commit(20);
+    cluster.account_for_all();
 }
 
-TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[group][disk]") {
-    OnFaultyDisks group{"group-all-slow"};
-    for (std::size_t i = 0; i < 3; ++i) group.fault(i, "slow 300");
-    const auto client = group.sites.at(group.leader).daemon.client();
-    for (int i = 0; i < 15; ++i) CHECK(group.account.commit(*client, small_block(++group.number)) == "");
-    CHECK(group.sites.leads(group.leader));
-    for (std::size_t i = 0; i < 3; ++i) group.heal(i);
-    group.commit(5);
-    CHECK(group.sites.leader() == static_cast<int>(group.leader));
-    group.account_for_all();
+TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[cluster][disk]") {
+    OnFaultyDisks cluster{"cluster-all-slow"};
+    for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 300");
+    const auto client = cluster.sites.at(cluster.leader).daemon.client();
+    for (int i = 0; i < 15; ++i) CHECK(cluster.account.commit(*client, small_block(++cluster.number)) == "");
+    CHECK(cluster.sites.leads(cluster.leader));
+    for (std::size_t i = 0; i < 3; ++i) cluster.heal(i);
+    cluster.commit(5);
+    CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
+    cluster.account_for_all();
 }

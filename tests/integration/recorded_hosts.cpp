@@ -1,4 +1,4 @@
-#include "tests/integration/recorded_stage.hpp"
+#include "tests/integration/recorded_hosts.hpp"
 #include "tests/support/pattern.hpp"
 
 #include <arpa/inet.h>
@@ -62,7 +62,7 @@ SilentPort::~SilentPort() {
     if (socket_ >= 0) ::close(socket_);
 }
 
-RecordedStage::RecordedStage(const std::string& flavour, const std::string& compat)
+RecordedHosts::RecordedHosts(const std::string& flavour, const std::string& compat)
     : follower_id_{flavour == "okx" ? "seq-0" : "seq-1"} {
     const std::string leader_id{flavour == "okx" ? "seq-1" : "seq-0"};
     const auto name = "recorded-" + flavour + "-" + compat;
@@ -71,7 +71,7 @@ RecordedStage::RecordedStage(const std::string& flavour, const std::string& comp
     committer_ = std::make_unique<SequencingHost>(name + "-taker", variables(leader_id, compat, true));
 }
 
-std::string RecordedStage::set() {
+std::string RecordedHosts::set() {
     if (auto wrong = leader_->sequence_by_hand(); !wrong.empty()) return "leader: " + wrong;
     if (!follower_->start_daemon()) return "the follower does not serve";
     const auto address = follower_->daemon().raft_address(time_limit);
@@ -80,15 +80,15 @@ std::string RecordedStage::set() {
         return "the follower is not added";
     if (!eventually(time_limit, [&] { return contains(follower_->ask("conductor_leaderWithID"), "seq-"); }))
         return "the follower knows no leader";
-    if (!committer_->start_daemon() || !committer_->says("conductor_leader", "true") ||
-        !committer_->says("conductor_paused", "true"))
+    if (!committer_->start_daemon() || !committer_->returns("conductor_leader", "true") ||
+        !committer_->returns("conductor_paused", "true"))
         return "the daemon for commits is not a paused leader";
     const auto block = small_block(high);
     const auto answer = committer_->daemon().client()->post(block.path(), block.content_type(), block.body);
     return answer && answer->status == 200 && !contains(answer->body, "error") ? "" : "no high head";
 }
 
-int RecordedStage::phase(const Line& recorded) {
+int RecordedHosts::phase(const Line& recorded) {
     const auto state = recorded.need("state");
     if (contains(state, "own op-node down")) return 1;
     if (state.starts_with("quorum lost")) return 2;
@@ -96,19 +96,19 @@ int RecordedStage::phase(const Line& recorded) {
     return state == "stopped" ? 4 : 0;
 }
 
-void RecordedStage::change_to(int phase) {
+void RecordedHosts::change_to(int phase) {
     if (phase == 1) follower_->node().kill();
     if (phase == 2) {
         follower_->node().start();
         if (!follower_->node().serves()) throw std::runtime_error("the follower's node does not come back");
         follower_->heal();
-        sick_ = false;
+        unhealthy_ = false;
         leader_->daemon().process().kill_hard();
     }
     if (phase == 3) put(*follower_, false, false);
 }
 
-SequencingHost& RecordedStage::host_for(const Line& recorded) {
+SequencingHost& RecordedHosts::host_for(const Line& recorded) {
     const auto name = recorded.need("name");
     const auto state = recorded.need("state");
     const bool commits = name.starts_with("conductor_commitUnsafePayload") || name.starts_with("binary:");
@@ -117,14 +117,14 @@ SequencingHost& RecordedStage::host_for(const Line& recorded) {
     if (phase(recorded) > 2) return host;
     put(host, contains(state, "paused") || state.starts_with("quorum lost"), contains(state, "overridden"));
     if (const auto healthy = recorded_health(recorded)) {
-        if (phase(recorded) != 1 && sick_ == *healthy) host.make_head_stale(!*healthy);
-        sick_ = !*healthy;
-        (void)host.says("conductor_sequencerHealthy", *healthy ? "true" : "false");
+        if (phase(recorded) != 1 && unhealthy_ == *healthy) host.make_head_stale(!*healthy);
+        unhealthy_ = !*healthy;
+        (void)host.returns("conductor_sequencerHealthy", *healthy ? "true" : "false");
     }
     return host;
 }
 
-std::string RecordedStage::bytes(const Line& request) {
+std::string RecordedHosts::bytes(const Line& request) {
     const auto text = rpc::test::request_bytes(request);
     std::string out;
     std::size_t from = 0;

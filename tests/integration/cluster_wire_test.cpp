@@ -8,8 +8,8 @@
 #include <fstream>
 #include <thread>
 
+#include "tests/integration/cluster.hpp"
 #include "tests/integration/faulty_member.hpp"
-#include "tests/integration/group.hpp"
 #include "tests/integration/raft_client.hpp"
 
 using namespace conductor;
@@ -74,8 +74,8 @@ std::vector<std::pair<std::string, std::string>> bad_messages(const consensus::S
 void commit_through(Sites& sites, std::size_t leader, Account& account, std::uint64_t& number, int count) {
     const auto client = sites.at(leader).daemon.client();
     for (int i = 0; i < count; ++i) {
-        const auto said = account.commit(*client, small_block(++number));
-        REQUIRE(said == "");
+        const auto error = account.commit(*client, small_block(++number));
+        REQUIRE(error == "");
     }
 }
 
@@ -85,8 +85,8 @@ double term_of(Sites& sites, std::size_t which) {
 
 }  // namespace
 
-TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[group][wire][C-2][C-9]") {
-    Sites sites{three("group-bad-messages")};
+TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[cluster][wire][C-2][C-9]") {
+    Sites sites{three("cluster-bad-messages")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
     Account account;
@@ -142,8 +142,8 @@ TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[
 }
 
 TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and cause no election",
-          "[group][wire][C-95]") {
-    Sites sites{three("group-strangers")};
+          "[cluster][wire][C-95]") {
+    Sites sites{three("cluster-strangers")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
     Account account;
@@ -194,9 +194,9 @@ TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and ca
 }
 
 TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order costs the other two nothing",
-          "[group][wire][C-5]") {
+          "[cluster][wire][C-5]") {
     FaultyMember odd{"odd-3"};
-    Sites sites{three("group-odd-voter")};
+    Sites sites{three("cluster-odd-voter")};
     REQUIRE(sites.start(0));
     REQUIRE(sites.start(1));
     REQUIRE(sites.leader() == 0);
@@ -209,13 +209,14 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
     REQUIRE(eventually(time_limit, [&] { return term_of(sites, 0) > 0; }));
     const auto term = term_of(sites, 0);
 
-    const std::pair<Manner, const char*> manners[]{
-        {Manner::silent, "silent"},   {Manner::truncated, "truncated"}, {Manner::wrong_type, "wrong type"},
-        {Manner::nested, "nested"},   {Manner::garbage, "garbage"},     {Manner::slow, "slow"},
-        {Manner::swapped, "swapped"}, {Manner::endless, "endless"}};
-    for (const auto& [manner, name] : manners) {
+    const std::pair<Behavior, const char*> manners[]{
+        {Behavior::silent, "silent"},         {Behavior::truncated, "truncated"},
+        {Behavior::wrong_type, "wrong type"}, {Behavior::nested, "nested"},
+        {Behavior::garbage, "garbage"},       {Behavior::slow, "slow"},
+        {Behavior::swapped, "swapped"},       {Behavior::endless, "endless"}};
+    for (const auto& [behavior, name] : manners) {
         INFO(name);
-        odd.behave(manner);
+        odd.behave(behavior);
         const auto asked = odd.asked();
         CHECK(eventually(time_limit, [&] {
             commit_through(sites, 0, account, number, 1);
@@ -229,7 +230,7 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
         CHECK(resident_mb(sites.at(0).daemon.process().pid()) < 400);
         CHECK(sites.leads(0));
     }
-    odd.behave(Manner::sane);
+    odd.behave(Behavior::sane);
     const auto asked = odd.asked();
     CHECK(eventually(time_limit, [&] { return odd.asked() > asked + 5; }));
     CHECK(term_of(sites, 0) == term);
