@@ -62,6 +62,8 @@ std::string state_of(const control::CheckReport& report) {
 void ControlRuntime::own_status(std::function<void(peer_status::Status)> done) {
     boost::asio::post(deps_.core, [this, done = std::move(done)]() mutable {
         execution_head_.ask([this, done = std::move(done)](const std::optional<peer_status::Head>& head) {
+            el_head_ = head;
+            el_head_fresh_ = true;
             done(status_with(head));
         });
     });

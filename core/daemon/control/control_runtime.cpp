@@ -12,7 +12,7 @@ namespace conductor::daemon {
 
 namespace {
 
-constexpr unsigned ticks_per_second = 10;
+constexpr std::chrono::seconds tick_period{1};
 
 }  // namespace
 
@@ -129,23 +129,20 @@ void ControlRuntime::shut_down(std::function<void()> finished) {
 }
 
 std::optional<Instant> ControlRuntime::leader_contact() const {
-    const auto followed = raft_node_ == nullptr ? std::nullopt : raft_node_->followed();
-    if (!followed) return std::nullopt;
-    return followed->heard;
+    return raft_node_ == nullptr ? std::nullopt : raft_node_->leader_contact();
 }
 
-// Uses a sample, because Raft has already forgotten the leader when it reports the loss. Less than a lease is
-// the usual gap between heartbeats, as in a transfer.
+// Less than a lease is the usual gap between heartbeats, as in a transfer.
 Duration ControlRuntime::leader_silence() const {
-    const auto silence = sampled_contact_ ? loop_.now() - *sampled_contact_ : Duration::zero();
+    const auto contact = leader_contact();
+    const auto silence = contact ? loop_.now() - *contact : Duration::zero();
     return silence < settings_.raft.lease_timeout ? Duration::zero() : silence;
 }
 
 void ControlRuntime::tick() {
     if (stopping_) return;
-    tick_loop_.wake_at(loop_.now() + std::chrono::milliseconds{1000 / ticks_per_second}, [this] { tick(); });
-    sampled_contact_ = leader_contact();
-    if (ticks_++ % ticks_per_second != 0) return;
+    tick_loop_.wake_at(loop_.now() + tick_period, [this] { tick(); });
+    if (std::exchange(el_head_fresh_, false)) return check_reminders();
     execution_head_.ask([this](const std::optional<peer_status::Head>& head) {
         el_head_ = head;
         check_reminders();
@@ -229,7 +226,6 @@ void ControlRuntime::update_gauges() {
     update_chain_gauges();
 }
 
-// The node's head is the one from the last tick().
 void ControlRuntime::update_chain_gauges() {
     metrics::ChainFigures chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();

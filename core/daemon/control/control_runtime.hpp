@@ -121,10 +121,9 @@ private:
     ChainCheck chain_;
     OutageWatch outage_;
     control::Reminders reminders_;
-    unsigned ticks_{0};
-    std::optional<Instant> sampled_contact_;    ///< leader_contact() at the last tick()
     bool started_by_hand_{false};               ///< as saved
-    std::optional<peer_status::Head> el_head_;  ///< from the last tick()
+    std::optional<peer_status::Head> el_head_;  ///< from the latest query; empty if that failed
+    bool el_head_fresh_{false};                 ///< a status request has updated it since the last tick()
 };
 
 }  // namespace conductor::daemon
