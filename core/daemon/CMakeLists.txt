@@ -6,10 +6,11 @@ conductor_module(daemon BATCH 15
     conductor_plugin conductor_plugin_http conductor_plugin_networks conductor_chain_log conductor_relay conductor_rpc conductor_storage conductor_transport)
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_daemon PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
-# The commit path is in other modules, so -O1 is enough here.
-target_compile_options(conductor_daemon PRIVATE $<$<CONFIG:RelWithDebInfo>:-O1>)
+# The commit path is in other modules, so this one is compiled for size.
+conductor_rarely_run(conductor_daemon)
 
 add_executable(conductord main.cpp)
 target_link_libraries(conductord PRIVATE conductor_daemon)
+target_link_options(conductord PRIVATE LINKER:--gc-sections)
 target_compile_definitions(conductord PRIVATE CONDUCTOR_VERSION="v${PROJECT_VERSION}")
 conductor_rarely_run(conductord)
