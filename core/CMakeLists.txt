@@ -10,7 +10,7 @@ if(CONDUCTOR_SANITIZE)
   target_compile_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE} -fno-omit-frame-pointer
     -fno-sanitize-recover=all)
   target_link_options(conductor_flags INTERFACE -fsanitize=${CONDUCTOR_SANITIZE})
-  # TSan does not understand fences: Asio counts references with one, unless it is to use Boost's own counter.
+  # TSan does not support fences. Asio's reference count uses one, so Boost's own counter replaces it.
   if(CONDUCTOR_SANITIZE MATCHES thread)
     target_compile_options(conductor_flags INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)
     target_compile_definitions(conductor_flags INTERFACE BOOST_ASIO_DISABLE_STD_ATOMIC)
@@ -26,8 +26,7 @@ if(CONDUCTOR_FUZZ)
   target_link_options(conductor_flags INTERFACE -fsanitize=address,undefined)
 endif()
 
-# RapidJSON scans with SSE4.2 and reads 16 bytes past the end: this target sets both flag and define, and
-# base/json_buffer is the only way in.
+# With SSE4.2, RapidJSON reads up to 16 bytes past the end of its input. Parse only text in a padded base/json_buffer.
 add_library(conductor_rapidjson INTERFACE)
 target_compile_options(conductor_rapidjson INTERFACE -msse4.2)
 if(CONDUCTOR_FUZZ)
@@ -42,17 +41,16 @@ target_link_libraries(conductor_asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(conductor_asio INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
 
-# Reading Asio, Beast or toml++ costs more than compiling a file of ours: sources are compiled several to a unit. Names
-# in anonymous namespaces are then the unit's.
+# Parsing Asio, Beast or toml++ takes longer than compiling one of our files, so several sources form one unit (a unity
+# build). They share one anonymous namespace.
 option(CONDUCTOR_UNITY "compile several sources of a module as one" ON)
 function(conductor_unity target batch)
   set_target_properties(${target} PROPERTIES UNITY_BUILD ${CONDUCTOR_UNITY} UNITY_BUILD_BATCH_SIZE ${batch})
-  # GCC takes the sources of a unit for headers, in which a type of an anonymous namespace would be a mistake.
+  # GCC treats the sources of a unit as headers, and would warn about their types in anonymous namespaces.
   target_compile_options(${target} PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 endfunction()
 
-# For code that runs a few times in the life of a process, or once a second: it would take longer to optimise than it ever
-# runs.
+# Optimises for size. For code outside the commit path, which runs at most a few times a second.
 function(conductor_rarely_run target)
   target_compile_options(${target} PRIVATE $<$<CONFIG:RelWithDebInfo>:-Os>)
 endfunction()
