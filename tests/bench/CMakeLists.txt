@@ -23,7 +23,7 @@ if(TARGET conductord)
     CONDUCTOR_TEST_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
   add_dependencies(bench_plugins sample)
   conductor_daemon_bench(group SOURCES group_commit.cpp group_cost.cpp group_elections.cpp group_floor.cpp
-    group_breakdown.cpp group_growth.cpp group_leadership.cpp group_overhead.cpp group_stage.cpp process_cost.cpp thin_links.cpp)
+    group_breakdown.cpp group_growth.cpp group_leadership.cpp group_overhead.cpp group_cluster.cpp process_cost.cpp thin_links.cpp)
   add_library(call_trace MODULE EXCLUDE_FROM_ALL call_trace.c)
   target_link_libraries(call_trace PRIVATE ${CMAKE_DL_LIBS})
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_CALL_TRACE_LIBRARY="$<TARGET_FILE:call_trace>")

@@ -39,9 +39,9 @@ bool reaches(const Measurement& one, double goal) {
 void Results::table() const {
     std::printf("\n%-54s %12s %10s %10s  %s\n", "row", "value", "must", "aim", "");
     for (const auto& one : all_) {
-        const auto* word = reaches(one, one.aim) ? "aim" : reaches(one, one.must) ? "must" : "MISSED";
+        const auto* reached = reaches(one, one.aim) ? "aim" : reaches(one, one.must) ? "must" : "MISSED";
         std::printf("%-54s %9.3f %-3s %9.3f %10.3f  %s\n", one.row.c_str(), one.value, one.unit.c_str(),
-                    one.must, one.aim, word);
+                    one.must, one.aim, reached);
     }
 }
 
@@ -100,23 +100,23 @@ int main(int argc, char** argv) {
     if (std::filesystem::exists(go)) options.op_conductor = go.string();
     std::vector<const GroupCase*> wanted;
     for (int i = 1; i < argc; ++i) {
-        const std::string word{argv[i]};
-        if (word == "--repetitions" && i + 1 < argc) {
+        const std::string argument{argv[i]};
+        if (argument == "--repetitions" && i + 1 < argc) {
             options.repetitions = std::atoi(argv[++i]);
-        } else if (word == "--scale" && i + 1 < argc) {
+        } else if (argument == "--scale" && i + 1 < argc) {
             options.scale = std::atof(argv[++i]);
-        } else if (word == "--against" && i + 1 < argc) {
+        } else if (argument == "--against" && i + 1 < argc) {
             options.against.emplace_back(argv[++i]);
-        } else if (word == "--go" && i + 1 < argc) {
+        } else if (argument == "--go" && i + 1 < argc) {
             options.op_conductor = argv[++i];
             if (options.op_conductor == "none") options.op_conductor.clear();
-        } else if (word == "--samples") {
+        } else if (argument == "--samples") {
             options.samples = true;
-        } else if (word == "--back-to-back") {
+        } else if (argument == "--back-to-back") {
             options.back_to_back = true;
         } else {
             const auto* found = std::find_if(cases.begin(), cases.end(),
-                                             [&](const GroupCase& one) { return word == one.name; });
+                                             [&](const GroupCase& one) { return argument == one.name; });
             if (found == cases.end()) return usage();
             wanted.push_back(found);
         }

@@ -145,7 +145,7 @@ Row verdict(int rounds) {
     BareWorker worker;
     Row row{"plugin_verdict", "verdict, host overhead", {}, {}};
     for (int round = 0; round < rounds; ++round) {
-        std::vector<double> judged;
+        std::vector<double> check_ms;
         std::vector<double> bare;
         for (int i = 0; i < verdicts; ++i) {
             bool done = false;
@@ -154,7 +154,7 @@ Row verdict(int rounds) {
                 done = found && found->status == control::CheckStatus::healthy;
             });
             turn_until(done);
-            judged.push_back(ms_since(start));
+            check_ms.push_back(ms_since(start));
 
             done = false;
             start = Clock::now();
@@ -162,7 +162,7 @@ Row verdict(int rounds) {
             turn_until(done);
             bare.push_back(ms_since(start));
         }
-        row.subject.add_round(judged);
+        row.subject.add_round(check_ms);
         row.floor.add_round(bare);
     }
     bool closed = false;

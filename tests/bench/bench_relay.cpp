@@ -124,9 +124,9 @@ private:
             const int ready = ::epoll_wait(epoll_, events.data(), int{client_count}, 50);
             for (int i = 0; i < ready; ++i) {
                 const std::size_t which = events.at(static_cast<std::size_t>(i)).data.u64;
-                clients_[which].read_available([this, which](const std::string&) {
-                    if (counts_[which] == round_messages) return;
-                    last_[counts_[which]++] = now();
+                clients_[member].read_available([this, member](const std::string&) {
+                    if (counts_[member] == round_messages) return;
+                    last_[counts_[member]++] = now();
                     ++received_;
                 });
             }

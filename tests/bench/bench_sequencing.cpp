@@ -82,7 +82,7 @@ Stopping fault_to_stop(SequencingHost& host) {
     const auto from_fault = ms_since(start);
     const Stopping took{between(host, "Health state changed", "stopped sequencer"), from_fault};
     host.make_head_stale(false);
-    if (!host.says("conductor_sequencerHealthy", "true") || !host.says("conductor_active", "true") ||
+    if (!host.returns("conductor_sequencerHealthy", "true") || !host.returns("conductor_active", "true") ||
         !host.produces(2))
         fail("no blocks after the fault");
     return took;

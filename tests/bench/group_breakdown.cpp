@@ -13,7 +13,7 @@
 
 #include "tests/bench/call_trace.h"
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 
 namespace conductor::bench {
 namespace {
@@ -88,20 +88,20 @@ std::vector<Phase> phases_of(const Timeline& leader, const Timeline& fast, const
             {"leader    total", {leader.receive.begin, leader.answer.begin}}};
 }
 
-void print_breakdown(Stage& stage, CallTrace& trace, std::size_t ssz, int commits) {
-    const auto leads = stage.leader();
+void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, int commits) {
+    const auto leads = cluster.leader();
     const auto block = block_of(ssz);
     const std::atomic_ref count{trace.count};
     std::vector<std::vector<Phase>> samples;
     for (int i = 0; i < commits; ++i) {
         count.store(0);
-        if (stage.commit(leads, block) < 0) fail("a commit failed");
+        if (cluster.commit(leads, block) < 0) fail("a commit failed");
         rest_after(block);
         const std::span calls{&trace.calls[0], std::min<std::size_t>(count.load(), trace_capacity)};
         std::array<Timeline, 3> lines;
         for (std::size_t member = 0; member < lines.size(); ++member)
             lines[member] =
-                timeline_of(calls, stage.pid((leads + member) % 3), static_cast<long>(ssz * 9 / 10));
+                timeline_of(calls, cluster.pid((leads + member) % 3), static_cast<long>(ssz * 9 / 10));
         if (lines[2].answer.begin < lines[1].answer.begin) std::swap(lines[1], lines[2]);
         auto phases = phases_of(lines[0], lines[1], lines[2]);
         const auto observed = [](const Phase& one) {
@@ -137,11 +137,11 @@ void breakdown_case(const GroupOptions& options, Results& /*results*/) {
     auto plan = short_log();
     plan.environment["LD_PRELOAD"] = CONDUCTOR_CALL_TRACE_LIBRARY;
     plan.environment["CONDUCTOR_CALL_TRACE"] = name;
-    Stage stage{"breakdown", plan};
+    Cluster cluster{"breakdown", plan};
     ::shm_unlink(name.c_str());
-    stage.warm_up(options.scale);
+    cluster.warm_up(options.scale);
     for (const std::size_t ssz : {500'000U, 1'300'000U, 2'000'000U, 10'000'000U})
-        print_breakdown(stage, *static_cast<CallTrace*>(trace), ssz,
+        print_breakdown(cluster, *static_cast<CallTrace*>(trace), ssz,
                         options.repetitions > 0 ? options.repetitions : 50);
     ::munmap(trace, sizeof(CallTrace));
 }

@@ -9,8 +9,8 @@
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
+#include "tests/bench/group_cluster.hpp"
 #include "tests/bench/group_floor.hpp"
-#include "tests/bench/group_stage.hpp"
 
 namespace conductor::bench {
 
@@ -28,7 +28,7 @@ double floor_commit(HttpClient& client, const RecordedBlock& block) {
     return std::chrono::duration<double, std::milli>(Clock::now() - start).count();
 }
 
-double good(double took) {
+double succeeded(double took) {
     if (took < 0) fail("a commit failed");
     return took;
 }
@@ -51,7 +51,7 @@ std::string build_name(std::size_t index) {
 
 /// The cluster under test and the clusters that it is compared with.
 struct Contenders {
-    Contenders(const GroupOptions& options, StagePlan plan) : ours{"commit", plan} {
+    Contenders(const GroupOptions& options, ClusterPlan plan) : ours{"commit", plan} {
         for (const auto& program : options.against) {
             std::printf("%s is %s\n", build_name(others.size()).c_str(), program.c_str());
             plan.program = program;
@@ -68,9 +68,9 @@ struct Contenders {
         ours.warm_up(scale);
         for (auto& other : others) other.warm_up(scale);
     }
-    Stage ours;
-    std::deque<Stage> others;
-    std::optional<Stage> go;
+    Cluster ours;
+    std::deque<Cluster> others;
+    std::optional<Cluster> go;
 };
 
 /// One way to commit a block, and its latencies.
@@ -86,7 +86,7 @@ void run_round(std::vector<Route> routes, const RecordedBlock& block, int commit
     for (int i = 0; i < commits; ++i) {
         std::ranges::shuffle(routes, random);
         for (auto& route : routes) {
-            route.round.push_back(good(route.commit()));
+            route.round.push_back(succeeded(route.commit()));
             if (!back_to_back) rest_after(block);
         }
     }
@@ -107,11 +107,11 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
     std::vector<Row> rows;
     for (const auto& size : sizes) {
         const auto block = block_of(size.ssz);
-        const auto json_to = [&block](Stage& stage) {
-            return [&block, &stage, at = stage.leader()] { return stage.commit(at, block); };
+        const auto json_to = [&block](Cluster& cluster) {
+            return [&block, &cluster, at = cluster.leader()] { return cluster.commit(at, block); };
         };
-        const auto binary_to = [&block](Stage& stage) {
-            return [&block, &stage, at = stage.leader()] { return stage.commit_binary(at, block); };
+        const auto binary_to = [&block](Cluster& cluster) {
+            return [&block, &cluster, at = cluster.leader()] { return cluster.commit_binary(at, block); };
         };
         Series json, binary, raw, go;
         std::vector<Route> routes{{&json, json_to(all.ours)},
@@ -124,7 +124,7 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
             routes.push_back({&other_binary[i], binary_to(all.others[i])});
         }
         for (int i = 0; i < 3; ++i)
-            for (const auto& route : routes) good(route.commit());
+            for (const auto& route : routes) succeeded(route.commit());
         const int count = options.repetitions > 0 ? options.repetitions : size.commits;
         const bool with_go = all.go && size.ssz <= 2'000'000;  // its default body limit is 5 MB of JSON
         for (int round = 0; round < rounds_of(options, 7); ++round) {
@@ -161,8 +161,8 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
     print_table(rows);
 }
 
-double commits_per_second(Stage& stage, int clients, double seconds) {
-    const auto leads = stage.leader();
+double commits_per_second(Cluster& cluster, int clients, double seconds) {
+    const auto leads = cluster.leader();
     // All clients send the same height: a payload that is not newer is stored too. Their bytes differ, because
     // conductord stores identical payloads in flight only once.
     std::vector<std::string> bodies(static_cast<std::size_t>(clients));
@@ -180,7 +180,7 @@ double commits_per_second(Stage& stage, int clients, double seconds) {
     const auto elapsed = [began] { return std::chrono::duration<double>(Clock::now() - began).count(); };
     for (const auto& body : bodies)
         threads.emplace_back([&, body] {
-            for (const auto client = stage.daemon(leads).client(); elapsed() < seconds; ++count) {
+            for (const auto client = cluster.daemon(leads).client(); elapsed() < seconds; ++count) {
                 const auto answer = client->post("/", "application/json", body);
                 if (!answer || answer->body.find("\"result\":null") == std::string::npos)
                     fail("a commit failed");
@@ -202,7 +202,7 @@ void commit_case(const GroupOptions& options, Results& results) {
 
 // A new log: each segment is written for the first time, while the next spares are being prepared.
 void young_case(const GroupOptions& options, Results& results) {
-    StagePlan plan;
+    ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "8589934592";  // no segment is recycled
     auto without_go = options;
     without_go.op_conductor.clear();
@@ -243,13 +243,13 @@ void throughput_case(const GroupOptions& options, Results& results) {
 }
 
 void leader_case(const GroupOptions& options, Results& results) {
-    Stage stage{"leader", short_log()};
-    const auto leads = stage.leader();
-    stage.warm_up(options.scale);
+    Cluster cluster{"leader", short_log()};
+    const auto leads = cluster.leader();
+    cluster.warm_up(options.scale);
     const auto block = block_of(2'000'000);
     std::atomic<bool> over{false};
     std::thread committer{[&] {
-        const auto client = stage.daemon(leads).client();
+        const auto client = cluster.daemon(leads).client();
         for (auto next = Clock::now(); !over; std::this_thread::sleep_until(next)) {
             const auto commit = at_height(block, next_number());
             const auto answer = client->post("/", "application/json", commit.body);
@@ -262,7 +262,7 @@ void leader_case(const GroupOptions& options, Results& results) {
     const auto until = Clock::now() + std::chrono::duration<double>(20 * options.scale);
     while (Clock::now() < until) {
         const auto start = Clock::now();
-        if (!stage.says_it_leads(leads)) fail("it leads no more");
+        if (!cluster.is_leader(leads)) fail("the leader has changed");
         took.push_back(std::chrono::duration<double, std::milli>(Clock::now() - start).count());
         std::this_thread::sleep_for(10ms);
     }
@@ -277,20 +277,20 @@ void leader_case(const GroupOptions& options, Results& results) {
 namespace {
 
 /// Alternates commits between two clusters. `other` is reported as the floor.
-Row beside(const std::string& name, Stage& subject, Stage& other, const RecordedBlock& block, int rounds) {
+Row beside(const std::string& name, Cluster& subject, Cluster& other, const RecordedBlock& block, int rounds) {
     Row row{"group growth", name, {}, {}};
     const auto subject_leads = subject.leader();
     const auto other_leads = other.leader();
     for (int i = 0; i < 5; ++i) {
-        good(subject.commit(subject_leads, block));
-        good(other.commit(other_leads, block));
+        succeeded(subject.commit(subject_leads, block));
+        succeeded(other.commit(other_leads, block));
     }
     for (int round = 0; round < rounds; ++round) {
         std::vector<double> subject_ms;
         std::vector<double> other_ms;
         for (int i = 0; i < 20; ++i) {
-            subject_ms.push_back(good(subject.commit(subject_leads, block)));
-            other_ms.push_back(good(other.commit(other_leads, block)));
+            subject_ms.push_back(succeeded(subject.commit(subject_leads, block)));
+            other_ms.push_back(succeeded(other.commit(other_leads, block)));
         }
         row.subject.add_round(subject_ms);
         row.floor.add_round(other_ms);
@@ -302,13 +302,13 @@ Row beside(const std::string& name, Stage& subject, Stage& other, const Recorded
 }  // namespace
 
 void entries_case(const GroupOptions& options, Results& results) {
-    Stage few{"few", {}};
-    Stage many{"many", {}};
+    Cluster few{"few", {}};
+    Cluster many{"many", {}};
     const auto filler = block_of(20'000);
     const auto few_lead = few.leader();
     const auto many_lead = many.leader();
-    for (int i = 0; i < 100; ++i) good(few.commit(few_lead, filler));
-    for (int i = 0; i < 10'000; ++i) good(many.commit(many_lead, filler));
+    for (int i = 0; i < 100; ++i) succeeded(few.commit(few_lead, filler));
+    for (int i = 0; i < 10'000; ++i) succeeded(many.commit(many_lead, filler));
     const auto row =
         beside("10 000 entries against 100, 0.5MB", many, few, block_of(500'000), rounds_of(options, 9));
     results.add(
@@ -318,15 +318,15 @@ void entries_case(const GroupOptions& options, Results& results) {
 // Also measures the floor with as many processes, because all members share this machine's cores.
 void members_case(const GroupOptions& options, Results& results) {
     const auto block = block_of(500'000);
-    Stage three{"three", {}};
+    Cluster three{"three", {}};
     const TempDir three_work{"bench-floor-3"};
     const GroupFloor three_floor{3, three_work.path()};
     HttpClient three_client{"127.0.0.1", three_floor.port(), 10s};
     for (const std::size_t size : {5U, 7U}) {
         const auto name = std::to_string(size);
-        StagePlan plan;
+        ClusterPlan plan;
         plan.size = size;
-        Stage large{"members-" + name, plan};
+        Cluster large{"members-" + name, plan};
         const TempDir work{"bench-floor-" + name};
         const GroupFloor floor{size, work.path()};
         HttpClient client{"127.0.0.1", floor.port(), 10s};

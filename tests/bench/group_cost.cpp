@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 #include "tests/bench/process_cost.hpp"
 
 namespace conductor::bench {
@@ -46,27 +46,28 @@ void cost_case(const GroupOptions& options, Results& results) {
     for (const auto& load :
          {LoadOf{"idle", 0, {25, 12, 0.5, 0.2}}, LoadOf{"1.3 MB every 2 s", 1'300'000, {60, 40, 2, 1}},
           LoadOf{"10 MB every 2 s", 10'000'000, {200, 120, 0, 0}}}) {
-        StagePlan plan;
+        ClusterPlan plan;
         plan.node_flags = {"--block-time-ms=1000"};
-        Stage stage{"cost", plan};
-        const auto leads = stage.leader();
+        Cluster cluster{"cost", plan};
+        const auto leads = cluster.leader();
         const auto block = block_of(load.ssz > 0 ? load.ssz : 20'000);
         std::this_thread::sleep_for(3s);
         std::vector<double> before;
-        for (std::size_t i = 0; i < stage.size(); ++i) before.push_back(cpu_seconds(stage.pid(i)));
+        for (std::size_t i = 0; i < cluster.size(); ++i) before.push_back(cpu_seconds(cluster.pid(i)));
         const auto began = Clock::now();
         for (auto next = began; Clock::now() - began < span; std::this_thread::sleep_until(next += 2s))
-            if (load.ssz > 0 && stage.commit(leads, block) < 0) fail("a commit failed");
+            if (load.ssz > 0 && cluster.commit(leads, block) < 0) fail("a commit failed");
         const auto wall = std::chrono::duration<double>(Clock::now() - began).count();
         double follower_cpu = 0;
         double follower_memory = 0;
-        for (std::size_t i = 0; i < stage.size(); ++i) {
-            const auto cpu = 100 * (cpu_seconds(stage.pid(i)) - before[i]) / wall;
-            const auto memory = memory_mb(stage.pid(i), "VmRSS:");
+        for (std::size_t i = 0; i < cluster.size(); ++i) {
+            const auto cpu = 100 * (cpu_seconds(cluster.pid(i)) - before[i]) / wall;
+            const auto memory = memory_mb(cluster.pid(i), "VmRSS:");
             std::printf(
                 R"({"bench":"group cost","case":"%s","role":"%s","cpu_percent":%.3f,"resident_mb":%.1f,"peak_mb":%.1f})"
                 "\n",
-                load.name, i == leads ? "leader" : "follower", cpu, memory, memory_mb(stage.pid(i), "VmHWM:"));
+                load.name, i == leads ? "leader" : "follower", cpu, memory,
+                memory_mb(cluster.pid(i), "VmHWM:"));
             if (i == leads) {
                 const std::string name{load.name};
                 results.add({"leader, " + name + ", memory", "MB", memory, load.goals.memory_must,
@@ -92,18 +93,18 @@ void cost_case(const GroupOptions& options, Results& results) {
 void disk_case(const GroupOptions& options, Results& results) {
     constexpr double retained_mb = 256;
     constexpr double segment_mb = 64;
-    StagePlan plan;
+    ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
-    Stage stage{"disk", plan};
-    const auto leads = stage.leader();
+    Cluster cluster{"disk", plan};
+    const auto leads = cluster.leader();
     const auto block = block_of(1'300'000);
     const auto commits = static_cast<int>(std::lround(1200 * options.scale));
     double most = 0;
     for (int i = 0; i < commits; ++i) {
-        if (stage.commit(leads, block) < 0) fail("a commit failed");
+        if (cluster.commit(leads, block) < 0) fail("a commit failed");
         if (i % 5 != 0) continue;
-        for (std::size_t who = 0; who < stage.size(); ++who)
-            most = std::max(most, disk_mb(stage.daemon(who).store()));
+        for (std::size_t member = 0; member < cluster.size(); ++member)
+            most = std::max(most, disk_mb(cluster.daemon(member).store()));
     }
     std::printf("%.0f MB committed, 256 MB retained, at most %.1f MB on any disk\n", commits * 1.3, most);
     const auto bound = retained_mb * 1.05 + 4 * segment_mb;

@@ -7,7 +7,7 @@
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 #include "tests/bench/thin_links.hpp"
 
 namespace conductor::bench {
@@ -24,7 +24,7 @@ constexpr double bytes_per_second = 200e6 / 8;
 
 void elections_case(const GroupOptions& options, Results& results) {
     std::map<std::size_t, std::unique_ptr<ThinLink>> links;
-    StagePlan plan;
+    ClusterPlan plan;
     plan.environment = {{"OP_CONDUCTOR_METRICS_ENABLED", "true"},
                         {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
                         {"OP_CONDUCTOR_METRICS_PORT", "0"},
@@ -32,29 +32,29 @@ void elections_case(const GroupOptions& options, Results& results) {
                         {"CONDUCTOR_SLOW_FLUSH_EVERY", "10"},
                         {"CONDUCTOR_SLOW_FLUSH_MS", "100"},
                         {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "1000000"}};  // the nodes stand still
-    plan.advertise = [&links](std::size_t which, const std::string& address) {
-        auto& link = links[which];
+    plan.advertise = [&links](std::size_t member, const std::string& address) {
+        auto& link = links[member];
         if (!link) link = std::make_unique<ThinLink>(address, bytes_per_second);
         return link->address();
     };
     plan.node_flags = {"--block-time-ms=1000"};
-    Stage stage{"elections", plan};
-    stage.sequence();  // gives all members the same election timeout
-    for (std::size_t i = 0; i < stage.size(); ++i) stage.node(i).sim("sim_stall", "[true]");
-    const auto leads = stage.leader();
+    Cluster cluster{"elections", plan};
+    cluster.sequence();  // gives all members the same election timeout
+    for (std::size_t i = 0; i < cluster.size(); ++i) cluster.node(i).sim("sim_stall", "[true]");
+    const auto leads = cluster.leader();
     const auto block = block_of(10'000'000);
     std::this_thread::sleep_for(2s);
-    const auto term = stage.term(leads);
+    const auto term = cluster.term(leads);
     int commits = 0;
     int failures = 0;
     std::vector<double> took;
     const auto until = Clock::now() + std::chrono::duration<double>(120 * options.scale);
     for (auto next = Clock::now(); Clock::now() < until; std::this_thread::sleep_until(next)) {
-        took.push_back(stage.commit(leads, block));
+        took.push_back(cluster.commit(leads, block));
         ++(took.back() < 0 ? failures : commits);
         next = std::max(next + 1500ms, Clock::now());
     }
-    const auto raised = stage.term(stage.leader()) - term;
+    const auto raised = cluster.term(cluster.leader()) - term;
     std::printf("%d commits of 10 MB, %d failed, p50 %.0f ms, p99 %.0f ms\n", commits, failures,
                 quantile(took, 0.5), quantile(took, 0.99));
     results.add({"false elections, 10 MB on 200 Mbit/s", "", static_cast<double>(raised), 0, 0});

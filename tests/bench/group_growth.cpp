@@ -3,7 +3,7 @@
 #include <cstdio>
 
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 #include "tests/bench/process_cost.hpp"
 
 namespace conductor::bench {
@@ -25,10 +25,10 @@ constexpr Shape shapes[] = {
 };
 
 /// Milliseconds from the start of a killed member's process until it knows the leader.
-double restart_ms(Stage& stage, std::size_t member) {
-    stage.daemon(member).process().kill_hard();
+double restart_ms(Cluster& cluster, std::size_t member) {
+    cluster.daemon(member).process().kill_hard();
     const auto began = std::chrono::steady_clock::now();
-    stage.start(member);
+    cluster.start(member);
     return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count();
 }
 
@@ -38,29 +38,29 @@ void growth_case(const GroupOptions& options, Results& /*results*/) {
     std::printf("%-20s %8s %8s %8s %10s %12s %11s\n", "cluster", "entries", "p50 ms", "p99 ms", "leader MB",
                 "follower MB", "restart ms");
     for (const auto& shape : shapes) {
-        StagePlan plan;
+        ClusterPlan plan;
         plan.size = shape.members;
         plan.environment["OP_CONDUCTOR_RAFT_TRAILING_LOGS"] = std::to_string(shape.entries);
-        Stage stage{"growth", plan};
-        const auto leads = stage.leader();
+        Cluster cluster{"growth", plan};
+        const auto leads = cluster.leader();
         const auto filler = block_of(shape.entry_bytes);
         const auto entries = static_cast<int>(shape.entries * options.scale);
         for (int i = 0; i < entries; ++i)
-            if (stage.commit(leads, filler) < 0) fail("a commit failed");
+            if (cluster.commit(leads, filler) < 0) fail("a commit failed");
 
         const auto block = block_of(shape.commit_bytes);
         std::vector<double> took(options.repetitions > 0 ? static_cast<std::size_t>(options.repetitions) : 60);
         for (auto& one : took) {
             rest_after(block);
-            one = stage.commit(leads, block);
+            one = cluster.commit(leads, block);
             if (one < 0) fail("a commit failed");
         }
-        const auto follower = (leads + 1) % stage.size();
+        const auto follower = (leads + 1) % cluster.size();
         std::printf("%-20s %8d %8.2f %8.2f %10.1f %12.1f ", shape.name, entries, quantile(took, 0.5),
-                    quantile(took, 0.99), memory_mb(stage.pid(leads), "VmRSS:"),
-                    memory_mb(stage.pid(follower), "VmRSS:"));
+                    quantile(took, 0.99), memory_mb(cluster.pid(leads), "VmRSS:"),
+                    memory_mb(cluster.pid(follower), "VmRSS:"));
         std::vector<double> restarts(3);
-        for (auto& one : restarts) one = restart_ms(stage, follower);
+        for (auto& one : restarts) one = restart_ms(cluster, follower);
         std::printf("%11.0f\n", quantile(restarts, 0.5));
         std::fflush(stdout);
     }

@@ -10,7 +10,7 @@
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 
 namespace conductor::bench {
 
@@ -25,8 +25,8 @@ double ms_since(Clock::time_point start) {
 }
 
 /// A block of 1.3 MB a second, sealed by the leader's node; every conductor may be elected.
-StagePlan with_large_blocks() {
-    StagePlan plan;
+ClusterPlan with_large_blocks() {
+    ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=1000", "--payload-bytes=1300000"};
     return plan;
 }
@@ -55,19 +55,19 @@ Row row_of(const std::string& name, const std::vector<double>& samples) {
 
 void failover_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 200;
-    Stage stage{"failover", with_large_blocks()};
-    stage.sequence();
+    Cluster cluster{"failover", with_large_blocks()};
+    cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
-        const auto old = stage.leader();
+        const auto old = cluster.leader();
         std::this_thread::sleep_for(some_time(300, 1300));
-        if (!stage.says_it_leads(old)) fail("leadership moved by itself");
+        if (!cluster.is_leader(old)) fail("leadership moved by itself");
         const auto start = Clock::now();
-        stage.kill(old);
-        (void)stage.leader(old);
+        cluster.kill(old);
+        (void)cluster.leader(old);
         took.push_back(ms_since(start));
-        stage.start(old);
-        if (!stage.ready(old)) fail("it does not become ready");
+        cluster.start(old);
+        if (!cluster.ready(old)) fail("the member does not become ready");
         show_progress(i + 1, repetitions);
     }
     const auto row = row_of("killed to next leader", took);
@@ -77,25 +77,26 @@ void failover_case(const GroupOptions& options, Results& results) {
 
 void silent_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
-    Stage stage{"silent", with_large_blocks()};
-    stage.sequence();
+    Cluster cluster{"silent", with_large_blocks()};
+    cluster.sequence();
     std::vector<double> took;
     int stale_leaders = 0;
     for (int i = 0; i < repetitions; ++i) {
-        const auto old = stage.leader();
+        const auto old = cluster.leader();
         std::this_thread::sleep_for(some_time(300, 1300));
         const auto start = Clock::now();
-        stage.daemon(old).process().signal(SIGSTOP);
-        (void)stage.leader(old);
+        cluster.daemon(old).process().signal(SIGSTOP);
+        (void)cluster.leader(old);
         took.push_back(ms_since(start));
-        stage.daemon(old).process().signal(SIGCONT);
-        if (stage.says_it_leads(old)) ++stale_leaders;  // the first answer after its sleep
+        cluster.daemon(old).process().signal(SIGCONT);
+        if (cluster.is_leader(old)) ++stale_leaders;  // the first answer after its sleep
         show_progress(i + 1, repetitions);
     }
     const auto row = row_of("frozen to next leader", took);
     results.add({"leader frozen to next leader, p50", "ms", row.subject.p50(), 1000, 750});
     results.add({"leader frozen to next leader, p99", "ms", row.subject.p99(), 2100, 1800});
-    results.add({"thawed leaders that still said they lead", "", static_cast<double>(stale_leaders), 0, 0});
+    results.add(
+        {"thawed leaders that still reported leadership", "", static_cast<double>(stale_leaders), 0, 0});
 }
 
 namespace {
@@ -115,33 +116,33 @@ std::optional<double> member_of(const std::string& list, const std::string& key,
 /// The last block that each node has produced.
 class Production {
 public:
-    explicit Production(Stage& stage) : stage_{stage} {
-        for (std::size_t i = 0; i < stage.size(); ++i) {
-            const auto list = stage.node(i).sim("sim_produced", "[0]");
+    explicit Production(Cluster& cluster) : cluster_{cluster} {
+        for (std::size_t i = 0; i < cluster.size(); ++i) {
+            const auto list = cluster.node(i).sim("sim_produced", "[0]");
             last_.push_back(static_cast<std::uint64_t>(member_of(list, "\"seq\":", true).value_or(0)));
         }
     }
     /// Milliseconds from `start` until another node than `old` has its first acknowledged block.
     double elsewhere(std::size_t old, double start) {
         for (const auto until = Clock::now() + 30s; Clock::now() < until; std::this_thread::sleep_for(5ms))
-            for (std::size_t i = 0; i < stage_.size(); ++i) {
+            for (std::size_t i = 0; i < cluster_.size(); ++i) {
                 if (i == old) continue;
-                const auto list = stage_.node(i).sim("sim_produced", "[" + std::to_string(last_[i]) + "]");
+                const auto list = cluster_.node(i).sim("sim_produced", "[" + std::to_string(last_[i]) + "]");
                 if (const auto made = member_of(list, "\"unix_ms\":", false)) return *made - start;
             }
         fail("no node produces");
     }
 
 private:
-    Stage& stage_;
+    Cluster& cluster_;
     std::vector<std::uint64_t> last_;
 };
 
-void rest(Stage& stage, std::size_t dead = ~std::size_t{0}) {
-    const auto leads = stage.leader(dead);
+void rest(Cluster& cluster, std::size_t dead = ~std::size_t{0}) {
+    const auto leads = cluster.leader(dead);
     const bool produces = eventually(time_limit, [&] {
-        const auto head = stage.node(leads).head_number();
-        return stage.node(leads).flag("active") && head > 0;
+        const auto head = cluster.node(leads).head_number();
+        return cluster.node(leads).flag("active") && head > 0;
     });
     if (!produces) fail("the leader does not produce");
 }
@@ -150,21 +151,21 @@ void rest(Stage& stage, std::size_t dead = ~std::size_t{0}) {
 
 void production_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
-    StagePlan plan;
+    ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=50"};
-    Stage stage{"production", plan};
-    stage.sequence();
+    Cluster cluster{"production", plan};
+    cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
-        rest(stage);
-        const auto old = stage.leader();
+        rest(cluster);
+        const auto old = cluster.leader();
         std::this_thread::sleep_for(some_time(300, 800));
-        Production production{stage};
+        Production production{cluster};
         const auto start = wall_ms();
-        stage.kill(old);
+        cluster.kill(old);
         took.push_back(production.elsewhere(old, start));
-        stage.start(old);
-        if (!stage.ready(old)) fail("it does not become ready");
+        cluster.start(old);
+        if (!cluster.ready(old)) fail("the member does not become ready");
         show_progress(i + 1, repetitions);
     }
     const auto row = row_of("killed to next block", took);
@@ -174,21 +175,21 @@ void production_case(const GroupOptions& options, Results& results) {
 
 void frozen_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 40;
-    StagePlan plan;
+    ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=50"};
-    Stage stage{"frozen", plan};
-    stage.sequence();
+    Cluster cluster{"frozen", plan};
+    cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
-        rest(stage);
+        rest(cluster);
         std::this_thread::sleep_for(some_time(1200, 1700));  // longer than peers.poll-interval
-        const auto old = stage.leader();
-        Production production{stage};
+        const auto old = cluster.leader();
+        Production production{cluster};
         const auto start = wall_ms();
-        stage.daemon(old).process().signal(SIGSTOP);
+        cluster.daemon(old).process().signal(SIGSTOP);
         took.push_back(production.elsewhere(old, start));
-        stage.daemon(old).process().signal(SIGCONT);
-        if (!stage.ready(old)) fail("it does not become ready");
+        cluster.daemon(old).process().signal(SIGCONT);
+        if (!cluster.ready(old)) fail("the member does not become ready");
         show_progress(i + 1, repetitions);
     }
     const auto row = row_of("frozen to next block", took);
@@ -198,21 +199,21 @@ void frozen_case(const GroupOptions& options, Results& results) {
 namespace {
 
 /// Milliseconds from the request until the first block of the successor, whose node may be `behind`.
-double transfer_ms(Stage& stage, bool behind) {
-    rest(stage);
-    const auto old = stage.leader();
-    const auto successor = (old + 1) % stage.size();
+double transfer_ms(Cluster& cluster, bool behind) {
+    rest(cluster);
+    const auto old = cluster.leader();
+    const auto successor = (old + 1) % cluster.size();
     std::this_thread::sleep_for(some_time(100, 300));
-    if (behind) stage.node(successor).sim("sim_lag", "[true]");
+    if (behind) cluster.node(successor).sim("sim_lag", "[true]");
     if (behind) std::this_thread::sleep_for(20ms);
     const auto params =
-        "[\"seq-" + std::to_string(successor + 1) + "\",\"" + stage.daemon(successor).raft_address() + "\"]";
-    Production production{stage};
+        "[\"seq-" + std::to_string(successor + 1) + "\",\"" + cluster.daemon(successor).raft_address() + "\"]";
+    Production production{cluster};
     const auto start = wall_ms();
-    const auto answer = stage.call(old, "conductor_transferLeaderToServer", params);
+    const auto answer = cluster.call(old, "conductor_transferLeaderToServer", params);
     if (answer.find("\"result\":null") == std::string::npos) fail("no transfer: " + answer);
     const auto took = production.elsewhere(old, start);
-    if (behind) stage.node(successor).sim("sim_lag", "[false]");
+    if (behind) cluster.node(successor).sim("sim_lag", "[false]");
     return took;
 }
 
@@ -220,7 +221,7 @@ double transfer_ms(Stage& stage, bool behind) {
 
 void transfer_case(const GroupOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 100;
-    StagePlan plan;
+    ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=20"};
     auto clusters = one_per_build("transfer", plan, options.against);
     for (auto& cluster : clusters) cluster.sequence();

@@ -4,7 +4,7 @@
 #include <thread>
 
 #include "tests/bench/group_cases.hpp"
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 #include "tests/bench/process_cost.hpp"
 
 namespace conductor::bench {
@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 /// Returns the mean of `measure(pid)` over the members of each cluster.
 template <class Measure>
-std::vector<double> per_member(std::deque<Stage>& clusters, Measure measure) {
+std::vector<double> per_member(std::deque<Cluster>& clusters, Measure measure) {
     std::vector<double> means;
     for (auto& cluster : clusters) {
         double sum = 0;
@@ -26,7 +26,7 @@ std::vector<double> per_member(std::deque<Stage>& clusters, Measure measure) {
 }
 
 void compare_idle(const GroupOptions& options, Results& results) {
-    StagePlan plan;
+    ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=1000"};
     auto clusters = one_per_build("idle", plan, options.against);
     std::this_thread::sleep_for(8s);  // the members prepare their spare segments
@@ -52,7 +52,7 @@ double start_ms(ConductorDaemon& daemon) {
 }
 
 void compare_start(int megabytes, const GroupOptions& options, Results& results) {
-    StagePlan plan;
+    ClusterPlan plan;
     plan.size = 1;
     auto clusters = one_per_build("start", plan, options.against);
     const auto block = block_of(1'000'000);

@@ -1,4 +1,4 @@
-#include "tests/bench/group_stage.hpp"
+#include "tests/bench/group_cluster.hpp"
 
 #include <signal.h>
 
@@ -29,8 +29,8 @@ double timed_post(HttpClient& client, const std::string& path, const std::string
     return good ? took : -1;
 }
 
-std::string id_of(std::size_t which) {
-    return "seq-" + std::to_string(which + 1);
+std::string id_of(std::size_t member) {
+    return "seq-" + std::to_string(member + 1);
 }
 
 }  // namespace
@@ -49,20 +49,20 @@ void rest_after(const RecordedBlock& block) {
     std::this_thread::sleep_for(15ms + std::chrono::microseconds{block.envelope.ssz.size() / 100});
 }
 
-StagePlan short_log() {
-    StagePlan plan;
+ClusterPlan short_log() {
+    ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
     return plan;
 }
 
-void Stage::warm_up(double scale) {
+void Cluster::warm_up(double scale) {
     const auto leads = leader();
     const auto filler = block_of(1'300'000);
     for (int i = 0; i < 450 * std::min(scale, 1.0); ++i)
         if (commit(leads, filler) < 0) fail("a commit failed");
 }
 
-Stage::Stage(const std::string& name, StagePlan plan) : work_{"bench-" + name}, plan_{std::move(plan)} {
+Cluster::Cluster(const std::string& name, ClusterPlan plan) : work_{"bench-" + name}, plan_{std::move(plan)} {
     const auto simnode = std::filesystem::path{daemon_program()}.parent_path() / "simnode";
     auto flags = plan_.node_flags;
     flags.push_back("--genesis-seed=7");
@@ -90,26 +90,26 @@ Stage::Stage(const std::string& name, StagePlan plan) : work_{"bench-" + name}, 
         sites_.push_back(
             std::make_unique<Site>(Site{std::move(node), ConductorDaemon{std::move(setup)}, nullptr}));
     }
-    introduce();
+    configure_peers();
     form();
 }
 
-void Stage::serve(std::size_t which) {
-    auto& site = *sites_[which];
+void Cluster::serve(std::size_t member) {
+    auto& site = *sites_[member];
     site.daemon.start();
     if (!site.daemon.serves() || site.daemon.raft_address().empty())
-        fail(id_of(which) + " does not serve:\n" + site.daemon.process().state_and_log());
+        fail(id_of(member) + " does not serve:\n" + site.daemon.process().state_and_log());
     site.client = site.daemon.client();
     if (site.node)
         site.node->sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(site.daemon.port()) + "\"]");
 }
 
-void Stage::introduce() {
-    std::string everybody;
+void Cluster::configure_peers() {
+    std::string peer_urls;
     for (std::size_t i = 0; i < size(); ++i)
-        everybody += (i == 0 ? "" : ",") + id_of(i) + "=http://127.0.0.1:" + std::to_string(daemon(i).port());
+        peer_urls += (i == 0 ? "" : ",") + id_of(i) + "=http://127.0.0.1:" + std::to_string(daemon(i).port());
     for (std::size_t i = 0; i < size(); ++i) {
-        daemon(i).set("OP_CONDUCTOR_PEERS_RPC", everybody);
+        daemon(i).set("OP_CONDUCTOR_PEERS_RPC", peer_urls);
         if (plan_.advertise)
             daemon(i).set("OP_CONDUCTOR_CONSENSUS_ADVERTISED",
                           plan_.advertise(i, "127.0.0.1:" + std::to_string(daemon(i).raft_port())));
@@ -121,7 +121,7 @@ void Stage::introduce() {
     }
 }
 
-void Stage::form() {
+void Cluster::form() {
     for (std::size_t i = 0; i < size(); ++i) serve(i);
     if (leader() != 0) fail("the first does not lead");
     for (std::size_t i = 1; i < size(); ++i) {
@@ -133,23 +133,23 @@ void Stage::form() {
     }
 }
 
-std::string Stage::call(std::size_t which, const std::string& method, const std::string& params) {
-    return rpc_call(*sites_[which]->client, method, params);
+std::string Cluster::call(std::size_t member, const std::string& method, const std::string& params) {
+    return rpc_call(*sites_[member]->client, method, params);
 }
 
-bool Stage::says_it_leads(std::size_t which) {
-    return call(which, "conductor_leader").find("\"result\":true") != std::string::npos;
+bool Cluster::is_leader(std::size_t member) {
+    return call(member, "conductor_leader").find("\"result\":true") != std::string::npos;
 }
 
-std::size_t Stage::leader(std::size_t dead) {
+std::size_t Cluster::leader(std::size_t dead) {
     for (const auto until = Clock::now() + 30s; Clock::now() < until; std::this_thread::sleep_for(2ms))
         for (std::size_t i = 0; i < size(); ++i)
-            if (i != dead && says_it_leads(i)) return i;
+            if (i != dead && is_leader(i)) return i;
     fail("no member leads");
 }
 
-std::uint64_t Stage::term(std::size_t which) {
-    const auto line = daemon(which).process().line_with("started metrics server", time_limit);
+std::uint64_t Cluster::term(std::size_t member) {
+    const auto line = daemon(member).process().line_with("started metrics server", time_limit);
     if (!line) fail("no metrics");
     HttpClient client{
         "127.0.0.1",
@@ -161,30 +161,30 @@ std::uint64_t Stage::term(std::size_t which) {
     return static_cast<std::uint64_t>(std::strtod(answer->body.c_str() + at + name.size(), nullptr));
 }
 
-void Stage::kill(std::size_t which) {
-    daemon(which).process().signal(SIGKILL);
+void Cluster::kill(std::size_t member) {
+    daemon(member).process().signal(SIGKILL);
 }
 
-void Stage::start(std::size_t which) {
-    (void)daemon(which).process().wait(5s);
-    serve(which);
+void Cluster::start(std::size_t member) {
+    (void)daemon(member).process().wait(5s);
+    serve(member);
     const bool follows = eventually(
-        20s, [&] { return call(which, "conductor_leaderWithID").find("\"id\":\"seq-") != std::string::npos; });
-    if (!follows) fail(id_of(which) + " knows no leader");
+        20s, [&] { return call(member, "conductor_leaderWithID").find("\"id\":\"seq-") != std::string::npos; });
+    if (!follows) fail(id_of(member) + " knows no leader");
 }
 
-double Stage::commit(std::size_t which, const RecordedBlock& block) {
+double Cluster::commit(std::size_t member, const RecordedBlock& block) {
     const auto next = at_height(block, next_number());
-    return timed_post(*sites_[which]->client, "/", "application/json", next.body, "\"result\":null");
+    return timed_post(*sites_[member]->client, "/", "application/json", next.body, "\"result\":null");
 }
 
-double Stage::commit_binary(std::size_t which, const RecordedBlock& block) {
+double Cluster::commit_binary(std::size_t member, const RecordedBlock& block) {
     const auto next = at_height(block, next_number());
     const std::string body{as_text(next.envelope.ssz.span())};
-    return timed_post(*sites_[which]->client, "/commit-unsafe-payload", "application/octet-stream", body, "");
+    return timed_post(*sites_[member]->client, "/commit-unsafe-payload", "application/octet-stream", body, "");
 }
 
-void Stage::sequence() {
+void Cluster::sequence() {
     auto& first = node(0);
     if (result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) != "null")
         fail("the first node does not start");
@@ -197,16 +197,16 @@ void Stage::sequence() {
         if (!ready(i)) fail(id_of(i) + " does not become ready");
 }
 
-bool Stage::ready(std::size_t which) {
+bool Cluster::ready(std::size_t member) {
     return eventually(time_limit, [&] {
-        const auto answer = sites_[which]->client->get("/readyz");
+        const auto answer = sites_[member]->client->get("/readyz");
         return answer && answer->status == 200;
     });
 }
 
-std::deque<Stage> one_per_build(const std::string& name, StagePlan plan,
-                                const std::vector<std::string>& others) {
-    std::deque<Stage> clusters;
+std::deque<Cluster> one_per_build(const std::string& name, ClusterPlan plan,
+                                  const std::vector<std::string>& others) {
+    std::deque<Cluster> clusters;
     clusters.emplace_back(name, plan);
     for (const auto& program : others) {
         plan.program = program;

@@ -22,7 +22,7 @@ namespace conductor::bench {
 /// The next block number of this process, above all numbers of generated blocks.
 [[nodiscard]] std::uint64_t next_number();
 
-struct StagePlan {
+struct ClusterPlan {
     std::size_t size{3};
     std::vector<std::string> node_flags;  ///< with any, each conductor has a simnode
     std::map<std::string, std::string> environment;
@@ -32,42 +32,42 @@ struct StagePlan {
     bool rollup_config{false};  ///< passes the node's rollup configuration, which op-conductor requires
 };
 
-/// A log of 256 MiB, which recycles its segments after Stage::warm_up(), as a long-running log does.
-[[nodiscard]] StagePlan short_log();
+/// A log of 256 MiB, which recycles its segments after Cluster::warm_up(), as a long-running log does.
+[[nodiscard]] ClusterPlan short_log();
 
 /// Sleeps 15 ms plus 10 ms per megabyte, as between real blocks. The slower follower and the hash check finish
 /// in that time and do not disturb the next measurement.
 void rest_after(const test::RecordedBlock& block);
 
-class Stage {
+class Cluster {
 public:
-    Stage(const std::string& name, StagePlan plan);
+    Cluster(const std::string& name, ClusterPlan plan);
 
     [[nodiscard]] std::size_t size() const noexcept { return sites_.size(); }
-    [[nodiscard]] test::ConductorDaemon& daemon(std::size_t which) { return sites_[which]->daemon; }
-    [[nodiscard]] test::SimnodeProcess& node(std::size_t which) { return *sites_[which]->node; }
-    [[nodiscard]] pid_t pid(std::size_t which) { return daemon(which).process().pid(); }
+    [[nodiscard]] test::ConductorDaemon& daemon(std::size_t member) { return sites_[member]->daemon; }
+    [[nodiscard]] test::SimnodeProcess& node(std::size_t member) { return *sites_[member]->node; }
+    [[nodiscard]] pid_t pid(std::size_t member) { return daemon(member).process().pid(); }
 
     /// Commits 585 MB, or proportionally less if `scale` is below 1.
     void warm_up(double scale);
     /// Uses a persistent connection.
-    [[nodiscard]] std::string call(std::size_t which, const std::string& method,
+    [[nodiscard]] std::string call(std::size_t member, const std::string& method,
                                    const std::string& params = "[]");
-    [[nodiscard]] bool says_it_leads(std::size_t which);
+    [[nodiscard]] bool is_leader(std::size_t member);
     /// Waits for a leader. Member `dead` is not asked.
     [[nodiscard]] std::size_t leader(std::size_t dead = ~std::size_t{0});
-    [[nodiscard]] std::uint64_t term(std::size_t which);
+    [[nodiscard]] std::uint64_t term(std::size_t member);
 
     /// Sends SIGKILL. start() restarts the member and waits until it knows a leader.
-    void kill(std::size_t which);
-    void start(std::size_t which);
+    void kill(std::size_t member);
+    void start(std::size_t member);
     /// Milliseconds until the block at the next height was acknowledged; negative: it was not.
-    double commit(std::size_t which, const test::RecordedBlock& block);
-    double commit_binary(std::size_t which, const test::RecordedBlock& block);
+    double commit(std::size_t member, const test::RecordedBlock& block);
+    double commit_binary(std::size_t member, const test::RecordedBlock& block);
     /// Starts the first sequencer and resumes all conductors, also for later restarts.
     void sequence();
     /// Waits until /readyz succeeds, so that the member has the normal election timeout.
-    [[nodiscard]] bool ready(std::size_t which);
+    [[nodiscard]] bool ready(std::size_t member);
 
 private:
     struct Site {
@@ -75,17 +75,17 @@ private:
         test::ConductorDaemon daemon;
         std::unique_ptr<test::HttpClient> client;
     };
-    void serve(std::size_t which);
-    void introduce();
+    void serve(std::size_t member);
+    void configure_peers();
     void form();
 
     test::TempDir work_;
-    StagePlan plan_;
+    ClusterPlan plan_;
     std::vector<std::unique_ptr<Site>> sites_;
 };
 
 /// A cluster of this build, then one cluster for each program of `others`.
-[[nodiscard]] std::deque<Stage> one_per_build(const std::string& name, StagePlan plan,
-                                              const std::vector<std::string>& others);
+[[nodiscard]] std::deque<Cluster> one_per_build(const std::string& name, ClusterPlan plan,
+                                                const std::vector<std::string>& others);
 
 }  // namespace conductor::bench
