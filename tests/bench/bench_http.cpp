@@ -133,7 +133,7 @@ int main(int argc, char** argv) {
     const int rounds = argc > 1 ? std::max(5, std::atoi(argv[1])) : 9;
     IoThreads threads{2};
     Sink sink;
-    rpc::RpcObserver observer;
+    http::ServerObserver observer;
     http::HttpServerOptions options;
     options.address = "127.0.0.1";
     options.port = 0;

@@ -123,10 +123,10 @@ private:
         while (!stop.stop_requested()) {
             const int ready = ::epoll_wait(epoll_, events.data(), int{client_count}, 50);
             for (int i = 0; i < ready; ++i) {
-                const std::size_t which = events.at(static_cast<std::size_t>(i)).data.u64;
-                clients_[member].read_available([this, member](const std::string&) {
-                    if (counts_[member] == round_messages) return;
-                    last_[counts_[member]++] = now();
+                const std::size_t client = events.at(static_cast<std::size_t>(i)).data.u64;
+                clients_[client].read_available([this, client](const std::string&) {
+                    if (counts_[client] == round_messages) return;
+                    last_[counts_[client]++] = now();
                     ++received_;
                 });
             }
