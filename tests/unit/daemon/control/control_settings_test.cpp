@@ -36,7 +36,7 @@ config::Settings settings() {
 
 TEST_CASE("each option of the control loop reaches its setting", "[daemon][settings]") {
     auto built = settings();
-    built.control.paused = true;
+    built.values.set("paused", "true");
     built.values.set("control.warn-active-sequencer", "false");
     const auto policy = policy_settings(built, 7);
     CHECK(policy.self == ServerId{"seq-1"});
