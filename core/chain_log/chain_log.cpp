@@ -66,10 +66,10 @@ void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> do
     auto place = head_position();
     const bool is_head = place && place->number == number;
     if (!is_head) place = is_running() ? former_head(number) : std::nullopt;
-    if (!place) return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the ring"});
+    if (!place) return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the log"});
 
     run_on_disk([this, in_memory = is_head ? snapshot() : Bytes{}, at = *place,
-                 done = std::move(done)](storage::LogStore& store) -> raft_node::DiskWorker::Answer {
+                 done = std::move(done)](storage::LogStore& store) -> raft_node::DiskWorker::Completion {
         if (!in_memory.empty()) return std::bind_front(done, json_of(in_memory, at));
         const auto entry = store.read(at.index);
         if (entry) return std::bind_front(done, json_of(entry->data, at));

@@ -51,8 +51,9 @@ void HeadState::ignore(LogIndex index) {
 
 std::optional<PayloadPosition> HeadState::head_after(LogIndex applied, LogIndex to) const {
     auto current = position_;
-    for (auto one = first_from(payloads_, applied.next()); one != payloads_.end() && one->index <= to; ++one)
-        if (one->replaces(current)) current = *one;
+    for (auto entry = first_from(payloads_, applied.next()); entry != payloads_.end() && entry->index <= to;
+         ++entry)
+        if (entry->replaces(current)) current = *entry;
     return current;
 }
 
@@ -70,9 +71,9 @@ bool HeadState::has_sibling(const payload::Envelope& envelope, LogIndex applied)
 // Also marks the payloads that the node loop skipped: a lagging sequencer may need them.
 void HeadState::advance_position(LogIndex to) {
     const auto from = position_ ? position_->index.next() : LogIndex{};
-    for (auto one = first_from(payloads_, from); one != payloads_.end() && one->index <= to; ++one) {
-        one->was_head = one->replaces(position_);
-        if (one->was_head) position_ = *one;
+    for (auto entry = first_from(payloads_, from); entry != payloads_.end() && entry->index <= to; ++entry) {
+        entry->was_head = entry->replaces(position_);
+        if (entry->was_head) position_ = *entry;
     }
 }
 
@@ -114,8 +115,8 @@ Result<void, ErrorText> HeadState::restore(LogIndex last, const Bytes& state) {
 }
 
 std::optional<PayloadPosition> HeadState::former_head(BlockNumber number) const {
-    for (auto one = payloads_.rbegin(); one != payloads_.rend(); ++one)
-        if (one->was_head && one->number == number) return *one;
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend(); ++entry)
+        if (entry->was_head && entry->number == number) return *entry;
     return std::nullopt;
 }
 
@@ -123,10 +124,10 @@ std::optional<BlockNumber> HeadState::oldest_ancestor() const {
     if (!position_) return std::nullopt;
     const PayloadPosition* oldest = &*position_;
     std::uint64_t seen = 0;
-    for (auto one = payloads_.rbegin(); one != payloads_.rend() && seen < history_limit; ++one) {
-        if (!one->was_head) continue;
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend() && seen < history_limit; ++entry) {
+        if (!entry->was_head) continue;
         ++seen;
-        if (one->hash == oldest->parent && one->number.next() == oldest->number) oldest = &*one;
+        if (entry->hash == oldest->parent && entry->number.next() == oldest->number) oldest = &*entry;
     }
     return oldest->number;
 }

@@ -41,12 +41,12 @@ consensus::StoredState without_log(const consensus::StoredState& stored) {
 }  // namespace
 
 void NodeLoop::start(std::function<void()> ready) {
-    CONDUCTOR_CHECK(life_ == Life::loading);
-    disk_.run([this, ready = std::move(ready)](storage::LogStore& store) -> DiskWorker::Answer {
+    CONDUCTOR_CHECK(phase_ == Phase::loading);
+    disk_.run([this, ready = std::move(ready)](storage::LogStore& store) -> DiskWorker::Completion {
         auto loaded = std::make_shared<Loaded>();
         return [this, loaded, ready, result = load(store, *loaded)] {
-            if (life_ != Life::loading) return;
-            life_ = Life::running;
+            if (phase_ != Phase::loading) return;
+            phase_ = Phase::running;
             if (!result) return fail_stop(result.error());
             begin(std::move(*loaded), ready);
         };
@@ -120,13 +120,13 @@ void NodeLoop::begin(Loaded loaded, const std::function<void()>& ready) {
     if (!corrupt.empty() && loaded.damage) events_.unreadable(corrupt.front(), *loaded.damage);
     if (eligibility_) step(*eligibility_);
     step(consensus::Tick{});
-    if (life_ == Life::running) ready();
+    if (is_running()) ready();
 }
 
-// The leader's snapshot takes effect when it is staged. A replay in progress is then obsolete.
+// The leader's snapshot takes effect when its write is prepared. A replay in progress is then obsolete.
 void NodeLoop::install_snapshot(LogIndex last, const Bytes& state) {
     replaying_ = false;
-    missed_.reset();
+    awaited_refetch_.reset();
     ++replay_;
     waiters_.fail_all(leadership_lost());
     commit_ = std::max(commit_, last);
@@ -136,7 +136,7 @@ void NodeLoop::install_snapshot(LogIndex last, const Bytes& state) {
 }
 
 void NodeLoop::apply_committed() {
-    if (replaying_ || missed_) return;
+    if (replaying_ || awaited_refetch_) return;
     const auto before = applied_;
     // The state machine keeps this entry's bytes, which must not keep a much larger message in memory.
     if (const auto kept = machine_.last_effective(applied_, commit_)) cache_.detach(*kept);
@@ -183,9 +183,9 @@ void NodeLoop::replay_from_disk(LogIndex to) {
     }
     replaying_ = true;
     disk_.run(
-        [this, to, index = *effective, replay = ++replay_](storage::LogStore& store) -> DiskWorker::Answer {
+        [this, to, index = *effective, replay = ++replay_](storage::LogStore& store) -> DiskWorker::Completion {
             return [this, replay, to, index, read = store.read(index)] {
-                if (life_ == Life::running && replay == replay_) replayed(index, to, read);
+                if (is_running() && replay == replay_) replayed(index, to, read);
             };
         });
 }
@@ -197,7 +197,7 @@ void NodeLoop::replayed(LogIndex index, LogIndex to,
         if (options_.raft.give_up_unreadable) {
             machine_.ignore(index);
         } else {
-            missed_ = index;
+            awaited_refetch_ = index;
         }
         report_unreadable(index, read.error());
         return apply_committed();

@@ -20,7 +20,7 @@ struct DiskWorker::Shared {
     std::mutex mutex;  // guards the members below; never held during a disk call
     std::condition_variable changed;
     std::deque<Item> queue;
-    bool at_work{false};
+    bool busy{false};
     bool stopping{false};
     bool drop_queue{false};  // also set when a write fails: the store must not be used again
     bool ended{false};
@@ -65,7 +65,7 @@ LogIndex DiskWorker::compact_below() const {
 
 bool DiskWorker::idle() const {
     const std::lock_guard lock{shared_->mutex};
-    return shared_->queue.empty() && !shared_->at_work;
+    return shared_->queue.empty() && !shared_->busy;
 }
 
 bool DiskWorker::stop(std::chrono::milliseconds limit) {
@@ -96,8 +96,8 @@ std::vector<DiskWorker::Pending> DiskWorker::take_writes(std::deque<Item>& queue
     std::deque<Item> jobs;
     while (!queue.empty()) {
         if (auto* pending = std::get_if<Pending>(&queue.front())) {
-            const auto& what = pending->what;
-            const bool only_appends = !what.snapshot && !what.truncate && !what.discard_log;
+            const auto& data = pending->data;
+            const bool only_appends = !data.snapshot && !data.truncate && !data.discard_log;
             if (!jobs.empty() && !only_appends) break;
             batch.push_back(std::move(*pending));
         } else {
@@ -131,19 +131,19 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
         }
         jobs_turn = !job;
 
-        shared->at_work = true;
+        shared->busy = true;
         shared->began_ns.store(conductor::now().time_since_epoch().count(), std::memory_order_release);
         lock.unlock();
-        bool good = true;
+        bool succeeded = true;
         if (job) {
             post(*shared, job(*shared->store));
         } else {
-            good = write_batch(*shared, std::move(batch));
+            succeeded = write_batch(*shared, std::move(batch));
         }
         shared->began_ns.store(0, std::memory_order_release);
         lock.lock();
-        shared->at_work = false;
-        if (!good) shared->drop_queue = true;
+        shared->busy = false;
+        if (!succeeded) shared->drop_queue = true;
     }
     shared->store.reset();
     shared->ended = true;
@@ -153,7 +153,7 @@ void DiskWorker::work(const std::shared_ptr<Shared>& shared) {
 bool DiskWorker::write_batch(Shared& shared, std::vector<Pending> batch) {
     std::vector<storage::StoreWrite> writes;
     writes.reserve(batch.size());
-    for (auto& pending : batch) writes.push_back(std::move(pending.what));
+    for (auto& pending : batch) writes.push_back(std::move(pending.data));
 
     const bool entries = std::ranges::any_of(writes, [](const auto& write) { return !write.entries.empty(); });
     const auto began = conductor::now();
@@ -169,9 +169,9 @@ bool DiskWorker::write_batch(Shared& shared, std::vector<Pending> batch) {
 }
 
 // Holds the mutex, because `core` may be destroyed as soon as abandon() has returned.
-void DiskWorker::post(Shared& shared, Answer answer) {
+void DiskWorker::post(Shared& shared, Completion completion) {
     const std::lock_guard lock{shared.mutex};
-    if (answer && !shared.abandoned) boost::asio::post(shared.core, std::move(answer));
+    if (completion && !shared.abandoned) boost::asio::post(shared.core, std::move(completion));
 }
 
 }  // namespace conductor::raft_node

@@ -22,8 +22,8 @@ namespace conductor::raft_node {
 class DiskWorker {
 public:
     using Written = std::function<void(Result<void, storage::StoreError>)>;
-    using Answer = std::function<void()>;
-    using Job = std::function<Answer(storage::LogStore&)>;
+    using Completion = std::function<void()>;
+    using Job = std::function<Completion(storage::LogStore&)>;
 
     /// `stored` runs on the core thread with the time that each batch of entries took to write and flush.
     DiskWorker(
@@ -36,7 +36,7 @@ public:
 
     /// `done` runs on the core thread once this write and all earlier ones are durable, or one has failed.
     /// After a failure all queued writes and jobs are dropped.
-    void write(storage::StoreWrite what, Written done) { enqueue(Pending{std::move(what), std::move(done)}); }
+    void write(storage::StoreWrite data, Written done) { enqueue(Pending{std::move(data), std::move(done)}); }
     /// Runs `job` on the disk thread after all earlier writes, and possibly after later appends. The function
     /// that it returns runs on the core thread.
     void run(Job job) { enqueue(std::move(job)); }
@@ -53,7 +53,7 @@ public:
 
 private:
     struct Pending {
-        storage::StoreWrite what;
+        storage::StoreWrite data;
         Written done;
     };
     using Item = std::variant<Pending, Job>;
@@ -64,7 +64,7 @@ private:
     [[nodiscard]] static std::vector<Pending> take_writes(std::deque<Item>& queue);
     /// Returns whether the batch is durable.
     static bool write_batch(Shared& shared, std::vector<Pending> batch);
-    static void post(Shared& shared, Answer answer);
+    static void post(Shared& shared, Completion completion);
 
     std::shared_ptr<Shared> shared_;
     std::thread thread_;

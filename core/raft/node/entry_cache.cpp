@@ -6,7 +6,7 @@ namespace conductor::raft_node {
 
 namespace {
 
-constexpr std::uint64_t far_larger = 4;  // times
+constexpr std::uint64_t detach_ratio = 4;  // of message size to entry size
 
 }  // namespace
 
@@ -21,7 +21,7 @@ void EntryCache::put(wire::EncodedEntry entry, std::uint64_t message) {
 
 void EntryCache::put_back(const wire::EncodedEntry& entry, std::uint64_t message) {
     const auto index = entry.facts.position.index;
-    const auto place = place_of(index);
+    const auto place = offset_of(index);
     if (!place) return;
     bytes_ = bytes_ - entries_[*place].entry.size() + entry.size();
     entries_[*place] = {entry, message};
@@ -35,7 +35,7 @@ void EntryCache::truncate(LogIndex from) {
     }
 }
 
-std::optional<std::size_t> EntryCache::place_of(LogIndex index) const {
+std::optional<std::size_t> EntryCache::offset_of(LogIndex index) const {
     if (entries_.empty()) return std::nullopt;
     const auto first = entries_.front().entry.facts.position.index;
     if (index < first) return std::nullopt;
@@ -44,12 +44,12 @@ std::optional<std::size_t> EntryCache::place_of(LogIndex index) const {
 }
 
 const wire::EncodedEntry* EntryCache::find(LogIndex index) const {
-    const auto place = place_of(index);
+    const auto place = offset_of(index);
     return place ? &entries_[*place].entry : nullptr;
 }
 
 void EntryCache::trim(LogIndex applied) {
-    while (bytes_ > bound_ && !entries_.empty() && entries_.front().entry.facts.position.index <= applied) {
+    while (bytes_ > limit_ && !entries_.empty() && entries_.front().entry.facts.position.index <= applied) {
         bytes_ -= entries_.front().entry.size();
         entries_.pop_front();
     }
@@ -60,10 +60,10 @@ void EntryCache::trim(LogIndex applied) {
 }
 
 void EntryCache::detach(LogIndex index) {
-    const auto place = place_of(index);
+    const auto place = offset_of(index);
     if (!place) return;
     auto& [entry, message] = entries_[*place];
-    if (message / far_larger > entry.data.size()) entry.data = Bytes::copy_of(entry.data.span());
+    if (message / detach_ratio > entry.data.size()) entry.data = Bytes::copy_of(entry.data.span());
     message = 0;
 }
 

@@ -12,7 +12,7 @@ namespace conductor::raft_node {
 
 class EntryCache {
 public:
-    explicit EntryCache(std::uint64_t bytes) : bound_{bytes} {}
+    explicit EntryCache(std::uint64_t bytes) : limit_{bytes} {}
 
     /// Appends an entry, after removing those at its index and above. `message` is the size of the received
     /// message that the entry's data keeps in memory, or 0.
@@ -29,16 +29,16 @@ public:
     [[nodiscard]] std::uint64_t bytes() const noexcept { return bytes_; }
 
 private:
-    struct Held {
+    struct CachedEntry {
         wire::EncodedEntry entry;
         std::uint64_t message;
     };
-    [[nodiscard]] std::optional<std::size_t> place_of(LogIndex index) const;
+    [[nodiscard]] std::optional<std::size_t> offset_of(LogIndex index) const;
 
-    std::uint64_t bound_;
+    std::uint64_t limit_;
     std::uint64_t bytes_{0};
-    LogIndex detached_;         // entries up to here are detached
-    std::deque<Held> entries_;  // contiguous
+    LogIndex detached_;                // entries up to here are detached
+    std::deque<CachedEntry> entries_;  // contiguous
 };
 
 }  // namespace conductor::raft_node

@@ -27,24 +27,24 @@ asio::awaitable<bool> refuses_connections(std::string address) {
 
 void LeaderWatch::left(const ServerId& member) {
     auto suspect = deps_.suspect(member);
-    if (suspect) tasks_.spawn(core_.get_executor(), look(member, std::move(*suspect), ++round_));
+    if (suspect) tasks_.spawn(core_.get_executor(), probe(member, std::move(*suspect), ++round_));
 }
 
-bool LeaderWatch::still(const ServerId& member, const Suspect& suspect, std::uint64_t round) const {
+bool LeaderWatch::is_unchanged(const ServerId& member, const Suspect& suspect, std::uint64_t round) const {
     return round == round_ && deps_.suspect(member) == suspect;
 }
 
-asio::awaitable<void> LeaderWatch::look(ServerId member, Suspect suspect, std::uint64_t round) {
+asio::awaitable<void> LeaderWatch::probe(ServerId member, Suspect suspect, std::uint64_t round) {
     int refusals = 0;
     asio::steady_timer timer{core_};
     while (true) {
         const bool refused = co_await deps_.refuses(suspect.address);
-        if (!still(member, suspect, round)) co_return;
+        if (!is_unchanged(member, suspect, round)) co_return;
         refusals = refused ? refusals + 1 : 0;
         if (refusals == refusals_needed) co_return deps_.gone(member, suspect);
         timer.expires_after(between_dials);
         const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
-        if (cancelled || !still(member, suspect, round)) co_return;
+        if (cancelled || !is_unchanged(member, suspect, round)) co_return;
     }
 }
 

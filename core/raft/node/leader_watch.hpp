@@ -40,8 +40,8 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> look(ServerId member, Suspect suspect, std::uint64_t round);
-    [[nodiscard]] bool still(const ServerId& member, const Suspect& suspect, std::uint64_t round) const;
+    boost::asio::awaitable<void> probe(ServerId member, Suspect suspect, std::uint64_t round);
+    [[nodiscard]] bool is_unchanged(const ServerId& member, const Suspect& suspect, std::uint64_t round) const;
 
     boost::asio::io_context& core_;
     Dependencies deps_;

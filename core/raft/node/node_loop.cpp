@@ -30,8 +30,8 @@ NodeLoop::NodeLoop(boost::asio::io_context& core, NodeOptions options, std::uniq
       replay_timer_{core},
       disk_{core, std::move(store), [this](Duration took) { events_.stored(took); }} {}
 
-void NodeLoop::halt(Life life) {
-    life_ = life;
+void NodeLoop::halt(Phase phase) {
+    phase_ = phase;
     leading_until_ns_.store(not_leading);
     for (auto* timer : {&protocol_timer_, &disk_timer_, &seal_timer_, &stats_timer_, &replay_timer_})
         timer->cancel();
@@ -41,9 +41,9 @@ void NodeLoop::halt(Life life) {
 }
 
 bool NodeLoop::stop(std::chrono::milliseconds limit) {
-    if (life_ == Life::stopped) return true;
+    if (phase_ == Phase::stopped) return true;
     ready_.store(false);
-    halt(Life::stopped);
+    halt(Phase::stopped);
     // A hanging write can be abandoned: no response that depends on it has been sent.
     if (disk_.stop(limit)) return true;
     disk_.abandon();
@@ -51,9 +51,9 @@ bool NodeLoop::stop(std::chrono::milliseconds limit) {
 }
 
 void NodeLoop::fail_stop(const storage::StoreError& error) {
-    if (life_ != Life::running) return;
+    if (!is_running()) return;
     store_unavailable_.store(true);
-    halt(Life::dead);
+    halt(Phase::failed);
     // The owner must stop acting as leader now: the next start may come late, or fail on the same disk.
     if (raft_ && raft_->role() == consensus::Role::leader)
         events_.stepped_down({raft_->term(), "the store failed"});
@@ -61,7 +61,7 @@ void NodeLoop::fail_stop(const storage::StoreError& error) {
 }
 
 void NodeLoop::report_unreadable(LogIndex index, const storage::StoreError& error) {
-    if (life_ != Life::running) return;
+    if (!is_running()) return;
     events_.unreadable(index, error);
     step(consensus::Unreadable{index});
 }
@@ -69,9 +69,9 @@ void NodeLoop::report_unreadable(LogIndex index, const storage::StoreError& erro
 // ---- the protocol ---------------------------------------------------------------------------------------
 
 void NodeLoop::step(const consensus::Input& input) {
-    if (life_ != Life::running) return;
+    if (!is_running()) return;
     perform(raft_->step(conductor::now(), input));
-    if (life_ != Life::running) return;
+    if (!is_running()) return;
     publish();
     answer_reads();
     arm_timer();
@@ -80,7 +80,7 @@ void NodeLoop::step(const consensus::Input& input) {
 void NodeLoop::receive(consensus::Received received) {
     const auto* append = std::get_if<consensus::AppendRequest>(&received.message);
     const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&received.message);
-    if (life_ != Life::running) {
+    if (!is_running()) {
         if (expects_reply(received.message)) links_.close_connection(received.exchange);
         return;
     }
@@ -101,7 +101,7 @@ void NodeLoop::receive(consensus::Received received) {
 }
 
 std::optional<Followed> NodeLoop::followed() const {
-    if (life_ != Life::running || raft_->role() != consensus::Role::follower) return std::nullopt;
+    if (!is_running() || raft_->role() != consensus::Role::follower) return std::nullopt;
     const auto contacts = raft_->contacts();
     if (contacts.empty()) return std::nullopt;
     return Followed{contacts.front().id, raft_->term(), contacts.front().at};
@@ -122,13 +122,13 @@ bool NodeLoop::is_blank() const {
 }
 
 // The order matters. A loss of leadership is reported before any I/O, and an election after everything else.
-// Messages that promise nothing do not wait for the write. The write is staged before they are sent, because
+// Messages that promise nothing do not wait for the write. The write is prepared before they are sent, because
 // they carry its entries.
 void NodeLoop::perform(consensus::Output out) {
     if (out.stepped_down) {
         leading_until_ns_.store(not_leading);
         fail_uncommitted(out);
-        if (missed_) fail_confirmed(leadership_lost());
+        if (awaited_refetch_) fail_confirmed(leadership_lost());
         events_.stepped_down(*out.stepped_down);
     }
     if (out.leader) events_.leader_changed(out.leader->leader);
@@ -138,8 +138,8 @@ void NodeLoop::perform(consensus::Output out) {
     }
     const auto ticket = out.write ? out.write->ticket : WriteTicket{};
     const bool refetched = out.write && !out.write->put_back.empty();
-    std::optional<storage::StoreWrite> staged;
-    if (out.write) staged = stage(std::move(*out.write));
+    std::optional<storage::StoreWrite> prepared;
+    if (out.write) prepared = prepare_write(std::move(*out.write));
     for (const auto& member : out.reconnect) {
         outbox_.forget(member);
         links_.reopen_bulk(member);
@@ -152,7 +152,7 @@ void NodeLoop::perform(consensus::Output out) {
     // itself end the leadership. Fail the waiting proposals in both cases.
     if (!is_raft_leader()) fail_uncommitted(out);
     for (auto& promise : out.send_when_durable) promises_.push_back(std::move(promise));
-    if (staged) write(std::move(*staged), ticket);
+    if (prepared) write(std::move(*prepared), ticket);
     for (const auto& member : out.lost_log) events_.lost_log(member);
     if (out.starved) events_.starved(raft_->leader().id);
     for (const auto& refused : out.votes_refused) events_.vote_refused(refused);
@@ -169,8 +169,8 @@ void NodeLoop::perform(consensus::Output out) {
 // waiting.
 void NodeLoop::fail_uncommitted(const consensus::Output& out) {
     pending_bytes_ = 0;
-    const auto soon = missed_ ? applied_ : std::max(commit_, out.commit.value_or(commit_));
-    waiters_.fail_above(soon, leadership_lost());
+    const auto applicable = awaited_refetch_ ? applied_ : std::max(commit_, out.commit.value_or(commit_));
+    waiters_.fail_above(applicable, leadership_lost());
 }
 
 // ---- time and views -------------------------------------------------------------------------------------
@@ -221,7 +221,7 @@ void NodeLoop::publish() {
 }
 
 bool NodeLoop::is_raft_leader() const {
-    return life_ == Life::running && raft_->role() == consensus::Role::leader;
+    return is_running() && raft_->role() == consensus::Role::leader;
 }
 
 bool NodeLoop::holds_lease() const {

@@ -128,7 +128,7 @@ public:
         if (raft_) raft_->set_fast_failover_peers(std::move(peers));
     }
 
-    [[nodiscard]] bool is_running() const noexcept { return life_ == Life::running; }
+    [[nodiscard]] bool is_running() const noexcept { return phase_ == Phase::running; }
     /// Unlike holds_lease(), also true before the first commit of the term and during a leadership transfer.
     [[nodiscard]] bool is_raft_leader() const;
     [[nodiscard]] LogIndex applied_index() const noexcept { return applied_; }
@@ -147,7 +147,7 @@ protected:
     void report_unreadable(LogIndex index, const storage::StoreError& error);
 
 private:
-    enum class Life : std::uint8_t { loading, running, dead, stopped };
+    enum class Phase : std::uint8_t { loading, running, failed, stopped };
     struct Loaded;
     struct PendingRequest {
         std::uint64_t bytes;  ///< of a proposed command
@@ -163,7 +163,7 @@ private:
     void step(const consensus::Input& input);
     void perform(consensus::Output out);
     void fail_uncommitted(const consensus::Output& out);
-    void halt(Life life);
+    void halt(Phase phase);
     void fail_stop(const storage::StoreError& error);
     /// Calls `action` after `delay`, unless the timer was reset or the loop no longer runs.
     void schedule(boost::asio::steady_timer& timer, Duration delay, std::function<void()> action);
@@ -190,8 +190,8 @@ private:
     void replayed(LogIndex index, LogIndex to, const Result<consensus::Entry, storage::StoreError>& read);
 
     // writes.cpp
-    [[nodiscard]] storage::StoreWrite stage(consensus::Write what);
-    void write(storage::StoreWrite what, WriteTicket ticket);
+    [[nodiscard]] storage::StoreWrite prepare_write(consensus::Write update);
+    void write(storage::StoreWrite update, WriteTicket ticket);
     void written(WriteTicket ticket, const Result<void, storage::StoreError>& result);
     void watch_disk();
     void probe_disk();
@@ -202,7 +202,7 @@ private:
     Links& links_;
     StateMachine& machine_;
     NodeEvents events_;
-    Life life_{Life::loading};
+    Phase phase_{Phase::loading};
 
     EntryCache cache_;
     Waiters waiters_;
@@ -218,8 +218,9 @@ private:
     std::uint64_t last_request_{0};
     LogIndex commit_;
     LogIndex applied_;
-    std::optional<LogIndex> missed_;  ///< an unreadable entry that must be refetched before it can be applied
-    bool log_abandoned_{false};       ///< the snapshot is lost; the old log stays until a leader replaces it
+    std::optional<LogIndex>
+        awaited_refetch_;        ///< an unreadable entry that must be refetched before it can be applied
+    bool log_abandoned_{false};  ///< the snapshot is lost; the old log stays until a leader replaces it
     bool replaying_{false};
     std::uint64_t replay_{0};  ///< identifies the read in progress; installing a snapshot invalidates it
     consensus::Configuration members_;

@@ -20,15 +20,15 @@ constexpr const char* queue_full = "timed out enqueuing operation";
 }  // namespace
 
 std::optional<RequestError> NodeLoop::check_operation() const {
-    if (life_ == Life::loading) return RequestError{consensus::RejectReason::not_leader, not_leader};
-    if (life_ != Life::running) return RequestError{std::nullopt, shut_down};
+    if (phase_ == Phase::loading) return RequestError{consensus::RejectReason::not_leader, not_leader};
+    if (!is_running()) return RequestError{std::nullopt, shut_down};
     if (requests_.size() + reads_.size() + confirmed_reads_.size() >= operations_limit)
         return RequestError{std::nullopt, queue_full};
     return std::nullopt;
 }
 
 std::optional<RequestError> NodeLoop::check_proposal(std::size_t bytes) const {
-    if (life_ == Life::dead || life_ == Life::stopped) return RequestError{std::nullopt, shut_down};
+    if (phase_ == Phase::failed || phase_ == Phase::stopped) return RequestError{std::nullopt, shut_down};
     // During a leadership transfer the protocol rejects the proposal with its own reason.
     if (!is_raft_leader()) return RequestError{consensus::RejectReason::not_leader, not_leader};
     const auto waiting = std::max(pending_bytes_, unwritten_bytes_);
@@ -62,7 +62,7 @@ bool NodeLoop::join_proposal(const Bytes& command, const RequestDone& done) {
 
 void NodeLoop::bootstrap(consensus::Configuration configuration,
                          std::function<void(std::optional<consensus::RejectReason>)> done) {
-    CONDUCTOR_CHECK(life_ == Life::running);
+    CONDUCTOR_CHECK(is_running());
     const consensus::RequestId request{++last_request_};
     bootstraps_.emplace(request, std::move(done));
     step(consensus::Bootstrap{request, std::move(configuration)});

@@ -22,19 +22,19 @@ void Outbox::post(consensus::OutgoingMessage envelope) {
     const bool bulk = snapshot != nullptr || (append != nullptr && !append->heartbeat);
     if (!bulk) return deps_.links.post(std::move(envelope), {});
 
-    const auto behind = waiting_.find(envelope.to);
-    if (behind != waiting_.end() && behind->second.size() >= queue_limit)
-        return lose(envelope, "too many requests for this member wait for the disk");
+    const auto queue = waiting_.find(envelope.to);
+    if (queue != waiting_.end() && queue->second.size() >= queue_limit)
+        return drop(envelope, "too many requests for this member wait for the disk");
     const auto first = append != nullptr ? append->first : LogIndex{};
     const LogIndex end{first.value() + (append != nullptr ? append->count : 0)};
     const auto last = snapshot != nullptr ? snapshot->last : consensus::Position{};
     QueuedRequest request{++last_number_, std::move(envelope), {}, false};
-    if (append != nullptr) return pack_entries(std::move(request), first, end);
-    pack_snapshot(std::move(request), last);
+    if (append != nullptr) return attach_entries(std::move(request), first, end);
+    attach_snapshot(std::move(request), last);
 }
 
 // The cache holds the newest entries without a gap, so only the first entries can be missing.
-void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
+void Outbox::attach_entries(QueuedRequest request, LogIndex first, LogIndex end) {
     auto cached = first;
     while (cached < end && deps_.cache.find(cached) == nullptr) cached = cached.next();
     for (auto index = cached; index < end; index = index.next()) {
@@ -42,9 +42,9 @@ void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
         CONDUCTOR_CHECK(entry != nullptr);
         request.body.entries.push_back(*entry);
     }
-    if (cached == first) return leave(std::move(request));
+    if (cached == first) return send_in_order(std::move(request));
 
-    wait_for(std::move(request), [first, cached](storage::LogStore& store) -> Fetched {
+    fetch_then_send(std::move(request), [first, cached](storage::LogStore& store) -> Fetched {
         RequestBody body;
         for (auto index = first; index < cached; index = index.next()) {
             auto entry = store.read(index);
@@ -55,34 +55,34 @@ void Outbox::pack_entries(QueuedRequest request, LogIndex first, LogIndex end) {
     });
 }
 
-void Outbox::pack_snapshot(QueuedRequest request, consensus::Position last) {
+void Outbox::attach_snapshot(QueuedRequest request, consensus::Position last) {
     // The read would return a newer snapshot. The protocol retries with that one.
-    if (last != newest_snapshot_) return lose(request.envelope, "a newer snapshot is being written");
-    wait_for(std::move(request), [](storage::LogStore& store) -> Fetched {
+    if (last != newest_snapshot_) return drop(request.envelope, "a newer snapshot is being written");
+    fetch_then_send(std::move(request), [](storage::LogStore& store) -> Fetched {
         auto payload = store.snapshot_payload();
         if (!payload) return ReadError{payload.error(), std::nullopt};
         return RequestBody{{}, std::move(*payload)};
     });
 }
 
-void Outbox::leave(QueuedRequest request) {
-    request.packed = true;
-    const auto before = waiting_.find(request.envelope.to);
-    if (before != waiting_.end()) return before->second.push_back(std::move(request));
+void Outbox::send_in_order(QueuedRequest request) {
+    request.has_body = true;
+    const auto queue = waiting_.find(request.envelope.to);
+    if (queue != waiting_.end()) return queue->second.push_back(std::move(request));
     deps_.links.post(std::move(request.envelope), std::move(request.body));
 }
 
-void Outbox::wait_for(QueuedRequest request, Fetch fetch) {
+void Outbox::fetch_then_send(QueuedRequest request, Fetch fetch) {
     const auto to = request.envelope.to;
     const auto number = request.number;
     waiting_[to].push_back(std::move(request));
-    deps_.disk.run(
-        [this, to, number, fetch = std::move(fetch)](storage::LogStore& store) -> DiskWorker::Answer {
-            return [this, to, number, read = fetch(store)]() mutable { fetched(to, number, std::move(read)); };
-        });
+    deps_.disk.run([this, to, number,
+                    fetch = std::move(fetch)](storage::LogStore& store) -> DiskWorker::Completion {
+        return [this, to, number, read = fetch(store)]() mutable { on_fetched(to, number, std::move(read)); };
+    });
 }
 
-void Outbox::fetched(const ServerId& to, std::uint64_t number, Fetched read) {
+void Outbox::on_fetched(const ServerId& to, std::uint64_t number, Fetched read) {
     const auto queue = waiting_.find(to);
     if (queue == waiting_.end()) return;
     auto& requests = queue->second;
@@ -94,10 +94,10 @@ void Outbox::fetched(const ServerId& to, std::uint64_t number, Fetched read) {
         read = RequestBody{{}, deps_.machine.snapshot()};
     if (!read) {
         const auto [cause, index] = read.error();
-        const auto lost = std::exchange(requests, {});
+        const auto dropped = std::exchange(requests, {});
         waiting_.erase(queue);
         if (index && cause.code == storage::StoreErrc::corrupt_record) events_.on_unreadable(*index, cause);
-        for (const auto& one : lost) lose(one.envelope, cause.text);
+        for (const auto& queued : dropped) drop(queued.envelope, cause.text);
         return;
     }
 
@@ -105,8 +105,8 @@ void Outbox::fetched(const ServerId& to, std::uint64_t number, Fetched read) {
     body.payload = std::move(read->payload);
     body.entries.insert(body.entries.begin(), std::make_move_iterator(read->entries.begin()),
                         std::make_move_iterator(read->entries.end()));
-    request->packed = true;
-    while (!requests.empty() && requests.front().packed) {
+    request->has_body = true;
+    while (!requests.empty() && requests.front().has_body) {
         auto next = std::move(requests.front());
         requests.pop_front();
         deps_.links.post(std::move(next.envelope), std::move(next.body));
@@ -115,9 +115,9 @@ void Outbox::fetched(const ServerId& to, std::uint64_t number, Fetched read) {
 }
 
 // Deferred, because the caller of post() is inside a step.
-void Outbox::lose(const consensus::OutgoingMessage& envelope, const std::string& why) {
-    const consensus::Unanswered dropped{envelope.to, envelope.exchange, why};
-    boost::asio::post(deps_.core, [this, dropped] { events_.on_lost(dropped); });
+void Outbox::drop(const consensus::OutgoingMessage& envelope, const std::string& cause) {
+    const consensus::Unanswered dropped{envelope.to, envelope.exchange, cause};
+    boost::asio::post(deps_.core, [this, dropped] { events_.on_dropped(dropped); });
 }
 
 }  // namespace conductor::raft_node

@@ -32,9 +32,9 @@ public:
     /// Never called from inside a method of the outbox.
     struct Events {
         /// A request was dropped.
-        std::function<void(const consensus::Unanswered&)> on_lost;
-        /// An entry is corrupt. on_lost follows for every queued request to the same member. After a transient
-        /// read error only on_lost is called.
+        std::function<void(const consensus::Unanswered&)> on_dropped;
+        /// An entry is corrupt. on_dropped follows for every queued request to the same member. After a
+        /// transient read error only on_dropped is called.
         std::function<void(LogIndex, const storage::StoreError&)> on_unreadable;
     };
     Outbox(Dependencies deps, Events events) : deps_{deps}, events_{std::move(events)} {}
@@ -43,7 +43,7 @@ public:
     void post(consensus::OutgoingMessage envelope);
     /// Records the newest snapshot that was queued for writing, which a later read will return.
     void snapshot_written(consensus::Position last) { newest_snapshot_ = last; }
-    /// Drops the queued requests for a member without calling on_lost.
+    /// Drops the queued requests for a member without calling on_dropped.
     void forget(const ServerId& member) { waiting_.erase(member); }
     void clear() { waiting_.clear(); }
 
@@ -52,7 +52,7 @@ private:
         std::uint64_t number;
         consensus::OutgoingMessage envelope;
         RequestBody body;
-        bool packed{false};
+        bool has_body{false};
     };
     struct ReadError {
         storage::StoreError cause;
@@ -61,12 +61,12 @@ private:
     using Fetched = Result<RequestBody, ReadError>;
     using Fetch = std::function<Fetched(storage::LogStore&)>;
 
-    void pack_entries(QueuedRequest request, LogIndex first, LogIndex end);
-    void pack_snapshot(QueuedRequest request, consensus::Position last);
-    void leave(QueuedRequest request);
-    void wait_for(QueuedRequest request, Fetch fetch);
-    void fetched(const ServerId& to, std::uint64_t number, Fetched read);
-    void lose(const consensus::OutgoingMessage& envelope, const std::string& why);
+    void attach_entries(QueuedRequest request, LogIndex first, LogIndex end);
+    void attach_snapshot(QueuedRequest request, consensus::Position last);
+    void send_in_order(QueuedRequest request);
+    void fetch_then_send(QueuedRequest request, Fetch fetch);
+    void on_fetched(const ServerId& to, std::uint64_t number, Fetched read);
+    void drop(const consensus::OutgoingMessage& envelope, const std::string& cause);
 
     Dependencies deps_;
     Events events_;

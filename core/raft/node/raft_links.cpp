@@ -59,19 +59,22 @@ transport::AcceptorEvents RaftLinks::acceptor_events() {
         // the request were handled, a leader would keep deposing itself and a candidate would get two votes.
         if (from.id == self_.id)
             return acceptor_.reply(exchange, consensus::ErrorReply{"this is " + self_.id.text() + " itself"});
-        if (const auto* ask = std::get_if<consensus::VoteRequest>(&message)) note_candidate(from.id, *ask);
+        if (const auto* request = std::get_if<consensus::VoteRequest>(&message))
+            record_candidacy(from.id, *request);
         raft_node_->receive({exchange, from, std::move(message), connection});
     };
     events.on_left = [this](const ServerId& member) {
         if (options_.fast_failover && !stopped_) watch_.left(member);
     };
-    events.knows = [this](const std::string& id, const std::string& address) { return knows(id, address); };
+    events.knows = [this](const std::string& id, const std::string& address) {
+        return is_known_sender(id, address);
+    };
     return events;
 }
 
 // In a long request the sender's address arrives before the large fields and the id. It can differ from the
 // address in the configuration, which may be a host name.
-bool RaftLinks::knows(const std::string& id, const std::string& address) const {
+bool RaftLinks::is_known_sender(const std::string& id, const std::string& address) const {
     if (members_.servers.empty()) return true;  // a new member must accept a leader that it does not know yet
     const auto named = [&](const auto& server) {
         return (!id.empty() && server.id.text() == id) || (!address.empty() && server.address == address);
@@ -106,7 +109,7 @@ void RaftLinks::set_members(const consensus::Configuration& members) {
     for (const auto& server : members.servers) {
         if (server.id == self_.id) continue;
         auto& peer = peers_[server.id];
-        const bool returns = std::exchange(peer.farewell, std::nullopt).has_value();
+        const bool returns = std::exchange(peer.removal, std::nullopt).has_value();
         if (returns || (peer.link && peer.link->address() != server.address)) peer.doubled = false;
         if (peer.link) {
             peer.link->set_address(server.address);
@@ -119,17 +122,17 @@ void RaftLinks::set_members(const consensus::Configuration& members) {
     for (auto& [id, peer] : peers_) {
         const bool member =
             std::ranges::find(members.servers, id, &consensus::Server::id) != members.servers.end();
-        if (member || peer.farewell) continue;
-        peer.farewell = ++last_farewell_;
-        tasks_.spawn(core_.get_executor(), close_removed(id, *peer.farewell));
+        if (member || peer.removal) continue;
+        peer.removal = ++last_removal_;
+        tasks_.spawn(core_.get_executor(), close_removed(id, *peer.removal));
     }
 }
 
-asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t farewell) {
-    asio::steady_timer timer{core_, options_.farewell};
+asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t removal) {
+    asio::steady_timer timer{core_, options_.removal_grace};
     const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
     const auto place = peers_.find(id);
-    if (cancelled || place == peers_.end() || place->second.farewell != farewell) co_return;
+    if (cancelled || place == peers_.end() || place->second.removal != removal) co_return;
     const auto link = std::move(place->second.link);
     peers_.erase(place);
     co_await link->stop();
@@ -139,8 +142,8 @@ void RaftLinks::post(consensus::OutgoingMessage envelope, RequestBody body) {
     if (stopped_) return;
     if (!expects_reply(envelope.message)) return acceptor_.reply(envelope.exchange, envelope.message);
     if (const auto peer = peers_.find(envelope.to); peer != peers_.end()) {
-        const auto* ask = std::get_if<consensus::VoteRequest>(&envelope.message);
-        if (ask != nullptr && ask->ballot == consensus::Ballot::pre_vote)
+        const auto* request = std::get_if<consensus::VoteRequest>(&envelope.message);
+        if (request != nullptr && request->ballot == consensus::Ballot::pre_vote)
             peer->second.pre_vote = envelope.exchange;
         return peer->second.link->send(envelope.exchange, envelope.message, body.entries,
                                        std::move(body.payload));
@@ -157,66 +160,67 @@ void RaftLinks::reopen_bulk(const ServerId& member) {
 transport::LinkEvents RaftLinks::link_events(const ServerId& peer) {
     transport::LinkEvents events;
     events.on_reply = [this, peer](consensus::Exchange exchange, const consensus::Message& message) {
-        answered(peer);
+        mark_responsive(peer);
         if (!stopped_) raft_node_->receive({exchange, {peer, {}}, message, {}});
     };
     events.on_unanswered = [this, peer](consensus::Exchange exchange, const std::string& why,
-                                        transport::Sent sent) { lost(peer, exchange, why, sent); };
-    events.is_another = [this, peer](std::string_view id) { return is_another(peer, id); };
+                                        transport::Sent sent) { handle_unanswered(peer, exchange, why, sent); };
+    events.is_another = [this, peer](std::string_view id) { return rejects_responder(peer, id); };
     return events;
 }
 
 // If two members' addresses lead to one process, its disk and vote would count twice. Its responses for a
 // non-voter are rejected, so that member is never promoted. For a voter they are accepted with a warning,
 // because the cluster may have no majority without them.
-bool RaftLinks::is_another(const ServerId& asked, std::string_view answers) {
+bool RaftLinks::rejects_responder(const ServerId& addressee, std::string_view responder) {
     const auto& servers = members_.servers;
-    const auto other = [&](const consensus::Server& server) { return server.id.text() == answers; };
+    const auto other = [&](const consensus::Server& server) { return server.id.text() == responder; };
     if (std::ranges::none_of(servers, other)) return false;
-    const auto member = std::ranges::find(servers, asked, &consensus::Server::id);
+    const auto member = std::ranges::find(servers, addressee, &consensus::Server::id);
     if (member == servers.end() || member->suffrage != consensus::Suffrage::voter) return true;
-    if (const auto peer = peers_.find(asked);
+    if (const auto peer = peers_.find(addressee);
         peer != peers_.end() && !std::exchange(peer->second.doubled, true))
         logging::warn("this member's address leads to another member, so one node counts as two voters",
-                      {{"id", asked}, {"other", answers}, {"event", "member_doubled"}});
+                      {{"id", addressee}, {"other", responder}, {"event", "member_doubled"}});
     return false;
 }
 
 // hashicorp/raft before v1.7 closes the connection on a pre-vote and campaigns without one. Such a voter must
 // be recognised: if it has the shorter log and is needed for a majority, it cannot win, and no other member
 // would get past the pre-vote.
-void RaftLinks::note_candidate(const ServerId& id, const consensus::VoteRequest& ask) {
+void RaftLinks::record_candidacy(const ServerId& id, const consensus::VoteRequest& request) {
     const auto place = peers_.find(id);
-    if (place == peers_.end() || ask.transfer) return;
+    if (place == peers_.end() || request.transfer) return;
     auto& peer = place->second;
-    if (ask.ballot == consensus::Ballot::pre_vote) {
-        peer.own_pre_vote = ask.term;
+    if (request.ballot == consensus::Ballot::pre_vote) {
+        peer.own_pre_vote = request.term;
         peer.direct_vote.reset();
-    } else if (ask.term != peer.own_pre_vote) {
+    } else if (request.term != peer.own_pre_vote) {
         peer.direct_vote = now();
     }
 }
 
-bool RaftLinks::is_older(const Peer& peer, consensus::Exchange lost, transport::Sent sent) {
-    return sent == transport::Sent::hung_up && peer.pre_vote == lost && peer.direct_vote &&
+bool RaftLinks::lacks_pre_vote(const Peer& peer, consensus::Exchange exchange, transport::Sent sent) {
+    return sent == transport::Sent::hung_up && peer.pre_vote == exchange && peer.direct_vote &&
            now() - *peer.direct_vote < remembered_candidacy;
 }
 
 // Logs once when a member stops responding and once when it responds again.
-void RaftLinks::lost(const ServerId& id, consensus::Exchange exchange, const std::string& why,
-                     transport::Sent sent) {
+void RaftLinks::handle_unanswered(const ServerId& id, consensus::Exchange exchange, const std::string& why,
+                                  transport::Sent sent) {
     if (stopped_) return;
     const auto peer = peers_.find(id);
-    if (peer != peers_.end() && is_older(peer->second, exchange, sent))  // treat as an explicit error
+    if (peer != peers_.end() && lacks_pre_vote(peer->second, exchange, sent))  // treat as an explicit error
         return raft_node_->receive({exchange, {id, {}}, consensus::ErrorReply{"unexpected command"}, {}});
-    if (peer != peers_.end() && !std::exchange(peer->second.silent, true))
+    if (peer != peers_.end() && !std::exchange(peer->second.unresponsive, true))
         logging::warn("raft member does not answer",
                       {{"id", id}, {"addr", peer->second.link->address()}, {"err", why}});
     raft_node_->unanswered({id, exchange, why, sent == transport::Sent::never});
 }
 
-void RaftLinks::answered(const ServerId& id) {
-    if (const auto peer = peers_.find(id); peer != peers_.end() && std::exchange(peer->second.silent, false))
+void RaftLinks::mark_responsive(const ServerId& id) {
+    if (const auto peer = peers_.find(id);
+        peer != peers_.end() && std::exchange(peer->second.unresponsive, false))
         logging::info("raft member answers again", {{"id", id}, {"addr", peer->second.link->address()}});
 }
 

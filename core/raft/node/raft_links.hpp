@@ -28,7 +28,7 @@ public:
         transport::AcceptorOptions inbound;
         transport::RpcConnectionOptions connections;
         /// How long the link to a removed member stays open, so that it can receive the entry that removes it.
-        std::chrono::milliseconds farewell{1000};
+        std::chrono::milliseconds removal_grace{1000};
         /// `raft.fast-failover`: report a leader whose host refuses connections.
         bool fast_failover{true};
     };
@@ -53,9 +53,9 @@ public:
 private:
     struct Peer {
         std::unique_ptr<transport::PeerLink> link;
-        std::optional<std::uint64_t> farewell;  ///< identifies the pending close of a removed member's link
-        bool silent{false};                     ///< the last request got no response
-        bool doubled{false};                    ///< `member_doubled` was logged
+        std::optional<std::uint64_t> removal;  ///< identifies the pending close of a removed member's link
+        bool unresponsive{false};              ///< the last request got no response
+        bool doubled{false};                   ///< `member_doubled` was logged
 
         std::optional<consensus::Exchange> pre_vote;  ///< the last pre-vote sent to this peer
         Term own_pre_vote;                            ///< term of the last pre-vote from this peer
@@ -63,17 +63,19 @@ private:
     };
     [[nodiscard]] transport::AcceptorEvents acceptor_events();
     [[nodiscard]] transport::LinkEvents link_events(const ServerId& peer);
-    [[nodiscard]] bool knows(const std::string& id, const std::string& address) const;
-    void note_candidate(const ServerId& id, const consensus::VoteRequest& ask);
+    [[nodiscard]] bool is_known_sender(const std::string& id, const std::string& address) const;
+    void record_candidacy(const ServerId& id, const consensus::VoteRequest& request);
     /// Whether the peer closed the connection because it does not know pre-votes.
-    [[nodiscard]] static bool is_older(const Peer& peer, consensus::Exchange lost, transport::Sent sent);
-    void lost(const ServerId& peer, consensus::Exchange exchange, const std::string& why, transport::Sent sent);
-    void answered(const ServerId& peer);
-    /// Whether to reject a response from member `answers` to a request for member `asked`.
-    [[nodiscard]] bool is_another(const ServerId& asked, std::string_view answers);
+    [[nodiscard]] static bool lacks_pre_vote(const Peer& peer, consensus::Exchange exchange,
+                                             transport::Sent sent);
+    void handle_unanswered(const ServerId& peer, consensus::Exchange exchange, const std::string& why,
+                           transport::Sent sent);
+    void mark_responsive(const ServerId& peer);
+    /// Whether to reject a response from member `responder` to a request for member `addressee`.
+    [[nodiscard]] bool rejects_responder(const ServerId& addressee, std::string_view responder);
     [[nodiscard]] LeaderWatch::Dependencies watch_deps();
     [[nodiscard]] std::optional<Suspect> suspect(const ServerId& id) const;
-    boost::asio::awaitable<void> close_removed(ServerId peer, std::uint64_t farewell);
+    boost::asio::awaitable<void> close_removed(ServerId peer, std::uint64_t removal);
 
     boost::asio::io_context& core_;
     consensus::Sender self_;
@@ -81,7 +83,7 @@ private:
     NodeLoop* raft_node_{nullptr};
     consensus::Configuration members_;
     std::map<ServerId, Peer> peers_;
-    std::uint64_t last_farewell_{0};
+    std::uint64_t last_removal_{0};
     bool stopped_{false};
     LeaderWatch watch_;
     transport::Acceptor acceptor_;

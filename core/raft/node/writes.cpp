@@ -1,4 +1,4 @@
-// The write path of the node loop. A write is staged in memory and passed to the disk thread. When it is
+// The write path of the node loop. A write is prepared in memory and passed to the disk thread. When it is
 // durable, the responses that depend on it are sent. This file also detects a stalled disk.
 #include <algorithm>
 
@@ -22,35 +22,35 @@ ByteSpan command_of(const consensus::Entry& entry) {
 
 }  // namespace
 
-storage::StoreWrite NodeLoop::stage(consensus::Write what) {
+storage::StoreWrite NodeLoop::prepare_write(consensus::Write update) {
     storage::StoreWrite stored;
-    stored.hard_state = std::move(what.hard_state);
-    stored.discard_log = what.discard_log;
-    stored.truncate = what.truncate;
-    if (const auto from = what.discard_log ? LogIndex{} : what.truncate) {
+    stored.hard_state = std::move(update.hard_state);
+    stored.discard_log = update.discard_log;
+    stored.truncate = update.truncate;
+    if (const auto from = update.discard_log ? LogIndex{} : update.truncate) {
         cache_.truncate(*from);
         machine_.log_truncated(*from);
     }
-    if (what.snapshot) {
-        machine_.log_compacted(what.snapshot->first_kept);
-        if (what.snapshot_payload) install_snapshot(what.snapshot->last.index, *what.snapshot_payload);
+    if (update.snapshot) {
+        machine_.log_compacted(update.snapshot->first_kept);
+        if (update.snapshot_payload) install_snapshot(update.snapshot->last.index, *update.snapshot_payload);
         // A local snapshot covers exactly the applied entries, so it also holds the current state.
         stored.snapshot_payload = machine_.snapshot();
-        stored.snapshot = std::move(what.snapshot);
+        stored.snapshot = std::move(update.snapshot);
     }
-    for (const auto& entry : what.put_back) {
+    for (const auto& entry : update.put_back) {
         auto encoded = wire::encode_entry(entry);
         machine_.entry_stored(entry.position.index, command_of(entry));
         cache_.put_back(encoded, message_bytes_);
         stored.entries.push_back(std::move(encoded));
-        if (missed_ == entry.position.index) missed_.reset();
+        if (awaited_refetch_ == entry.position.index) awaited_refetch_.reset();
     }
-    if (log_abandoned_ && (stored.snapshot || !what.entries.empty())) {
+    if (log_abandoned_ && (stored.snapshot || !update.entries.empty())) {
         if (!stored.snapshot) stored.truncate = LogIndex{1};
         log_abandoned_ = false;
     }
     const auto stamp = wire::stamp_of(std::chrono::system_clock::now());
-    for (auto& entry : what.entries) {
+    for (auto& entry : update.entries) {
         if (entry.appended_at == consensus::Stamp{} && entry.position.term == raft_->term() &&
             entry.position.index > LogIndex{1} && raft_->role() == consensus::Role::leader)
             entry.appended_at = stamp;
@@ -63,13 +63,13 @@ storage::StoreWrite NodeLoop::stage(consensus::Write what) {
     return stored;
 }
 
-void NodeLoop::write(storage::StoreWrite what, WriteTicket ticket) {
+void NodeLoop::write(storage::StoreWrite update, WriteTicket ticket) {
     seal_timer_.cancel();
-    if (what.snapshot) outbox_.snapshot_written(what.snapshot->last);
+    if (update.snapshot) outbox_.snapshot_written(update.snapshot->last);
     std::uint64_t bytes = 0;
-    for (const auto& entry : what.entries) bytes += entry.size();
+    for (const auto& entry : update.entries) bytes += entry.size();
     unwritten_bytes_ += bytes;
-    disk_.write(std::move(what), [this, ticket, bytes](const auto& result) {
+    disk_.write(std::move(update), [this, ticket, bytes](const auto& result) {
         unwritten_bytes_ -= bytes;
         written(ticket, result);
     });
@@ -78,7 +78,7 @@ void NodeLoop::write(storage::StoreWrite what, WriteTicket ticket) {
 
 // A failed write may still have reached the disk, so the node stops instead of retrying.
 void NodeLoop::written(WriteTicket ticket, const Result<void, storage::StoreError>& result) {
-    if (life_ != Life::running) return;
+    if (!is_running()) return;
     if (!result) return fail_stop(result.error());
 
     // The queue is not sorted by ticket: a response that needs only the term can follow one that needs more.
@@ -108,12 +108,12 @@ void NodeLoop::watch_disk() {
 }
 
 void NodeLoop::probe_disk() {
-    disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
+    disk_.run([this](storage::LogStore& store) -> DiskWorker::Completion {
         const auto began = conductor::now();
         const auto probed = store.probe();
         const auto took = conductor::now() - began;
         return [this, probed, took] {
-            if (life_ != Life::running) return;
+            if (!is_running()) return;
             if (!probed) return fail_stop(probed.error());
             if (took < probe_limit && disk_.idle()) {
                 stalled_ = false;
@@ -127,9 +127,9 @@ void NodeLoop::probe_disk() {
 }
 
 void NodeLoop::poll_store_stats() {
-    disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
+    disk_.run([this](storage::LogStore& store) -> DiskWorker::Completion {
         return [this, stats = store.stats()] {
-            if (life_ != Life::running) return;
+            if (!is_running()) return;
             events_.store_stats(stats);
             schedule(stats_timer_, stats_period, [this] { poll_store_stats(); });
         };
@@ -138,7 +138,7 @@ void NodeLoop::poll_store_stats() {
 
 void NodeLoop::seal_when_quiet() {
     schedule(seal_timer_, quiet_before_seal, [this] {
-        disk_.run([this](storage::LogStore& store) -> DiskWorker::Answer {
+        disk_.run([this](storage::LogStore& store) -> DiskWorker::Completion {
             const auto sealed = store.idle();
             if (sealed) return {};
             return [this, sealed] { fail_stop(sealed.error()); };

@@ -30,7 +30,7 @@ Checksums checksums_of(const std::vector<ByteSpan>& body) {
     return sums;
 }
 
-std::uint16_t small(std::size_t bytes) {
+std::uint16_t checked_u16(std::size_t bytes) {
     CONDUCTOR_CHECK(bytes <= UINT16_MAX);
     return static_cast<std::uint16_t>(bytes);
 }
@@ -42,7 +42,7 @@ Draft draft_entry(const wire::EncodedEntry& entry) {
     header.kind = RecordKind::entry;
     header.position = entry.facts.position;
     header.type = entry.facts.type;
-    header.data_at = small(entry.head.size());
+    header.data_at = checked_u16(entry.head.size());
     header.data_bytes = static_cast<std::uint32_t>(entry.data.size());
     return {header, {entry.head.span(), entry.data.span(), entry.tail.span()}};
 }
@@ -51,7 +51,7 @@ Draft draft_snapshot(const consensus::SnapshotMark& mark, bool discard_log, Byte
     RecordHeader header;
     header.kind = RecordKind::snapshot;
     header.position = mark.last;
-    header.data_at = small(head.size());
+    header.data_at = checked_u16(head.size());
     header.data_bytes = static_cast<std::uint32_t>(payload.size());
     return {header, {head, payload}, SnapshotBody{mark, discard_log}};
 }

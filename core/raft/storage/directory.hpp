@@ -19,6 +19,6 @@ namespace conductor::storage {
                                                                        const std::string& directory);
 
 /// Writes the process id into the lock file, for the error message of a second process.
-[[nodiscard]] Result<void, StoreError> sign(File& lock, std::uint64_t owner);
+[[nodiscard]] Result<void, StoreError> write_pid(File& lock, std::uint64_t owner);
 
 }  // namespace conductor::storage

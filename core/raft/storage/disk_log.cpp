@@ -12,7 +12,7 @@ namespace conductor::storage {
 
 namespace {
 
-constexpr std::uint32_t most_before_payload = 64;  // longest prefix of a command that is not part of the state
+constexpr std::uint32_t max_command_prefix = 64;  // longest prefix of a command that is not part of the state
 
 // Smaller records stay in the page cache.
 constexpr std::uint32_t large_body_bytes = 256U << 10U;
@@ -37,7 +37,7 @@ DiskLog::DiskLog(FileSystem& files, StoreOptions options, std::unique_ptr<File> 
       reader_{files, segment_directory()},
       housekeeper_{std::move(housekeeper)} {}
 
-Result<void, StoreError> DiskLog::settle() {
+Result<void, StoreError> DiskLog::finish_open() {
     recovered_.hard_state = vote_.state();
     if (const auto& snapshot = view_.snapshot()) {
         recovered_.snapshot = snapshot->mark;
@@ -70,7 +70,7 @@ Result<void, StoreError> DiskLog::settle() {
     }
     for (const auto index : recovered_.corrupt) view_.mark_unreadable(index);
     retire_segments();
-    housekeeper_->tend();
+    housekeeper_->run_pending();
     check_space();
     return {};
 }
@@ -85,22 +85,22 @@ StoreError DiskLog::fail(StoreError error) {
 }
 
 Result<void, StoreError> DiskLog::write(std::span<const StoreWrite> batch) {
-    if (const auto why = fatal_error()) return *why;
+    if (const auto error = fatal_error()) return *error;
 
     // Only the last hard state is written, before all entries. A crash can then leave a newer term or vote
     // without the entries of earlier writes, which Raft allows.
     const StoreWrite* voted = nullptr;
     std::vector<Bytes> heads;  // of snapshots; the drafts point into them
     std::vector<Draft> drafts;
-    for (const auto& one : batch) {
-        if (one.hard_state) voted = &one;
-        if (one.snapshot) {
-            heads.push_back(encode_snapshot_head(*one.snapshot, one.discard_log));
-            drafts.push_back(draft_snapshot(*one.snapshot, one.discard_log, heads.back().span(),
-                                            one.snapshot_payload.span()));
+    for (const auto& item : batch) {
+        if (item.hard_state) voted = &item;
+        if (item.snapshot) {
+            heads.push_back(encode_snapshot_head(*item.snapshot, item.discard_log));
+            drafts.push_back(draft_snapshot(*item.snapshot, item.discard_log, heads.back().span(),
+                                            item.snapshot_payload.span()));
         }
-        if (one.truncate) drafts.push_back(draft_truncation(*one.truncate));
-        for (const auto& entry : one.entries) drafts.push_back(draft_entry(entry));
+        if (item.truncate) drafts.push_back(draft_truncation(*item.truncate));
+        for (const auto& entry : item.entries) drafts.push_back(draft_entry(entry));
     }
     if (voted != nullptr) {
         if (const auto done = vote_.write(*voted->hard_state); !done) return fail(done.error());
@@ -119,8 +119,8 @@ Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts)
         if (draft.header.kind == RecordKind::entry) {
             const auto index = draft.header.position.index;
             const auto& snapshot = view_.snapshot();
-            const auto behind_snapshot = snapshot && index == snapshot->mark.last.index.next();
-            CONDUCTOR_CHECK(behind_snapshot || index <= view_.last().index.next());
+            const auto follows_snapshot = snapshot && index == snapshot->mark.last.index.next();
+            CONDUCTOR_CHECK(follows_snapshot || index <= view_.last().index.next());
             CONDUCTOR_CHECK(index >= view_.first());
         }
         const auto needed = record_bytes(body_bytes(draft));
@@ -134,15 +134,15 @@ Result<void, StoreError> DiskLog::write_drafts(const std::vector<Draft>& drafts)
                 if (const auto begun = begin_segment(needed); !begun) return fail(begun.error());
         }
         if (!batch) batch.emplace(tail_->name().id, tail_->end(), view_.last().index);
-        note(batch->add(draft, view_));
+        apply_record(batch->add(draft, view_));
     }
     return batch ? flush(*batch, *tail_) : Result<void, StoreError>{};
 }
 
 Result<void, StoreError> DiskLog::flush(Batch& batch, SegmentFile& segment) {
-    housekeeper_->log_writes(true);
+    housekeeper_->set_log_writing(true);
     const auto written = segment.append(batch.take_pieces());
-    housekeeper_->log_writes(false);
+    housekeeper_->set_log_writing(false);
     if (!written) return fail(store_error(written.error()));
     stats_.bytes_written += *written;
     ++stats_.flushes;
@@ -161,7 +161,7 @@ void DiskLog::trim_page_cache() {
 
 // The view includes the record before it is flushed. That is safe: if the write fails, the store is not used
 // again.
-void DiskLog::note(const LocatedRecord& record) {
+void DiskLog::apply_record(const LocatedRecord& record) {
     if (view_.apply(record))
         for (auto& segment : segments_) segment.max_index = LogIndex{};
     auto& tail = segments_.back();
@@ -180,7 +180,7 @@ Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t c
     const auto file = files_.open(path, OpenMode::create_new);
     if (!file) return store_error(file.error());
     if (const auto done = (*file)->allocate(0, capacity); !done) return store_error(done.error());
-    housekeeper_->made_segment(capacity);
+    housekeeper_->segment_created(capacity);
     return path;
 }
 
@@ -190,7 +190,7 @@ Result<std::string, StoreError> DiskLog::take_file(SegmentId id, std::uint64_t c
 Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     const auto front = tail_ ? 2 * block_bytes : block_bytes;
     const auto capacity = std::max(aligned(bytes, block_bytes) + front, options_.segment_bytes);
-    const SegmentName name{housekeeper_->draw_id(), view_.last().index.next()};
+    const SegmentName name{housekeeper_->allocate_id(), view_.last().index.next()};
     const auto path = reader_.path_of(name);
 
     const auto spare = take_file(name.id, capacity);
@@ -210,7 +210,7 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     auto file = files_.open(path, OpenMode::update);
     if (!file) return store_error(file.error());
     if (const auto done = files_.sync_directory(segment_directory()); !done) return store_error(done.error());
-    const auto recorded = vote_.saw_segment(ordinal_of(name.id));
+    const auto recorded = vote_.record_segment(ordinal_of(name.id));
     if (!recorded) return recorded.error();
     if (*recorded) stats_.flushes += 2;
     trim_page_cache();
@@ -219,8 +219,8 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
     trimmed_ = 0;
     segments_.push_back({name, capacity, LogIndex{}});
     tail_.emplace(name, std::move(*file), place);
-    if (seal) note(*seal);
-    housekeeper_->tend();
+    if (seal) apply_record(*seal);
+    housekeeper_->run_pending();
     check_space();
     return {};
 }
@@ -229,14 +229,14 @@ Result<void, StoreError> DiskLog::begin_segment(std::uint64_t bytes) {
 void DiskLog::retire_segments() {
     const auto& snapshot = view_.snapshot();
     if (!snapshot) return;
-    std::vector<Housekeeper::Retired> gone;
+    std::vector<Housekeeper::Retired> obsolete;
     while (segments_.size() > 1 && segments_.front().max_index < view_.first() &&
            segments_.front().name.id != snapshot->header.segment) {
-        gone.push_back({segments_.front().name, segments_.front().bytes});
+        obsolete.push_back({segments_.front().name, segments_.front().bytes});
         reader_.forget(segments_.front().name.id);
         segments_.erase(segments_.begin());
     }
-    if (!gone.empty()) housekeeper_->retire(std::move(gone));
+    if (!obsolete.empty()) housekeeper_->retire(std::move(obsolete));
 }
 
 Result<Bytes, StoreError> DiskLog::snapshot_payload() {
@@ -252,8 +252,8 @@ Result<Bytes, StoreError> DiskLog::snapshot_payload() {
     if (!payload) return record.error();
     if (fatal_error()) return *payload;
     const auto head = encode_snapshot_head(snapshot->mark, false);
-    const auto anew = draft_snapshot(snapshot->mark, false, head.span(), payload->span());
-    if (const auto done = write_drafts({anew}); !done) return done.error();
+    const auto repaired = draft_snapshot(snapshot->mark, false, head.span(), payload->span());
+    if (const auto done = write_drafts({repaired}); !done) return done.error();
     return *payload;
 }
 
@@ -266,8 +266,8 @@ std::optional<Bytes> DiskLog::payload_in_log(const SnapshotSlot& snapshot, const
     const auto before = crc32c(front->body.span().first(header.data_at));
     const auto& slots = view_.slots();
     for (auto slot = slots.rbegin(); slot != slots.rend(); ++slot) {
-        const auto fits = slot->data_bytes >= header.data_bytes &&
-                          slot->data_bytes - header.data_bytes <= most_before_payload;
+        const auto fits =
+            slot->data_bytes >= header.data_bytes && slot->data_bytes - header.data_bytes <= max_command_prefix;
         if (!fits || !slot->readable || slot->position.index > snapshot.mark.last.index) continue;
         const auto entry = read_slot(*slot);
         if (!entry) continue;
@@ -279,7 +279,7 @@ std::optional<Bytes> DiskLog::payload_in_log(const SnapshotSlot& snapshot, const
 
 const SegmentName& DiskLog::name_of(SegmentId segment) const {
     const auto found =
-        std::ranges::find_if(segments_, [&](const SegmentState& held) { return held.name.id == segment; });
+        std::ranges::find_if(segments_, [&](const SegmentState& state) { return state.name.id == segment; });
     CONDUCTOR_CHECK(found != segments_.end());
     return found->name;
 }
@@ -318,19 +318,19 @@ Result<Bytes, StoreError> DiskLog::read_data_prefix(LogIndex index, std::size_t 
 }
 
 Result<void, StoreError> DiskLog::idle() {
-    if (const auto why = fatal_error()) return *why;
+    if (const auto error = fatal_error()) return *error;
     if (!tail_table_.empty() && tail_table_.back().header.kind != RecordKind::seal)
         if (const auto done = write_drafts({draft_seal()}); !done) return done.error();
-    housekeeper_->tend();
+    housekeeper_->run_pending();
     check_space();
-    if (const auto why = fatal_error()) return *why;
+    if (const auto error = fatal_error()) return *error;
     return {};
 }
 
 Result<void, StoreError> DiskLog::probe() {
-    if (const auto why = fatal_error()) return *why;
+    if (const auto error = fatal_error()) return *error;
     if (tail_) {
-        if (const auto done = tail_->touch(); !done) return fail(store_error(done.error()));
+        if (const auto done = tail_->rewrite_header(); !done) return fail(store_error(done.error()));
         stats_.bytes_written += block_bytes;
         ++stats_.flushes;
         return {};

@@ -24,7 +24,7 @@ public:
             std::optional<SegmentFile> tail, std::unique_ptr<Housekeeper> housekeeper);
 
     /// The last step of opening: reads the configuration entries and retires obsolete segments.
-    [[nodiscard]] Result<void, StoreError> settle();
+    [[nodiscard]] Result<void, StoreError> finish_open();
 
     [[nodiscard]] const consensus::StoredState& recovered() const override { return recovered_; }
     [[nodiscard]] Result<Bytes, StoreError> snapshot_payload() override;
@@ -44,7 +44,7 @@ private:
     [[nodiscard]] Result<void, StoreError> flush(Batch& batch, SegmentFile& segment);
     [[nodiscard]] Result<std::string, StoreError> take_file(SegmentId id, std::uint64_t capacity);
     [[nodiscard]] Result<void, StoreError> begin_segment(std::uint64_t bytes);
-    void note(const LocatedRecord& record);
+    void apply_record(const LocatedRecord& record);
     void retire_segments();
     void check_space();
     [[nodiscard]] std::optional<Bytes> payload_in_log(const SnapshotSlot& snapshot, const RecordPlace& place);

@@ -21,7 +21,7 @@ Preamble check_preamble(ByteSpan bytes, const FileMagic& magic) {
     if (get<std::uint32_t>(bytes.data() + 12) != crc32c(bytes.first(12))) return Preamble::bad;
     const auto version = get<std::uint32_t>(bytes.data() + 8);
     if (version > format_version) return Preamble::newer;
-    return version == format_version ? Preamble::ours : Preamble::bad;
+    return version == format_version ? Preamble::current : Preamble::bad;
 }
 
 }  // namespace conductor::storage

@@ -15,7 +15,7 @@ using FileMagic = std::array<char, 8>;
 inline constexpr std::uint32_t format_version = 1;
 inline constexpr std::size_t preamble_bytes = 16;
 
-enum class Preamble : std::uint8_t { ours, newer, bad };
+enum class Preamble : std::uint8_t { current, newer, bad };
 
 void put_preamble(ByteSpace at, const FileMagic& magic);
 [[nodiscard]] Preamble check_preamble(ByteSpan bytes, const FileMagic& magic);

@@ -41,10 +41,10 @@ Housekeeper::~Housekeeper() {
     if (thread_.joinable()) thread_.join();
 }
 
-SegmentId Housekeeper::draw_id() {
-    const auto drawn = files_.entropy();
+SegmentId Housekeeper::allocate_id() {
+    const auto random_bits = files_.entropy();
     const std::lock_guard lock{mutex_};
-    return next_segment_id(next_ordinal_++, drawn);
+    return next_segment_id(next_ordinal_++, random_bits);
 }
 
 std::optional<std::string> Housekeeper::take_spare() {
@@ -57,7 +57,7 @@ std::optional<std::string> Housekeeper::take_spare() {
     return path;
 }
 
-void Housekeeper::made_segment(std::uint64_t bytes) {
+void Housekeeper::segment_created(std::uint64_t bytes) {
     const std::lock_guard lock{mutex_};
     bytes_on_disk_ += bytes;
     spare_wanted_ = true;
@@ -77,7 +77,7 @@ void Housekeeper::retire(std::vector<Retired> segments) {
     due_.notify_one();
 }
 
-void Housekeeper::tend() {
+void Housekeeper::run_pending() {
     if (settings_.background_spares) return;
     while (work_once()) {
     }
@@ -115,10 +115,10 @@ bool Housekeeper::work_once() {
         lock.unlock();
         write_table(table);
     } else if (!retired_.empty()) {
-        const auto gone = retired_.front();
+        const auto segment = retired_.front();
         retired_.pop_front();
         lock.unlock();
-        recycle(gone);
+        recycle(segment);
         remove_surplus();
     } else {
         if (!spare_due()) return false;
@@ -169,17 +169,17 @@ void Housekeeper::remove_surplus() {
             surplus = spares_.back();
             spares_.pop_back();
         }
-        const auto gone = files_.unlink(path_of(spare_file_name(surplus)));
-        if (!gone) return fail(store_error(gone.error()));
+        const auto removed = files_.unlink(path_of(spare_file_name(surplus)));
+        if (!removed) return fail(store_error(removed.error()));
         const std::lock_guard lock{mutex_};
         bytes_on_disk_ -= settings_.segment_bytes;
     }
 }
 
-void Housekeeper::log_writes(bool now) {
+void Housekeeper::set_log_writing(bool now) {
     {
         const std::lock_guard lock{mutex_};
-        log_writes_ = now;
+        log_writing_ = now;
         if (!spare_due()) return;  // the thread is not waiting for the disk
     }
     if (!now) due_.notify_one();
@@ -188,9 +188,10 @@ void Housekeeper::log_writes(bool now) {
 // Returns false if the new spare is no longer needed: the store is closing, or a retired segment can be reused.
 bool Housekeeper::await_quiet_disk() {
     std::unique_lock lock{mutex_};
-    const auto over = [&] { return stopping_ || !retired_.empty(); };
-    if (settings_.background_spares) due_.wait_for(lock, longest_wait, [&] { return over() || !log_writes_; });
-    return !over();
+    const auto unneeded = [&] { return stopping_ || !retired_.empty(); };
+    if (settings_.background_spares)
+        due_.wait_for(lock, longest_wait, [&] { return unneeded() || !log_writing_; });
+    return !unneeded();
 }
 
 bool Housekeeper::spare_due() const {
@@ -198,7 +199,7 @@ bool Housekeeper::spare_due() const {
 }
 
 void Housekeeper::make_spare() {
-    const auto id = draw_id();
+    const auto id = allocate_id();
     const auto unfinished = path_of(unfinished_file_name(id));
     const auto fill = [&]() -> FileResult<void> {
         auto file = files_.open(unfinished, OpenMode::create_new);
@@ -220,14 +221,14 @@ void Housekeeper::make_spare() {
         return files_.sync_directory(directory_);
     };
 
-    const auto made = fill();
-    if (!made) {
+    const auto created = fill();
+    if (!created) {
         // If this fails too, the next start removes the file.
         static_cast<void>(files_.unlink(unfinished));
-        if (made.error().code == ECANCELED) return;
+        if (created.error().code == ECANCELED) return;
         // The log works without spares, so only a disk fault is fatal.
-        const auto error = store_error(made.error());
-        if (error.code != StoreErrc::no_space && !is_transient(made.error())) fail(error);
+        const auto error = store_error(created.error());
+        if (error.code != StoreErrc::no_space && !is_transient(created.error())) fail(error);
         const std::lock_guard lock{mutex_};
         ++spare_failures_;
         spare_wanted_ = false;

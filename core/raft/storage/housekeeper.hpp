@@ -1,6 +1,6 @@
 // Maintenance that must not delay commits: prepares and recycles spare segments, indexes complete segments, and
-// removes surplus spares. It runs on its own thread or, in tests and the simulator, inside tend(). The disk
-// thread calls the public methods.
+// removes surplus spares. It runs on its own thread or, in tests and the simulator, inside run_pending(). The
+// disk thread calls the public methods.
 #pragma once
 
 #include <chrono>
@@ -36,16 +36,16 @@ public:
     Housekeeper(const Housekeeper&) = delete;
     Housekeeper& operator=(const Housekeeper&) = delete;
 
-    [[nodiscard]] SegmentId draw_id();
+    [[nodiscard]] SegmentId allocate_id();
     /// The path of an unused file of segment_bytes, if one is ready. The caller renames it.
     [[nodiscard]] std::optional<std::string> take_spare();
-    void made_segment(std::uint64_t bytes);  ///< the caller created a file because no spare fitted
+    void segment_created(std::uint64_t bytes);  ///< the caller created a file because no spare fitted
     /// While `now` is true, filling a spare pauses, for at most one second a piece.
-    void log_writes(bool now);
+    void set_log_writing(bool now);
     void sealed(SegmentId segment, SegmentTable table);
     void retire(std::vector<Retired> segments);
     /// Does all pending work, unless the background thread does it.
-    void tend();
+    void run_pending();
 
     /// The first fatal error. A full disk, or a lack of descriptors or memory for a spare, is only counted.
     [[nodiscard]] std::optional<StoreError> failure() const;
@@ -84,7 +84,7 @@ private:
     std::uint64_t next_ordinal_;
     std::uint64_t spare_failures_{0};
     bool spare_wanted_{true};  // false from a failure until the next segment starts
-    bool log_writes_{false};
+    bool log_writing_{false};
     bool stopping_{false};
     std::optional<StoreError> failure_;
 

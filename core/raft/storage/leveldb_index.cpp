@@ -63,7 +63,8 @@ LeveldbIndex::LeveldbIndex(FileSystem& files, std::string directory)
 
 Result<std::unique_ptr<LeveldbIndex>, StoreError> LeveldbIndex::open(FileSystem& files, std::string directory) {
     std::unique_ptr<LeveldbIndex> index{new LeveldbIndex{files, std::move(directory)}};
-    if (const auto made = files.make_directory(index->directory_); !made) return store_error(made.error());
+    if (const auto created = files.make_directory(index->directory_); !created)
+        return store_error(created.error());
     if (index->open_database().ok()) return index;
     if (const auto begun = index->reset(); !begun) return begun.error();
     return index;

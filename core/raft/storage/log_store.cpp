@@ -14,9 +14,9 @@ namespace {
 // A member that has lost acknowledged entries must not vote. Two things reveal the loss. The vote file names
 // the newest segment, and `segments/` is created before the first vote. The index gets a segment's table only
 // after the next segment exists.
-StoreError log_missing(const std::string& segments, const std::string& what) {
+StoreError log_missing(const std::string& segments, const std::string& cause) {
     return data_lost(StoreErrc::log_lost, segments,
-                     what + ", so this member has lost entries that it acknowledged");
+                     cause + ", so this member has lost entries that it acknowledged");
 }
 
 std::uint64_t newest_ordinal(const Inventory& inventory) {
@@ -24,10 +24,10 @@ std::uint64_t newest_ordinal(const Inventory& inventory) {
 }
 
 Result<void, StoreError> refuse_lost_log(FileSystem& files, const std::string& segments,
-                                         const VoteFile::Found& vote, const Inventory& inventory) {
-    const auto there = files.list(segments);
-    if (!there && there.error().code != ENOENT) return store_error(there.error());
-    if (!there && vote.sequence > 1) return log_missing(segments, "missing beside a vote");
+                                         const VoteFile::Contents& vote, const Inventory& inventory) {
+    const auto found = files.list(segments);
+    if (!found && found.error().code != ENOENT) return store_error(found.error());
+    if (!found && vote.sequence > 1) return log_missing(segments, "missing beside a vote");
     if (vote.segment > newest_ordinal(inventory))
         return log_missing(segments,
                            "segment " + std::to_string(vote.segment) + ", which the vote names, is gone");
@@ -35,8 +35,8 @@ Result<void, StoreError> refuse_lost_log(FileSystem& files, const std::string& s
 }
 
 // Deletes unfinished spares and spares of another size, and returns the rest.
-Result<std::vector<SegmentId>, StoreError> sort_out_spares(FileSystem& files, const std::string& directory,
-                                                           const Inventory& inventory, std::uint64_t bytes) {
+Result<std::vector<SegmentId>, StoreError> select_spares(FileSystem& files, const std::string& directory,
+                                                         const Inventory& inventory, std::uint64_t bytes) {
     std::vector<SegmentId> spares;
     auto surplus = inventory.unfinished;
     for (const auto id : inventory.spares) {
@@ -51,7 +51,7 @@ Result<std::vector<SegmentId>, StoreError> sort_out_spares(FileSystem& files, co
             surplus.push_back(path);
     }
     for (const auto& path : surplus)
-        if (const auto gone = files.unlink(path); !gone) return store_error(gone.error());
+        if (const auto removed = files.unlink(path); !removed) return store_error(removed.error());
     return spares;
 }
 
@@ -65,7 +65,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     CONDUCTOR_CHECK(options.segment_bytes >= 2 * block_bytes);
 
     // Check before writing: a foreign or newer directory must stay unchanged.
-    if (const auto ours = refuse_foreign(files, directory); !ours) return ours.error();
+    if (const auto checked = refuse_foreign(files, directory); !checked) return checked.error();
     auto lock = take_directory(files, directory);
     if (!lock) return lock.error();
     auto vote_found = VoteFile::look(files, directory);
@@ -76,13 +76,13 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
         return data_lost(StoreErrc::vote_lost, directory + "/vote",
                          "missing beside a log, so this member may have lost a vote that it gave");
     if (*vote_found)
-        if (const auto there = refuse_lost_log(files, segments, **vote_found, *inventory); !there)
-            return there.error();
+        if (const auto found = refuse_lost_log(files, segments, **vote_found, *inventory); !found)
+            return found.error();
 
-    if (const auto signed_in = sign(**lock, files.owner()); !signed_in) return signed_in.error();
+    if (const auto written = write_pid(**lock, files.owner()); !written) return written.error();
     auto vote = VoteFile::open(files, directory, std::move(*vote_found));
     if (!vote) return vote.error();
-    if (const auto made = files.make_directory(segments); !made) return store_error(made.error());
+    if (const auto created = files.make_directory(segments); !created) return store_error(created.error());
     // The previous process may have crashed between renaming a segment and flushing the directory.
     for (const auto& names : {directory, segments})
         if (const auto done = files.sync_directory(names); !done) return store_error(done.error());
@@ -100,7 +100,8 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
     if (const auto done = (*index)->keep_only(present); !done) return done.error();
 
     // The vote file may not name a segment yet: it has an earlier format, or a crash followed the first rename.
-    if (const auto recorded = vote->saw_segment(newest_ordinal(*inventory)); !recorded) return recorded.error();
+    if (const auto recorded = vote->record_segment(newest_ordinal(*inventory)); !recorded)
+        return recorded.error();
 
     std::optional<SegmentFile> tail;
     if (log->tail) {
@@ -110,7 +111,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
         tail.emplace(name, std::move(*file), *log->tail);
     }
 
-    auto spares = sort_out_spares(files, segments, *inventory, options.segment_bytes);
+    auto spares = select_spares(files, segments, *inventory, options.segment_bytes);
     if (!spares) return spares.error();
     std::uint64_t on_disk = spares->size() * options.segment_bytes;
     for (const auto& segment : log->segments) on_disk += segment.bytes;
@@ -119,7 +120,7 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
 
     auto store = std::make_unique<DiskLog>(files, std::move(options), std::move(*lock), std::move(*vote),
                                            std::move(*log), std::move(tail), std::move(housekeeper));
-    if (const auto settled = store->settle(); !settled) return settled.error();
+    if (const auto opened = store->finish_open(); !opened) return opened.error();
     return std::unique_ptr<LogStore>{std::move(store)};
 }
 

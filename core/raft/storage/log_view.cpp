@@ -47,7 +47,7 @@ bool LogView::apply(const LocatedRecord& record) {
 // The previous record was an entry below the start of the view. If the log still ends where it did before, that
 // entry was a refetched copy and replaced nothing, so the earlier view is restored.
 void LogView::resolve_earlier_view(consensus::Position end) {
-    auto before = std::exchange(before_, std::nullopt);
+    auto before = std::exchange(earlier_view_, std::nullopt);
     if (!before) return;
     const auto last = before->slots.empty() ? before->base : before->slots.back().position;
     if (last.index != end.index || (end.term != Term{} && end.term != last.term)) return;
@@ -85,14 +85,14 @@ void LogView::reconcile(consensus::Position previous, std::uint64_t lost_records
         slot->term_guessed = true;
     }
     learn_last_term(previous.term);
-    missed_ = last().index;
+    highest_lost_ = last().index;
 }
 
 void LogView::add_lost_up_to(consensus::Position position) {
     auto missing = position.index.value() - last().index.value();
     if (missing > max_lost) {  // a later snapshot may cover the older ones
         missing = max_lost;
-        restart_behind({last().term, LogIndex{position.index.value() - missing}});
+        restart_after({last().term, LogIndex{position.index.value() - missing}});
     }
     for (std::uint64_t i = 0; i < missing; ++i) {
         LogSlot slot;
@@ -102,7 +102,7 @@ void LogView::add_lost_up_to(consensus::Position position) {
         slots_.push_back(slot);
     }
     learn_last_term(position.term);
-    missed_ = position.index;
+    highest_lost_ = position.index;
 }
 
 void LogView::learn_last_term(Term term) {
@@ -118,9 +118,9 @@ bool LogView::term_fits(Term term, std::size_t at) const {
     if (!place->term_guessed) return place->position.term == term;
     const auto is_known = [](const LogSlot& slot) { return !slot.term_guessed; };
     const auto before = std::find_if(std::make_reverse_iterator(place), slots_.rend(), is_known);
-    const auto behind = std::find_if(place, slots_.end(), is_known);
+    const auto after = std::find_if(place, slots_.end(), is_known);
     const auto lowest = before == slots_.rend() ? base_.term : before->position.term;
-    const auto highest = behind == slots_.end() ? last().term : behind->position.term;
+    const auto highest = after == slots_.end() ? last().term : after->position.term;
     return lowest <= term && term <= highest;
 }
 
@@ -147,10 +147,10 @@ void LogView::apply_entry(const LocatedRecord& record) {
     } else if (index != last().index.next()) {
         // Either a snapshot covers the whole view, or recovery started in the middle of the log and a later
         // snapshot covers the gap. The next record shows whether the current view is obsolete.
-        if (index <= base_.index) before_ = Before{std::move(slots_), base_};
+        if (index <= base_.index) earlier_view_ = EarlierView{std::move(slots_), base_};
         const auto covered = snapshot_ && snapshot_->mark.last.index.next() == index;
-        restart_behind(covered ? snapshot_->mark.last
-                               : consensus::Position{header.previous.term, index_before(index)});
+        restart_after(covered ? snapshot_->mark.last
+                              : consensus::Position{header.previous.term, index_before(index)});
     }
     slots_.push_back(slot);
 }
@@ -160,7 +160,7 @@ bool LogView::apply_snapshot(const LocatedRecord& record) {
     const auto& mark = record.snapshot->mark;
     snapshot_ = SnapshotSlot{mark, record.offset, record.header};
     if (record.snapshot->discard_log || last().index < mark.last.index) {
-        restart_behind(mark.last);
+        restart_after(mark.last);
         return true;
     }
     drop_below(mark.first_kept);
@@ -177,7 +177,7 @@ bool LogView::apply_truncation(LogIndex from) {
 
 void LogView::cut(LogIndex from) {
     if (from <= base_.index) {
-        restart_behind({base_.term, index_before(from)});
+        restart_after({base_.term, index_before(from)});
         return;
     }
     while (!slots_.empty() && slots_.back().position.index >= from) slots_.pop_back();
@@ -191,7 +191,7 @@ void LogView::drop_below(LogIndex index) {
     }
 }
 
-void LogView::restart_behind(consensus::Position position) {
+void LogView::restart_after(consensus::Position position) {
     slots_.clear();
     base_ = position;
 }

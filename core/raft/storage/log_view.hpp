@@ -52,7 +52,7 @@ public:
     [[nodiscard]] std::uint64_t next_sequence() const noexcept { return next_sequence_; }
 
     /// Starts the view after `before`, because older segments were retired.
-    void begin_behind(LogIndex before) { base_ = {Term{}, before}; }
+    void begin_after(LogIndex before) { base_ = {Term{}, before}; }
     /// Applies a record, and marks the entries that it shows to be lost. Returns true if the record makes all
     /// earlier entries obsolete.
     bool apply(const LocatedRecord& record);
@@ -60,7 +60,7 @@ public:
     void reconcile(LogIndex last);
     void mark_unreadable(LogIndex index) { slots_[offset_of(index)].readable = false; }
     /// The highest index found lost since the previous call, or 0.
-    [[nodiscard]] LogIndex take_missed() noexcept { return std::exchange(missed_, LogIndex{}); }
+    [[nodiscard]] LogIndex take_highest_lost() noexcept { return std::exchange(highest_lost_, LogIndex{}); }
 
 private:
     [[nodiscard]] std::size_t offset_of(LogIndex index) const;
@@ -72,23 +72,23 @@ private:
     bool apply_truncation(LogIndex from);
     void cut(LogIndex from);
     void drop_below(LogIndex index);
-    void restart_behind(consensus::Position position);
+    void restart_after(consensus::Position position);
     void add_lost_up_to(consensus::Position position);
     void learn_last_term(Term term);
     void resolve_earlier_view(consensus::Position end);
 
     /// The view before a record with an index below first() was applied.
-    struct Before {
+    struct EarlierView {
         std::deque<LogSlot> slots;
         consensus::Position base;
     };
 
     std::deque<LogSlot> slots_;  // contiguous from base_.index + 1
     consensus::Position base_;
-    std::optional<Before> before_;
+    std::optional<EarlierView> earlier_view_;
     std::optional<SnapshotSlot> snapshot_;
     std::uint64_t next_sequence_{1};
-    LogIndex missed_;
+    LogIndex highest_lost_;
 };
 
 }  // namespace conductor::storage

@@ -10,14 +10,14 @@ namespace {
 
 constexpr std::size_t max_open = 8;
 
-StoreError corrupt(const std::string& path, const RecordPlace& place, const std::string& what) {
+StoreError corrupt(const std::string& path, const RecordPlace& place, const std::string& cause) {
     return {StoreErrc::corrupt_record, path,
             path + ": the record of index " + std::to_string(place.position.index.value()) + " at offset " +
-                std::to_string(place.offset) + " is damaged: " + what};
+                std::to_string(place.offset) + " is damaged: " + cause};
 }
 
 // Every permanent read error counts as corruption, so that the entry is refetched from another member.
-StoreError unread(const FileError& error, const std::string& path, const RecordPlace& place) {
+StoreError read_error(const FileError& error, const std::string& path, const RecordPlace& place) {
     if (is_transient(error)) return {StoreErrc::not_now, path, to_string(error)};
     return corrupt(path, place, to_string(error));
 }
@@ -50,13 +50,13 @@ void RecordReader::forget(SegmentId segment) {
 Result<StoredRecord, StoreError> RecordReader::fetch(const RecordPlace& place, std::size_t body_bytes) {
     const auto path = path_of(place.segment);
     const auto file = open(place.segment);
-    if (!file) return unread(file.error(), path, place);
+    if (!file) return read_error(file.error(), path, place);
 
     // Not a vector: its bytes would be zeroed first, which at megabytes costs as much as a copy.
     const auto bytes = record_header_bytes + body_bytes;
     const std::shared_ptr<std::uint8_t[]> memory{new std::uint8_t[bytes]};
     const auto got = read_all(**file, place.offset, {memory.get(), bytes});
-    if (!got) return unread(got.error(), path, place);
+    if (!got) return read_error(got.error(), path, place);
     if (*got != bytes) return corrupt(path, place, "the file ends before it");
 
     const auto header = decode_header({memory.get(), record_header_bytes}, place.segment.id);

@@ -24,8 +24,8 @@ struct FreeAligned {
 struct Contents {
     std::unique_ptr<std::uint8_t[], FreeAligned> memory;
     std::size_t size{0};
-    std::vector<std::uint64_t> refused;  ///< offsets of unreadable disk blocks, which are filled with zeros
-    FileError why;
+    std::vector<std::uint64_t> bad_blocks;  ///< offsets of unreadable disk blocks, which are filled with zeros
+    FileError read_error;
     [[nodiscard]] ByteSpan span() const noexcept { return {memory.get(), size}; }
 };
 
@@ -41,8 +41,8 @@ FileResult<std::size_t> read_piece(File& file, std::uint64_t offset, ByteSpace i
         if (got && *got < block.size()) return at + *got;
         if (got) continue;
         std::ranges::fill(block, std::uint8_t{0});
-        contents.refused.push_back(offset + at);
-        contents.why = got.error();
+        contents.bad_blocks.push_back(offset + at);
+        contents.read_error = got.error();
     }
     return into.size();
 }
@@ -89,7 +89,7 @@ public:
     Result<Recovered, StoreError> run(std::uint64_t segment_bytes) {
         if (recovered_.segments.empty()) return std::move(recovered_);
         auto tables = load(Source::index);
-        if (tables && from_index_ > 0 && !one_sequence(*tables)) {
+        if (tables && from_index_ > 0 && !is_contiguous(*tables)) {
             // A gap in the sequence means a wrong table or a missing segment. Scan the segments instead.
             if (const auto begun = index_.reset(); !begun) return begun.error();
             tables = load(Source::segments);
@@ -97,7 +97,7 @@ public:
         if (!tables) return tables.error();
         if (auto replayed = replay(*tables); !replayed) return replayed.error();
         recovered_.tail_table = std::move(tables->back());
-        if (auto settled = settle_tail(segment_bytes); !settled) return settled.error();
+        if (auto prepared = prepare_tail(segment_bytes); !prepared) return prepared.error();
         return std::move(recovered_);
     }
 
@@ -112,7 +112,7 @@ private:
         for (std::size_t i = 0; i + 1 < segments.size(); ++i) {
             const auto& name = segments[i].name;
             if (source == Source::index) {
-                if (auto table = index_.find(name.id); table && is_of(*table, name)) {
+                if (auto table = index_.find(name.id); table && table_matches(*table, name)) {
                     tables.push_back(std::move(*table));
                     ++from_index_;
                     continue;
@@ -131,7 +131,7 @@ private:
     }
 
     // A table is accepted if the segment has its last record at the stated offset.
-    [[nodiscard]] bool is_of(const SegmentTable& table, const SegmentName& name) {
+    [[nodiscard]] bool table_matches(const SegmentTable& table, const SegmentName& name) {
         if (table.empty()) return true;
         const auto& last = table.back().header;
         const auto found =
@@ -139,7 +139,7 @@ private:
         return found && found->header == last;
     }
 
-    [[nodiscard]] static bool one_sequence(const Tables& tables) {
+    [[nodiscard]] static bool is_contiguous(const Tables& tables) {
         std::optional<std::uint64_t> next;
         for (const auto& table : tables)
             for (const auto& record : table) {
@@ -153,39 +153,40 @@ private:
         const auto contents = read_contents(files_, reader_.path_of(name));
         if (!contents) return store_error(contents.error());
         auto scan = scan_segment(contents->span(), name, role);
-        if (role == SegmentRole::tail && hides_end(scan, contents->refused)) return store_error(contents->why);
+        if (role == SegmentRole::tail && hides_end(scan, contents->bad_blocks))
+            return store_error(contents->read_error);
         return scan;
     }
 
     // An unreadable block after the last known flush may hold an acknowledged batch, so it must not be
     // discarded as a torn write.
-    [[nodiscard]] static bool hides_end(const SegmentScan& scan, const std::vector<std::uint64_t>& refused) {
-        return std::ranges::any_of(refused, [&](std::uint64_t block) {
+    [[nodiscard]] static bool hides_end(const SegmentScan& scan, const std::vector<std::uint64_t>& bad_blocks) {
+        return std::ranges::any_of(bad_blocks, [&](std::uint64_t block) {
             return block == scan.end || (block > scan.end && !scan.leftovers.empty());
         });
     }
 
     Result<void, StoreError> replay(Tables& tables) {
         auto& view = recovered_.view;
-        view.begin_behind(index_before(recovered_.segments.front().name.first));
+        view.begin_after(index_before(recovered_.segments.front().name.first));
         for (std::size_t i = 0; i < tables.size(); ++i) {
             auto& segment = recovered_.segments[i];
             // The name records the end of the log when the segment was created.
             if (tables[i].empty()) view.reconcile(index_before(segment.name.first));
-            keep_for_missed(i);
+            retain_for_lost(i);
             for (auto& record : tables[i]) {
                 if (record.header.kind == RecordKind::snapshot && !record.snapshot)
-                    if (const auto asked = complete(record, segment); !asked) return asked.error();
+                    if (const auto loaded = load_snapshot_head(record, segment); !loaded) return loaded.error();
                 if (record.header.kind == RecordKind::entry)
                     segment.max_index = std::max(segment.max_index, record.header.position.index);
-                const bool anew = view.apply(record);
-                keep_for_missed(i);
-                if (anew)
+                const bool replaces_log = view.apply(record);
+                retain_for_lost(i);
+                if (replaces_log)
                     for (std::size_t j = 0; j <= i; ++j) recovered_.segments[j].max_index = LogIndex{};
             }
         }
         if (tail_.lost_up_to) view.reconcile(*tail_.lost_up_to);
-        keep_for_missed(tables.size() - 1);
+        retain_for_lost(tables.size() - 1);
 
         const auto& snapshot = view.snapshot();
         const auto reach = snapshot ? snapshot->mark.last.index : LogIndex{0};
@@ -200,16 +201,16 @@ private:
 
     // A lost entry was in one of the segments up to `newest`, so all of them are kept as long as its index is.
     // Otherwise the next start would take the refetched copy for a replacement of all later entries.
-    void keep_for_missed(std::size_t newest) {
-        const auto missed = recovered_.view.take_missed();
-        if (missed == LogIndex{}) return;
+    void retain_for_lost(std::size_t newest) {
+        const auto highest_lost = recovered_.view.take_highest_lost();
+        if (highest_lost == LogIndex{}) return;
         for (std::size_t i = 0; i <= newest; ++i)
-            recovered_.segments[i].max_index = std::max(recovered_.segments[i].max_index, missed);
+            recovered_.segments[i].max_index = std::max(recovered_.segments[i].max_index, highest_lost);
     }
 
     // Reads a snapshot's metadata, which the index does not store. A transient error fails the start, because
     // the log would look lost without its snapshot.
-    Result<void, StoreError> complete(LocatedRecord& record, const SegmentState& segment) {
+    Result<void, StoreError> load_snapshot_head(LocatedRecord& record, const SegmentState& segment) {
         const RecordPlace place{segment.name, record.offset, RecordKind::snapshot, record.header.position,
                                 record.header.body_bytes};
         auto stored = reader_.read_prefix(place);
@@ -225,16 +226,16 @@ private:
     }
 
     // Prepares the last segment for appends: erases the headers of a torn batch and flushes the rest.
-    Result<void, StoreError> settle_tail(std::uint64_t segment_bytes) {
+    Result<void, StoreError> prepare_tail(std::uint64_t segment_bytes) {
         auto& state = recovered_.segments.back();
         auto file = files_.open(reader_.path_of(state.name), OpenMode::update);
         if (!file) return store_error(file.error());
         if (tail_.lost_up_to)
             if (const auto recorded = seal_lost_entries(**file); !recorded)
                 return store_error(recorded.error());
-        static constexpr RecordHeaderBytes nothing{};
+        static constexpr RecordHeaderBytes zeros{};
         for (const auto offset : tail_.leftovers)
-            if (const auto put = write_all(**file, offset, ByteSpan{nothing}); !put)
+            if (const auto put = write_all(**file, offset, ByteSpan{zeros}); !put)
                 return store_error(put.error());
         if (const auto done = (*file)->sync(); !done) return store_error(done.error());
 
@@ -242,7 +243,7 @@ private:
         if (place.header_due && place.end != block_bytes) {
             // Rewrite a damaged segment header. Only the check of the format version depends on it.
             SegmentFile damaged{state.name, std::move(*file), place};
-            if (const auto done = damaged.touch(); !done) return store_error(done.error());
+            if (const auto done = damaged.rewrite_header(); !done) return store_error(done.error());
             place.header_due = false;
         }
         recovered_.tail = place;
@@ -283,18 +284,18 @@ Result<Inventory, StoreError> list_segments(FileSystem& files, const std::string
         if (names.error().code == ENOENT) return inventory;
         return store_error(names.error());
     }
-    const auto saw = [&](SegmentId id) {
+    const auto reserve_ordinal = [&](SegmentId id) {
         inventory.next_ordinal = std::max(inventory.next_ordinal, ordinal_of(id) + 1);
     };
     for (const auto& name : *names) {
         const auto path = directory + "/" + name;
         if (const auto spare = parse_spare_name(name)) {
-            saw(*spare);
+            reserve_ordinal(*spare);
             inventory.spares.push_back(*spare);
         } else if (is_unfinished_name(name)) {
             inventory.unfinished.push_back(path);
         } else if (const auto segment = parse_segment_name(name)) {
-            saw(segment->id);
+            reserve_ordinal(segment->id);
             const auto file = files.open(path, OpenMode::read);
             if (!file) return store_error(file.error());
             std::array<std::uint8_t, preamble_bytes> bytes{};

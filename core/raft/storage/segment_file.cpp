@@ -52,7 +52,7 @@ FileResult<std::uint64_t> SegmentFile::append(std::vector<ByteSpan> records) {
     return written;
 }
 
-FileResult<void> SegmentFile::touch() {
+FileResult<void> SegmentFile::rewrite_header() {
     const auto header = encode_segment_header(name_);
     if (const auto done = write_all(*file_, 0, ByteSpan{header}); !done) return done.error();
     if (const auto done = file_->sync(); !done) return done.error();

@@ -38,7 +38,7 @@ public:
     /// Writes `records` as one batch with one call and one flush. Returns the bytes written.
     [[nodiscard]] FileResult<std::uint64_t> append(std::vector<ByteSpan> records);
     /// Rewrites and flushes the header. Also serves as a probe of the disk.
-    [[nodiscard]] FileResult<void> touch();
+    [[nodiscard]] FileResult<void> rewrite_header();
     void evict(std::uint64_t offset, std::uint64_t bytes) { file_->evict(offset, bytes); }
 
 private:

@@ -13,8 +13,8 @@ namespace conductor::storage {
 
 /// The upper 32 bits count the segments. The lower 32 are random, so that a command cannot contain bytes that
 /// pass as a record of the segment that stores it.
-[[nodiscard]] inline SegmentId next_segment_id(std::uint64_t ordinal, std::uint32_t drawn) noexcept {
-    return SegmentId{(ordinal << 32U) | drawn};
+[[nodiscard]] inline SegmentId next_segment_id(std::uint64_t ordinal, std::uint32_t random_bits) noexcept {
+    return SegmentId{(ordinal << 32U) | random_bits};
 }
 [[nodiscard]] inline std::uint64_t ordinal_of(SegmentId id) noexcept {
     return id.value() >> 32U;

@@ -28,11 +28,11 @@ public:
             if (accept() || skip_padding()) continue;
             if (!step_over_damage()) break;
         }
-        const auto behind = end_of_records();
-        scan_.end = std::max(scan_.end, aligned(behind, block_bytes));
+        const auto records_end = end_of_records();
+        scan_.end = std::max(scan_.end, aligned(records_end, block_bytes));
         if (role_ == SegmentRole::tail && candidates_)
             for (const auto& candidate : *candidates_)
-                if (candidate.offset >= behind) scan_.leftovers.push_back(candidate.offset);
+                if (candidate.offset >= records_end) scan_.leftovers.push_back(candidate.offset);
         return std::move(scan_);
     }
 

@@ -15,11 +15,19 @@ namespace {
 
 constexpr std::size_t slot_bytes = 4096;
 constexpr FileMagic vote_magic{'C', 'N', 'D', 'V', 'O', 'T', 'E', '\n'};
-constexpr std::size_t slot_crc_at = slot_bytes - 4;
+
+// Offsets in a slot. A new field goes directly before acked_end_term_at and lowers max_candidate. Earlier
+// versions write zeros there, so zero must mean "not set". Any other change needs a new format_version, which
+// earlier versions refuse.
+constexpr std::size_t sequence_at = 16;
+constexpr std::size_t term_at = 24;
+constexpr std::size_t vote_term_at = 32;
+constexpr std::size_t candidate_size_at = 40;
 constexpr std::size_t candidate_at = 44;
 constexpr std::size_t acked_end_term_at = 4068;
 constexpr std::size_t acked_end_index_at = 4076;
 constexpr std::size_t segment_at = 4084;
+constexpr std::size_t slot_crc_at = slot_bytes - 4;
 constexpr std::size_t max_candidate = acked_end_term_at - candidate_at;
 
 using Slot = std::array<std::uint8_t, slot_bytes>;
@@ -28,10 +36,10 @@ Slot encode_slot(const consensus::HardState& state, std::uint64_t sequence, std:
     Slot slot{};
     auto* const at = slot.data();
     put_preamble(slot, vote_magic);
-    put(at + 16, sequence);
-    put(at + 24, state.term.value());
-    put(at + 32, state.vote_term.value());
-    put(at + 40, static_cast<std::uint32_t>(state.vote_candidate.size()));
+    put(at + sequence_at, sequence);
+    put(at + term_at, state.term.value());
+    put(at + vote_term_at, state.vote_term.value());
+    put(at + candidate_size_at, static_cast<std::uint32_t>(state.vote_candidate.size()));
     std::memcpy(at + candidate_at, state.vote_candidate.data(), state.vote_candidate.size());
     put(at + acked_end_term_at, state.acked_end.term.value());
     put(at + acked_end_index_at, state.acked_end.index.value());
@@ -40,17 +48,17 @@ Slot encode_slot(const consensus::HardState& state, std::uint64_t sequence, std:
     return slot;
 }
 
-std::optional<VoteFile::Found> decode_slot(ByteSpan slot) {
+std::optional<VoteFile::Contents> decode_slot(ByteSpan slot) {
     const auto* const at = slot.data();
-    if (check_preamble(slot, vote_magic) != Preamble::ours) return std::nullopt;
+    if (check_preamble(slot, vote_magic) != Preamble::current) return std::nullopt;
     if (get<std::uint32_t>(at + slot_crc_at) != crc32c(slot.first(slot_crc_at))) return std::nullopt;
-    const auto bytes = get<std::uint32_t>(at + 40);
+    const auto bytes = get<std::uint32_t>(at + candidate_size_at);
     if (bytes > max_candidate) return std::nullopt;
 
-    VoteFile::Found decoded;
-    decoded.sequence = get<std::uint64_t>(at + 16);
-    decoded.state.term = Term{get<std::uint64_t>(at + 24)};
-    decoded.state.vote_term = Term{get<std::uint64_t>(at + 32)};
+    VoteFile::Contents decoded;
+    decoded.sequence = get<std::uint64_t>(at + sequence_at);
+    decoded.state.term = Term{get<std::uint64_t>(at + term_at)};
+    decoded.state.vote_term = Term{get<std::uint64_t>(at + vote_term_at)};
     decoded.state.vote_candidate = as_text(slot.subspan(candidate_at, bytes));
     decoded.state.acked_end.term = Term{get<std::uint64_t>(at + acked_end_term_at)};
     decoded.state.acked_end.index = LogIndex{get<std::uint64_t>(at + acked_end_index_at)};
@@ -60,19 +68,19 @@ std::optional<VoteFile::Found> decode_slot(ByteSpan slot) {
 
 }  // namespace
 
-Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& files,
-                                                                  const std::string& directory) {
+Result<std::optional<VoteFile::Contents>, StoreError> VoteFile::look(FileSystem& files,
+                                                                     const std::string& directory) {
     const auto path = directory + "/vote";
     const auto file = files.open(path, OpenMode::read);
     if (!file) {
-        if (file.error().code == ENOENT) return std::optional<Found>{};
+        if (file.error().code == ENOENT) return std::optional<Contents>{};
         return store_error(file.error());
     }
     std::array<std::uint8_t, 2 * slot_bytes> bytes{};
-    std::optional<FileError> refused;  // an unreadable slot counts as damaged
+    std::optional<FileError> read_error;  // an unreadable slot counts as damaged
     for (std::size_t at = 0; at < bytes.size(); at += slot_bytes) {
         const auto got = read_all(**file, at, ByteSpace{bytes}.subspan(at, slot_bytes));
-        if (!got) refused = got.error();
+        if (!got) read_error = got.error();
     }
 
     const ByteSpan first = ByteSpan{bytes}.first(slot_bytes);
@@ -82,7 +90,7 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
 
     const auto a = decode_slot(first);
     const auto b = decode_slot(second);
-    if (!a && !b && refused) return store_error(*refused);
+    if (!a && !b && read_error) return store_error(*read_error);
     if (!a && !b)
         return data_lost(
             StoreErrc::vote_lost, path,
@@ -91,23 +99,23 @@ Result<std::optional<VoteFile::Found>, StoreError> VoteFile::look(FileSystem& fi
     auto found = a && (!b || a->sequence >= b->sequence) ? *a : *b;
     if (!a || a->sequence < found.sequence) found.stale_slot = 0;
     if (!b || b->sequence < found.sequence) found.stale_slot = 1;
-    return std::optional<Found>{found};
+    return std::optional<Contents>{found};
 }
 
 Result<VoteFile, StoreError> VoteFile::open(FileSystem& files, const std::string& directory,
-                                            std::optional<Found> found) {
+                                            std::optional<Contents> found) {
     const auto path = directory + "/vote";
     if (!found) {
         // Create under another name and rename, so that `vote` never exists without two valid slots.
         const auto fresh = path + ".new";
-        auto made = files.open(fresh, OpenMode::create_new);
-        if (!made) return store_error(made.error());
-        VoteFile vote{std::move(*made), Found{}};
+        auto created = files.open(fresh, OpenMode::create_new);
+        if (!created) return store_error(created.error());
+        VoteFile vote{std::move(*created), Contents{}};
         if (const auto written = vote.write({}); !written) return written.error();
         vote.file_.reset();
         if (const auto done = files.rename(fresh, path); !done) return store_error(done.error());
         if (const auto done = files.sync_directory(directory); !done) return store_error(done.error());
-        found = Found{{}, vote.sequence_, 0, std::nullopt};
+        found = Contents{{}, vote.sequence_, 0, std::nullopt};
     }
     auto file = files.open(path, OpenMode::update);
     if (!file) return store_error(file.error());
@@ -133,7 +141,7 @@ Result<void, StoreError> VoteFile::write(const consensus::HardState& state) {
     return {};
 }
 
-Result<bool, StoreError> VoteFile::saw_segment(std::uint64_t ordinal) {
+Result<bool, StoreError> VoteFile::record_segment(std::uint64_t ordinal) {
     const bool first = segment_ == 0;
     segment_ = std::max(segment_, ordinal);
     if (!first || ordinal == 0) return false;

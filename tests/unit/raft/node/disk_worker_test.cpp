@@ -25,7 +25,7 @@ storage::StoreWrite entry_at(std::uint64_t index) {
 class Queue {
 public:
     Queue() {
-        worker.run([this](auto&) -> DiskWorker::Answer {
+        worker.run([this](auto&) -> DiskWorker::Completion {
             held_.get_future().wait();
             return {};
         });
@@ -35,8 +35,8 @@ public:
         worker.write(std::move(what), [](const auto& result) { CHECK(result.has_value()); });
     }
     /// A job that notes how many entries were on disk when its turn came.
-    void look(std::function<void()> also = [] {}) {
-        worker.run([this, also = std::move(also)](auto&) -> DiskWorker::Answer {
+    void enqueue_job(std::function<void()> also = [] {}) {
+        worker.run([this, also = std::move(also)](auto&) -> DiskWorker::Completion {
             also();
             seen.push_back(disk.entries());
             return {};
@@ -61,9 +61,9 @@ private:
 
 TEST_CASE("entries wait for one job at most, and a job for one batch", "[raft_node][disk]") {
     Queue queue;
-    queue.look([&] { queue.write(entry_at(3)); });
-    queue.look([&] { queue.write(entry_at(4)); });
-    queue.look();
+    queue.enqueue_job([&] { queue.write(entry_at(3)); });
+    queue.enqueue_job([&] { queue.write(entry_at(4)); });
+    queue.enqueue_job();
     queue.write(entry_at(1));
     queue.write(entry_at(2));
     queue.release();
@@ -74,14 +74,14 @@ TEST_CASE("entries wait for one job at most, and a job for one batch", "[raft_no
 TEST_CASE("a write that removes entries, and later writes, wait for earlier reads", "[raft_node][disk]") {
     Queue queue;
     queue.write(entry_at(1));
-    queue.look();
+    queue.enqueue_job();
     queue.write(entry_at(2));
-    queue.look();
+    queue.enqueue_job();
     auto cut = entry_at(2);
     cut.truncate = LogIndex{1};
     queue.write(std::move(cut));
     queue.write(entry_at(3));
-    queue.look();
+    queue.enqueue_job();
     queue.release();
     queue.drain();
     CHECK(queue.seen == std::vector<std::size_t>{2, 2, 2});
@@ -93,7 +93,7 @@ TEST_CASE("an abandoned disk thread posts no result", "[raft_node][disk]") {
     queue.release();
     std::promise<void> begun;
     std::promise<void> hanging;
-    queue.worker.run([&](auto&) -> DiskWorker::Answer {
+    queue.worker.run([&](auto&) -> DiskWorker::Completion {
         begun.set_value();
         hanging.get_future().wait();
         return [] { FAIL("nobody is there"); };

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const ServerId chief{"chief"};
+const ServerId leader_id{"chief"};
 
 /// A watch with scripted dial results. After the script, all dials are refused.
 class Watched {
@@ -35,7 +35,7 @@ public:
     }
 
     boost::asio::io_context core;
-    std::map<ServerId, Suspect> suspects{{chief, {"10.0.0.1:50050", Term{3}, Instant{5s}}}};
+    std::map<ServerId, Suspect> suspects{{leader_id, {"10.0.0.1:50050", Term{3}, Instant{5s}}}};
     std::vector<std::string> dialled;
     std::vector<ServerId> gone;
     std::function<void()> on_dial = [] {};
@@ -71,18 +71,18 @@ bool refuses(std::uint16_t port) {
 
 TEST_CASE("two refusals in a row prove that the leader is gone", "[raft_node][leader-watch][C-91]") {
     Watched one{{true, true}};
-    one.watch.left(chief);
+    one.watch.left(leader_id);
     one.run();
-    CHECK(one.gone == std::vector{chief});
+    CHECK(one.gone == std::vector{leader_id});
     CHECK(one.dialled == std::vector<std::string>(2, "10.0.0.1:50050"));
 }
 
 TEST_CASE("a dial that is not refused proves nothing, nor does one refusal",
           "[raft_node][leader-watch][C-91]") {
     Watched one{{true, false, true, false, false, true, true}};
-    one.watch.left(chief);
+    one.watch.left(leader_id);
     one.run();
-    CHECK(one.gone == std::vector{chief});
+    CHECK(one.gone == std::vector{leader_id});
     CHECK(one.dialled.size() == 7);
 }
 
@@ -91,11 +91,11 @@ TEST_CASE("a message, a new term or a new leader cancels the watch", "[raft_node
     Watched one{{true, true}};
     one.on_dial = [&] {
         if (one.dialled.size() < 2) return;
-        if (what == 1) one.suspects[chief].heard += 1ms;
-        if (what == 2) one.suspects[chief].term = Term{4};
+        if (what == 1) one.suspects[leader_id].heard += 1ms;
+        if (what == 2) one.suspects[leader_id].term = Term{4};
         if (what == 3) one.suspects.clear();
     };
-    one.watch.left(chief);
+    one.watch.left(leader_id);
     one.run();
     CHECK(one.gone.empty());
     CHECK(one.dialled.size() == 2);
@@ -109,16 +109,16 @@ TEST_CASE("a member that is not the leader is not dialled when it disconnects", 
     CHECK(one.gone.empty());
 }
 
-TEST_CASE("a leader that came back and left again is watched anew", "[raft_node][leader-watch]") {
+TEST_CASE("a leader that came back and left again is watched again", "[raft_node][leader-watch]") {
     Watched one{{true, false}};
     one.on_dial = [&] {
         if (one.dialled.size() != 2) return;
-        one.suspects[chief].heard += 1ms;
-        one.watch.left(chief);
+        one.suspects[leader_id].heard += 1ms;
+        one.watch.left(leader_id);
     };
-    one.watch.left(chief);
+    one.watch.left(leader_id);
     one.run();
-    CHECK(one.gone == std::vector{chief});
+    CHECK(one.gone == std::vector{leader_id});
     CHECK(one.dialled.size() == 4);
 }
 

@@ -1,7 +1,7 @@
 // A leader with a hanging disk, during a leadership transfer, or after a pause of its process.
 #include <thread>
 
-#include "tests/unit/raft/node/group.hpp"
+#include "tests/unit/raft/node/cluster.hpp"
 #include "tests/unit/raft/node/played_group.hpp"
 
 using namespace conductor;
@@ -34,10 +34,10 @@ consensus::Received from_leader(std::vector<consensus::Entry> rest, std::uint64_
 }
 
 /// The immediate result. An accepted transfer is answered later.
-std::string transferred(PlayedGroup& group, const std::string& to) {
+std::string transferred(PlayedGroup& cluster, const std::string& to) {
     const auto answer = std::make_shared<std::string>("no answer");
-    group.raft_node->transfer(ServerId{to},
-                              [answer](const auto& result) { *answer = result ? "ok" : result.error().text; });
+    cluster.raft_node->transfer(
+        ServerId{to}, [answer](const auto& result) { *answer = result ? "ok" : result.error().text; });
     return *answer;
 }
 
@@ -47,16 +47,16 @@ TEST_CASE("a write that hangs ends leadership also where the others commit witho
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 200ms;
-    PlayedGroup group{disk, options};
-    group.lead();
-    REQUIRE(group.committed(block(1)) == "ok");
+    PlayedGroup cluster{disk, options};
+    cluster.lead();
+    REQUIRE(cluster.committed(block(1)) == "ok");
 
     disk.hang();
     std::uint64_t number = 1;
-    CHECK(group.until([&] { return group.committed(block(++number)) != "ok"; }));
-    CHECK_FALSE(group.raft_node->holds_lease());
-    CHECK(group.raft_node->not_ready() == "store is mute");
-    CHECK(group.told == std::vector<std::string>{"elected", "stepped down"});
+    CHECK(cluster.until([&] { return cluster.committed(block(++number)) != "ok"; }));
+    CHECK_FALSE(cluster.raft_node->holds_lease());
+    CHECK(cluster.raft_node->not_ready() == "store is mute");
+    CHECK(cluster.role_changes == std::vector<std::string>{"elected", "stepped down"});
     disk.resume();
 }
 
@@ -65,91 +65,91 @@ TEST_CASE("the bytes that wait for a slow disk are limited, even if the follower
     Options options;
     options.stall_timeout = 60s;
     options.pending_bytes = 100'000;
-    PlayedGroup group{disk, options};
-    group.lead();
-    REQUIRE(group.committed(block(1)) == "ok");
+    PlayedGroup cluster{disk, options};
+    cluster.lead();
+    REQUIRE(cluster.committed(block(1)) == "ok");
 
     disk.hang();
     std::uint64_t number = 1;
     std::string last = "ok";
-    while (last == "ok" && number < 30) last = group.committed(padded_block(++number, 10'000));
+    while (last == "ok" && number < 30) last = cluster.committed(padded_block(++number, 10'000));
     CHECK(last == "timed out enqueuing operation");
     disk.resume();
-    CHECK(group.until([&] { return group.committed(padded_block(number, 10'000)) == "ok"; }));
+    CHECK(cluster.until([&] { return cluster.committed(padded_block(number, 10'000)) == "ok"; }));
 }
 
 TEST_CASE("commits rejected during a transfer do not count towards the queue limit", "[raft_node]") {
     MemoryDisk disk;
     Options options;
     options.pending_bytes = 100'000;
-    PlayedGroup group{disk, options};
-    group.lead();
-    group.lagging = {ServerId{"b"}};
-    REQUIRE(group.committed(block(1)) == "ok");
+    PlayedGroup cluster{disk, options};
+    cluster.lead();
+    cluster.lagging = {ServerId{"b"}};
+    REQUIRE(cluster.committed(block(1)) == "ok");
 
-    CHECK(transferred(group, "b") == "no answer");  // it lacks an entry
+    CHECK(transferred(cluster, "b") == "no answer");  // it lacks an entry
     for (std::uint64_t number = 2; number < 30; ++number)
-        REQUIRE(group.committed(padded_block(number, 10'000)) == "leadership transfer in progress");
-    CHECK_FALSE(group.handed_over());
+        REQUIRE(cluster.committed(padded_block(number, 10'000)) == "leadership transfer in progress");
+    CHECK_FALSE(cluster.handed_over());
     std::string after = "leadership transfer in progress";
-    while (after == "leadership transfer in progress") after = group.committed(padded_block(2, 10'000));
+    while (after == "leadership transfer in progress") after = cluster.committed(padded_block(2, 10'000));
     CHECK(after == "ok");
 }
 
 TEST_CASE("after TimeoutNow a leader reports the transfer until it is deposed", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup group{disk};
-    group.lead();
-    REQUIRE(group.committed(block(1)) == "ok");
-    CHECK(transferred(group, "b") == "no answer");
-    REQUIRE(group.until([&] { return group.handed_over(); }));
-    CHECK_FALSE(group.raft_node->holds_lease());
-    CHECK(group.committed(block(2)) == "leadership transfer in progress");
-    CHECK(transferred(group, "b") == "leadership transfer in progress");
+    PlayedGroup cluster{disk};
+    cluster.lead();
+    REQUIRE(cluster.committed(block(1)) == "ok");
+    CHECK(transferred(cluster, "b") == "no answer");
+    REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
+    CHECK_FALSE(cluster.raft_node->holds_lease());
+    CHECK(cluster.committed(block(2)) == "leadership transfer in progress");
+    CHECK(transferred(cluster, "b") == "leadership transfer in progress");
 }
 
 // A starting op-node calls conductor_leader. If the result were false, leadership would be transferred.
 TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup group{disk};
-    group.lead();
-    transferred(group, "b");
-    REQUIRE(group.until([&] { return group.handed_over(); }));
+    PlayedGroup cluster{disk};
+    cluster.lead();
+    transferred(cluster, "b");
+    REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
     std::optional<bool> leads;
-    group.raft_node->confirm([&](const auto& confirmed_head) {
+    cluster.raft_node->confirm([&](const auto& confirmed_head) {
         CHECK(confirmed_head.has_value());
-        leads = group.raft_node->holds_lease();
+        leads = cluster.raft_node->holds_lease();
     });
-    REQUIRE(group.until([&] { return leads.has_value(); }));
+    REQUIRE(cluster.until([&] { return leads.has_value(); }));
     CHECK(leads.value());
 }
 
 TEST_CASE("leadership that ends while its first entries are applied is not announced", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup group{disk, {}, 500ms};
-    group.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
+    PlayedGroup cluster{disk, {}, 500ms};
+    cluster.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
 
     // The leader of term 1 is silent from now on; the process stands still for longer than a lease.
-    group.on_applied = [] { std::this_thread::sleep_for(700ms); };
-    REQUIRE(group.until([&] { return !group.told.empty(); }));
-    CHECK(group.told == std::vector<std::string>{"stepped down"});
+    cluster.on_applied = [] { std::this_thread::sleep_for(700ms); };
+    REQUIRE(cluster.until([&] { return !cluster.role_changes.empty(); }));
+    CHECK(cluster.role_changes == std::vector<std::string>{"stepped down"});
 }
 
 TEST_CASE("a commit fails when leadership ends before it was announced", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup group{disk};
-    group.lagging = {ServerId{"b"}, ServerId{"c"}};
-    group.raft_node->bootstrap(PlayedGroup::members(), [](auto) {});
-    REQUIRE(group.until([&] { return group.raft_node->is_raft_leader(); }));
-    CHECK(group.committed(block(1)) == "leadership lost while committing log");
-    CHECK(group.told.empty());
+    PlayedGroup cluster{disk};
+    cluster.lagging = {ServerId{"b"}, ServerId{"c"}};
+    cluster.raft_node->bootstrap(PlayedGroup::members(), [](auto) {});
+    REQUIRE(cluster.until([&] { return cluster.raft_node->is_raft_leader(); }));
+    CHECK(cluster.committed(block(1)) == "leadership lost while committing log");
+    CHECK(cluster.role_changes.empty());
 }
 
 TEST_CASE("a message of many entries does not stay in memory for the few that are kept", "[raft_node][cache]") {
     MemoryDisk disk;
     Options options;
     options.cache_bytes = 30'000;
-    PlayedGroup group{disk, options};
+    PlayedGroup cluster{disk, options};
     std::vector<std::uint8_t> bytes;
     const auto size = padded_block(1, 10'000).ssz.size();
     for (std::uint64_t number = 1; number <= 32; ++number) {
@@ -162,8 +162,8 @@ TEST_CASE("a message of many entries does not stay in memory for the few that ar
     for (std::uint64_t i = 0; i < 32; ++i)
         entries.push_back(entry_at(i + 2, {owner, ByteSpan{*owner}.subspan(i * size, size)}));
     owner.reset();
-    group.raft_node->receive(from_leader(std::exchange(entries, {}), 33));
-    REQUIRE(group.until([&] { return group.raft_node->applied_index() == LogIndex{33}; }));
-    CHECK(group.until([&] { return message.expired(); }, 2s));
-    CHECK(group.raft_node->head().head()->number == BlockNumber{32});
+    cluster.raft_node->receive(from_leader(std::exchange(entries, {}), 33));
+    REQUIRE(cluster.until([&] { return cluster.raft_node->applied_index() == LogIndex{33}; }));
+    CHECK(cluster.until([&] { return message.expired(); }, 2s));
+    CHECK(cluster.raft_node->head().head()->number == BlockNumber{32});
 }

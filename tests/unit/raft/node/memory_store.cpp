@@ -27,8 +27,8 @@ public:
     const consensus::StoredState& recovered() const override { return state_; }
     Result<Bytes, storage::StoreError> snapshot_payload() override {
         const std::lock_guard lock{disk_.mutex_};
-        if (disk_.snapshot_rotten_)
-            return storage::StoreError{storage::StoreErrc::corrupt_record, "memory", "the snapshot has rotted"};
+        if (disk_.snapshot_corrupt_)
+            return storage::StoreError{storage::StoreErrc::corrupt_record, "memory", "the snapshot is corrupt"};
         return disk_.snapshot_payload_;
     }
 
@@ -41,7 +41,7 @@ public:
             if (one.snapshot) {
                 disk_.snapshot_ = one.snapshot;
                 disk_.snapshot_payload_ = one.snapshot_payload;
-                disk_.snapshot_rotten_ = false;
+                disk_.snapshot_corrupt_ = false;
                 disk_.entries_.erase(disk_.entries_.begin(),
                                      disk_.entries_.lower_bound(one.snapshot->first_kept));
             }
@@ -55,7 +55,7 @@ public:
                 for (const auto* piece : {&encoded.head, &encoded.data, &encoded.tail})
                     bytes.insert(bytes.end(), piece->span().begin(), piece->span().end());
                 auto entry = *wire::decode_entry(Bytes::adopt(std::move(bytes)));
-                disk_.rotten_.erase(entry.position.index);
+                disk_.corrupt_.erase(entry.position.index);
                 disk_.entries_[entry.position.index] = std::move(entry);
             }
         }
@@ -65,12 +65,12 @@ public:
     Result<consensus::Entry, storage::StoreError> read(LogIndex index) override {
         const std::lock_guard lock{disk_.mutex_};
         ++disk_.bodies_read_;
-        if (disk_.passing_ > 0) {
-            --disk_.passing_;
+        if (disk_.transient_failures_ > 0) {
+            --disk_.transient_failures_;
             return storage::StoreError{storage::StoreErrc::not_now, "memory", "too many files are open"};
         }
-        if (disk_.rotten_.count(index) != 0)
-            return storage::StoreError{storage::StoreErrc::corrupt_record, "memory", "the entry has rotted"};
+        if (disk_.corrupt_.count(index) != 0)
+            return storage::StoreError{storage::StoreErrc::corrupt_record, "memory", "the entry is corrupt"};
         return disk_.entries_.at(index);
     }
     Result<Bytes, storage::StoreError> read_data_prefix(LogIndex index, std::size_t bytes) override {
@@ -126,7 +126,7 @@ Result<void, storage::StoreError> MemoryDisk::pass() {
     changed_.wait(lock, [&] { return !hanging_; });
     waiting_ = false;
     if (const auto failure = std::exchange(failure_, std::nullopt))
-        return storage::StoreError{*failure, "memory", "the disk was told to fail"};
+        return storage::StoreError{*failure, "memory", "injected disk failure"};
     return {};
 }
 
@@ -146,17 +146,17 @@ std::size_t MemoryDisk::entries() const {
     const std::lock_guard lock{mutex_};
     return entries_.size();
 }
-void MemoryDisk::rot(LogIndex index) {
+void MemoryDisk::corrupt(LogIndex index) {
     const std::lock_guard lock{mutex_};
-    rotten_.insert(index);
+    corrupt_.insert(index);
 }
-void MemoryDisk::rot_snapshot() {
+void MemoryDisk::corrupt_snapshot() {
     const std::lock_guard lock{mutex_};
-    snapshot_rotten_ = true;
+    snapshot_corrupt_ = true;
 }
 void MemoryDisk::refuse_reads(int count) {
     const std::lock_guard lock{mutex_};
-    passing_ = count;
+    transient_failures_ = count;
 }
 void MemoryDisk::overwrite(LogIndex index, Bytes data) {
     const std::lock_guard lock{mutex_};

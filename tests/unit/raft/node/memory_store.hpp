@@ -29,9 +29,9 @@ public:
     void overwrite(LogIndex index, Bytes data);
 
     /// Corrupts an entry until it is written again. Its prefix stays readable.
-    void rot(LogIndex index);
+    void corrupt(LogIndex index);
     /// Corrupts the state of the current snapshot.
-    void rot_snapshot();
+    void corrupt_snapshot();
     /// The next `count` reads fail with a transient error.
     void refuse_reads(int count);
 
@@ -53,9 +53,9 @@ private:
     std::optional<consensus::SnapshotMark> snapshot_;
     Bytes snapshot_payload_;
     std::map<LogIndex, consensus::Entry> entries_;
-    std::set<LogIndex> rotten_;
-    bool snapshot_rotten_{false};
-    int passing_{0};
+    std::set<LogIndex> corrupt_;
+    bool snapshot_corrupt_{false};
+    int transient_failures_{0};
 };
 
 }  // namespace conductor::test

@@ -2,7 +2,7 @@
 // campaigns without one.
 #include <boost/asio/co_spawn.hpp>
 
-#include "tests/unit/raft/node/group.hpp"
+#include "tests/unit/raft/node/cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::raft_node;
@@ -14,12 +14,12 @@ namespace {
 /// Grants every vote and stores nothing.
 class OldVoter {
 public:
-    explicit OldVoter(Group& group)
-        : group_{group},
-          acceptor_{group.core().get_executor(), {ServerId{"old"}, {}}, {}, events()},
-          link_{group.core().get_executor(),
+    explicit OldVoter(Cluster& cluster)
+        : cluster_{cluster},
+          acceptor_{cluster.core().get_executor(), {ServerId{"old"}, {}}, {}, events()},
+          link_{cluster.core().get_executor(),
                 {ServerId{"old"}, "127.0.0.1:1"},
-                {ServerId{"a"}, group.address("a")},
+                {ServerId{"a"}, cluster.address("a")},
                 {},
                 {[](auto, const auto&) {}, [](auto, const auto&, auto) {}, {}}} {
         REQUIRE(acceptor_.listen("127.0.0.1", 0));
@@ -63,11 +63,12 @@ private:
     }
     void finish(boost::asio::awaitable<void> last) {
         bool ended = false;
-        boost::asio::co_spawn(group_.core(), std::move(last), [&](const std::exception_ptr&) { ended = true; });
-        CHECK(group_.until([&] { return ended; }));
+        boost::asio::co_spawn(cluster_.core(), std::move(last),
+                              [&](const std::exception_ptr&) { ended = true; });
+        CHECK(cluster_.until([&] { return ended; }));
     }
 
-    Group& group_;
+    Cluster& cluster_;
     transport::Acceptor acceptor_;
     transport::PeerLink link_;
     std::uint64_t asked_{0};
@@ -76,22 +77,22 @@ private:
 }  // namespace
 
 TEST_CASE("a closed connection refuses a pre-vote, unless that voter campaigns without pre-votes",
-          "[raft_node][group][C-34]") {
-    Group group;
-    group.start("a");
-    OldVoter old{group};
-    REQUIRE(group.until([&] { return group.at("a").ready; }));
-    group.at("a").raft_node->bootstrap({{{ServerId{"a"}, group.address("a"), consensus::Suffrage::voter},
-                                         {ServerId{"old"}, old.address(), consensus::Suffrage::voter}}},
-                                       [](const auto& refusal) { CHECK_FALSE(refusal); });
-    REQUIRE(group.until([&] { return old.pre_votes >= 2; }));
+          "[raft_node][cluster][C-34]") {
+    Cluster cluster;
+    cluster.start("a");
+    OldVoter old{cluster};
+    REQUIRE(cluster.until([&] { return cluster.at("a").ready; }));
+    cluster.at("a").raft_node->bootstrap({{{ServerId{"a"}, cluster.address("a"), consensus::Suffrage::voter},
+                                           {ServerId{"old"}, old.address(), consensus::Suffrage::voter}}},
+                                         [](const auto& refusal) { CHECK_FALSE(refusal); });
+    REQUIRE(cluster.until([&] { return old.pre_votes >= 2; }));
     old.ask_for_vote(Term{1}, true);  // all versions skip the pre-vote in a transfer
-    REQUIRE(group.until([&] { return old.pre_votes >= 4; }));
+    REQUIRE(cluster.until([&] { return old.pre_votes >= 4; }));
     CHECK(old.votes == 0);
 
     old.silent = GENERATE(false, true);
     old.ask_for_vote(Term{2});
-    const auto leads = group.until([&] { return group.leading() == "a"; }, old.silent ? 4s : 20s);
+    const auto leads = cluster.until([&] { return cluster.leading() == "a"; }, old.silent ? 4s : 20s);
     CHECK(leads != old.silent);
     CHECK(old.votes == (old.silent ? 0 : 1));
 }

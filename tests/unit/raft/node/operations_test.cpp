@@ -186,7 +186,7 @@ TEST_CASE("the head and former heads are returned as JSON", "[raft_node][request
         REQUIRE(decoded.has_value());
         CHECK(decoded->number == BlockNumber{number});
     }
-    CHECK(payload_text(node, 9) == "error: payload 9 is not in the ring");
+    CHECK(payload_text(node, 9) == "error: payload 9 is not in the log");
 }
 
 TEST_CASE("a stored payload with an unexpected hash is not returned", "[raft_node][requests]") {

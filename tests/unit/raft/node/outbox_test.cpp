@@ -23,8 +23,8 @@ wire::EncodedEntry noop_at(std::uint64_t index) {
 }
 
 /// An outbox over a disk that holds entries 1 to 4, the last two of which are in memory too.
-struct Post {
-    Post() {
+struct OutboxFixture {
+    OutboxFixture() {
         storage::StoreWrite write;
         for (std::uint64_t index = 1; index <= 4; ++index) write.entries.push_back(noop_at(index));
         for (std::uint64_t index = 3; index <= 4; ++index) cache.put(noop_at(index));
@@ -32,7 +32,7 @@ struct Post {
         worker.write(std::move(write), [&written](const auto&) { written = true; });
         REQUIRE(until([&] { return written; }));
     }
-    ~Post() {
+    ~OutboxFixture() {
         disk.resume();
         (void)worker.stop(5s);
         core.restart();
@@ -82,11 +82,11 @@ struct Post {
 }  // namespace
 
 TEST_CASE("cached entries and heartbeats do not wait for the disk", "[raft_node][outbox]") {
-    Post post;
+    OutboxFixture post;
     post.hang();
     post.append(1, 3, 2);
     CHECK(post.posted() == std::vector<std::uint64_t>{1});
-    CHECK(post.links.freights.front().entries.size() == 2);
+    CHECK(post.links.bodies.front().entries.size() == 2);
     post.append(2, 1, 3);
     consensus::AppendRequest beat;
     beat.heartbeat = true;
@@ -96,7 +96,7 @@ TEST_CASE("cached entries and heartbeats do not wait for the disk", "[raft_node]
 }
 
 TEST_CASE("appends keep their order while earlier entries are read from disk", "[raft_node][outbox]") {
-    Post post;
+    OutboxFixture post;
     post.hang();
     post.append(1, 1, 3);
     post.append(2, 4, 1);
@@ -106,15 +106,15 @@ TEST_CASE("appends keep their order while earlier entries are read from disk", "
     REQUIRE(post.until([&] { return post.links.posted.size() == 3; }));
     CHECK(post.posted() == std::vector<std::uint64_t>{1, 2, 3});
     std::vector<std::uint64_t> indices;
-    for (const auto& body : post.links.freights)
+    for (const auto& body : post.links.bodies)
         for (const auto& entry : body.entries) indices.push_back(entry.facts.position.index.value());
     CHECK(indices == std::vector<std::uint64_t>{1, 2, 3, 4});
 }
 
 TEST_CASE("an unreadable entry is reported, and the member's queued requests are dropped",
           "[raft_node][outbox][corrupt]") {
-    Post post;
-    post.disk.rot(LogIndex{2});
+    OutboxFixture post;
+    post.disk.corrupt(LogIndex{2});
     post.hang();
     post.append(1, 1, 3);
     post.append(2, 4, 1);
@@ -127,7 +127,7 @@ TEST_CASE("an unreadable entry is reported, and the member's queued requests are
 }
 
 TEST_CASE("a transient read error drops only the request", "[raft_node][outbox]") {
-    Post post;
+    OutboxFixture post;
     post.disk.refuse_reads(1);
     post.append(1, 1, 3);
     REQUIRE(post.until([&] { return post.lost.size() == 1; }));
@@ -138,7 +138,7 @@ TEST_CASE("a transient read error drops only the request", "[raft_node][outbox]"
 }
 
 TEST_CASE("the queue of a member is limited, and forgotten requests are not sent", "[raft_node][outbox]") {
-    Post post;
+    OutboxFixture post;
     post.hang();
     for (std::uint64_t exchange = 1; exchange <= 10; ++exchange) post.append(exchange, 1, 1);
     REQUIRE(post.until([&] { return post.lost.size() == 4; }));
@@ -151,7 +151,7 @@ TEST_CASE("the queue of a member is limited, and forgotten requests are not sent
 }
 
 TEST_CASE("a snapshot is sent with its own or a later state, or is dropped", "[raft_node][outbox]") {
-    Post post;
+    OutboxFixture post;
     storage::StoreWrite write;
     write.snapshot = consensus::SnapshotMark{{Term{2}, LogIndex{2}}, {}, LogIndex{1}, LogIndex{1}};
     write.snapshot_payload = Bytes::copy_of("the head");
@@ -161,15 +161,15 @@ TEST_CASE("a snapshot is sent with its own or a later state, or is dropped", "[r
     ask.last = {Term{2}, LogIndex{2}};
     post.outbox.post({follower, consensus::Exchange{1}, ask});
     REQUIRE(post.until([&] { return post.links.posted.size() == 1; }));
-    CHECK(post.links.freights.front().payload == Bytes::copy_of("the head"));
+    CHECK(post.links.bodies.front().payload == Bytes::copy_of("the head"));
 
-    post.disk.rot_snapshot();
+    post.disk.corrupt_snapshot();
     post.outbox.post({follower, consensus::Exchange{2}, ask});
     REQUIRE(post.until([&] { return post.lost.size() == 1; }));
     REQUIRE(post.head.apply(LogIndex{5}, block(7).ssz).has_value());
     post.outbox.post({follower, consensus::Exchange{3}, ask});
     REQUIRE(post.until([&] { return post.links.posted.size() == 2; }));
-    CHECK(post.links.freights.back().payload == block(7).ssz);  // the state in memory serves as well
+    CHECK(post.links.bodies.back().payload == block(7).ssz);  // the state in memory serves as well
 
     post.outbox.snapshot_written({Term{2}, LogIndex{4}});
     post.outbox.post({follower, consensus::Exchange{4}, ask});

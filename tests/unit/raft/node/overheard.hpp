@@ -11,14 +11,14 @@ struct Overheard final : Links {
     void set_members(const consensus::Configuration& members) override { configuration = members; }
     void post(consensus::OutgoingMessage envelope, RequestBody body) override {
         posted.push_back(std::move(envelope));
-        freights.push_back(std::move(body));
+        bodies.push_back(std::move(body));
     }
     void close_connection(consensus::Exchange exchange) override { hung_up.push_back(exchange); }
     void reopen_bulk(const ServerId& member) override { reopened.push_back(member); }
 
     consensus::Configuration configuration;
     std::vector<consensus::OutgoingMessage> posted;
-    std::vector<RequestBody> freights;  ///< parallel to `posted`
+    std::vector<RequestBody> bodies;  ///< parallel to `posted`
     std::vector<consensus::Exchange> hung_up;
     std::vector<ServerId> reopened;
 };

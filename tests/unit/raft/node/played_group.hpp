@@ -20,8 +20,8 @@ struct PlayedGroup {
         options.raft.lease_timeout = lease;
         options.raft.self = {ServerId{"a"}, "10.0.0.1:50050"};
         Events events;
-        events.elected = [this](Term) { told.emplace_back("elected"); };
-        events.stepped_down = [this](const auto&) { told.emplace_back("stepped down"); };
+        events.elected = [this](Term) { role_changes.emplace_back("elected"); };
+        events.stepped_down = [this](const auto&) { role_changes.emplace_back("stepped down"); };
         events.applied = [this](Duration) { on_applied(); };
         raft_node.emplace(core, std::move(options), disk.open(), links, std::move(events));
         bool ready = false;
@@ -67,7 +67,7 @@ struct PlayedGroup {
     boost::asio::io_context core;
     Overheard links;
     std::set<ServerId> lagging;
-    std::vector<std::string> told;
+    std::vector<std::string> role_changes;
     std::function<void()> on_applied = [] {};
     std::optional<ChainLog> raft_node;
 
@@ -87,7 +87,7 @@ private:
             }
             if (std::holds_alternative<consensus::TimeoutNowRequest>(message)) handed_over_ = true;
         }
-        links.freights.clear();
+        links.bodies.clear();
     }
 
     std::map<ServerId, LogIndex> last_;  ///< of their logs

@@ -297,7 +297,7 @@ TEST_CASE("with give-up-unreadable a sole voter leads without its unreadable new
         for (std::uint64_t number = 1; number <= 3; ++number) REQUIRE(node.committed(block(number)) == "ok");
         newest = node.raft_node->raft().last().index;
     }
-    disk.rot(newest);
+    disk.corrupt(newest);
     {
         Node node{disk};
         REQUIRE(node.until([&] { return !node.unreadable.empty(); }));
@@ -321,7 +321,7 @@ TEST_CASE("a sole voter with a corrupt snapshot keeps its log and leads only wit
         Node node{disk};
         node.bootstrap();
         REQUIRE(node.committed(block(1)) == "ok");
-        disk.rot(node.raft_node->raft().last().index);
+        disk.corrupt(node.raft_node->raft().last().index);
     }
     {
         Node node{disk, 2000ms, true};  // ends with a snapshot of its own
@@ -330,7 +330,7 @@ TEST_CASE("a sole voter with a corrupt snapshot keeps its log and leads only wit
         REQUIRE(node.until([&] { return node.raft_node->raft().snapshot().has_value(); }));
         REQUIRE(node.committed(block(3)) == "ok");
     }
-    disk.rot_snapshot();
+    disk.corrupt_snapshot();
     const auto entries = disk.entries();
     {
         Node node{disk};

@@ -7,7 +7,7 @@
 
 #include "core/raft/wire/message.hpp"
 #include "core/raft/wire/protocol.hpp"
-#include "tests/unit/raft/node/group.hpp"
+#include "tests/unit/raft/node/cluster.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;
@@ -88,12 +88,12 @@ std::vector<wire::Rpc> requests_in(const conductor::test::Recording& recording) 
     return asked;
 }
 
-constexpr std::size_t least_answer = 30;  ///< bytes; ours come in one piece
+constexpr std::size_t least_answer = 30;  ///< bytes; conductord's come in one piece
 
 /// Sends the recorded request. The member must respond or close as hashicorp/raft did.
-void compare(Group& group, const std::string& id, const conductor::test::Recording& recording) {
+void compare(Cluster& cluster, const std::string& id, const conductor::test::Recording& recording) {
     INFO(recording.name);
-    Asker asker{group.at(id).links->port()};
+    Asker asker{cluster.at(id).links->port()};
     std::vector<std::uint8_t> theirs;
     for (const auto& message : recording.messages) {
         if (message.kind == "request" || message.kind == "partial") asker.send(message.bytes.span());
@@ -102,19 +102,19 @@ void compare(Group& group, const std::string& id, const conductor::test::Recordi
     }
     // Go's own client waits for its answer before it closes.
     if (recording.origin == "client")
-        REQUIRE(group.until([&] { return asker.ended() || asker.received.size() >= least_answer; }));
+        REQUIRE(cluster.until([&] { return asker.ended() || asker.received.size() >= least_answer; }));
     asker.no_more();
-    REQUIRE(group.until([&] { return asker.ended(); }));
+    REQUIRE(cluster.until([&] { return asker.ended(); }));
     const auto asked = requests_in(recording);
     CHECK(verdicts(asker.received, asked) == verdicts(theirs, asked));
 }
 
 /// A message from seq-2, the leader of the recorded session. It fills a gap between the recordings.
-void tell(Group& group, const std::string& id, const consensus::Message& message) {
-    const Asker asker{group.at(id).links->port()};
+void deliver(Cluster& cluster, const std::string& id, const consensus::Message& message) {
+    const Asker asker{cluster.at(id).links->port()};
     const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:21193"};
     for (const auto& piece : wire::encode(wire::request_of(leader, message))) asker.send(piece.span());
-    group.run_for(50ms);
+    cluster.run_for(50ms);
 }
 
 /// Its members, and two commands.
@@ -139,15 +139,15 @@ consensus::AppendRequest first_entries() {
 
 TEST_CASE("a member handles every recorded request as hashicorp/raft did",
           "[raft_node][wire][C-3][C-9][C-15][C-16][C-17][C-20]") {
-    Group group;
-    group.start("x");
-    REQUIRE(group.until([&] { return group.at("x").ready; }));
+    Cluster cluster;
+    cluster.start("x");
+    REQUIRE(cluster.until([&] { return cluster.at("x").ready; }));
     std::size_t seen = 0;
     // As in the recording, one empty member gets all requests and learns term and leader from the first.
     for (const auto& recording : conductor::test::recordings()) {
         if (recording.origin != "hand") continue;
         if (recording.name == "snapshot-short-read") continue;  // conductord closes instead
-        compare(group, "x", recording);
+        compare(cluster, "x", recording);
         ++seen;
     }
     CHECK(seen == 25);
@@ -156,21 +156,22 @@ TEST_CASE("a member handles every recorded request as hashicorp/raft did",
 TEST_CASE("a follower votes, appends and refuses as hashicorp/raft did in a recorded session",
           "[raft_node][wire][C-24][C-25][C-26][C-27][C-28][C-30][C-31][C-32][C-38][C-39][C-41][C-42][C-43]") {
     constexpr auto lease = 300ms;
-    Group group{{.time_limit = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
-    group.start("seq-1");
-    REQUIRE(group.until([&] { return group.at("seq-1").ready; }));
+    Cluster cluster{
+        {.time_limit = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
+    cluster.start("seq-1");
+    REQUIRE(cluster.until([&] { return cluster.at("seq-1").ready; }));
     const auto as_recorded = [&](const std::vector<std::string>& names) {
-        for (const auto& name : names) compare(group, "seq-1", conductor::test::recording(name));
+        for (const auto& name : names) compare(cluster, "seq-1", conductor::test::recording(name));
     };
 
     as_recorded({"vote-empty-node-granted", "prevote-empty-node-granted"});
-    tell(group, "seq-1", first_entries());
+    deliver(cluster, "seq-1", first_entries());
     as_recorded({"append-duplicates", "append-gap", "append-conflict-replaced", "append-older-term",
                  "vote-refused-known-leader", "vote-refused-unknown-id", "vote-refused-old-term",
                  "prevote-granted-to-leader", "vote-transfer-log-too-short", "vote-transfer-log-older-term",
                  "vote-transfer-granted", "vote-repeat-same-candidate", "vote-repeat-worse-log"});
     // The member has just voted in a transfer. It refuses a third candidate until the old leader's lease ends.
-    group.run_for(lease);
+    cluster.run_for(lease);
     as_recorded({"vote-nonvoter-candidate", "prevote-equal-term", "prevote-lower-term", "version-append-0",
                  "version-append-2", "version-append-4", "version-append-5", "version-heartbeat-9",
                  "version-vote-9", "version-prevote-9", "snapshot-unsupported-version",
@@ -178,6 +179,6 @@ TEST_CASE("a follower votes, appends and refuses as hashicorp/raft did in a reco
     consensus::AppendRequest heartbeat;
     heartbeat.term = Term{8};
     heartbeat.heartbeat = true;
-    tell(group, "seq-1", heartbeat);
+    deliver(cluster, "seq-1", heartbeat);
     as_recorded({"timeout-now-from-transport"});
 }

@@ -1,4 +1,4 @@
-#include "tests/unit/raft/node/group.hpp"
+#include "tests/unit/raft/node/cluster.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <cstring>
@@ -19,15 +19,15 @@ payload::Envelope padded_block(std::uint64_t number, std::size_t bytes) {
     return *payload::envelope_from_ssz(Bytes::adopt(std::move(ssz)));
 }
 
-Group::~Group() {
+Cluster::~Cluster() {
     while (!members_.empty()) kill(members_.begin()->first);
 }
 
-std::string Group::address(const std::string& id) const {
+std::string Cluster::address(const std::string& id) const {
     return "127.0.0.1:" + std::to_string(ports_.at(id));
 }
 
-void Group::start(const std::string& id) {
+void Cluster::start(const std::string& id) {
     auto& member = members_[id];
     RaftLinks::Options links;
     links.fast_failover = settings_.fast_failover;
@@ -56,7 +56,7 @@ void Group::start(const std::string& id) {
     member.raft_node->start([&member] { member.ready = true; });
 }
 
-void Group::kill(const std::string& id) {
+void Cluster::kill(const std::string& id) {
     auto& member = members_.at(id);
     bool ended = false;
     boost::asio::co_spawn(core_, member.links->stop(), [&ended](const std::exception_ptr&) { ended = true; });
@@ -67,7 +67,7 @@ void Group::kill(const std::string& id) {
     members_.erase(id);
 }
 
-void Group::found(const std::vector<std::string>& ids) {
+void Cluster::found(const std::vector<std::string>& ids) {
     consensus::Configuration configuration;
     for (const auto& id : ids) start(id);
     for (const auto& id : ids)
@@ -77,30 +77,30 @@ void Group::found(const std::vector<std::string>& ids) {
     REQUIRE_FALSE(leader().empty());
 }
 
-void Group::run_for(std::chrono::milliseconds span) {
+void Cluster::run_for(std::chrono::milliseconds span) {
     const auto end = std::chrono::steady_clock::now() + span;
     (void)until([&] { return std::chrono::steady_clock::now() >= end; });
 }
 
-std::string Group::leading() {
+std::string Cluster::leading() {
     for (const auto& [id, member] : members_)
         if (member.raft_node->holds_lease()) return id;
     return {};
 }
 
-std::string Group::leader() {
+std::string Cluster::leader() {
     (void)until([&] { return !leading().empty(); });
     return leading();
 }
 
-std::string Group::follower() {
+std::string Cluster::follower() {
     const auto leads = leader();
     for (const auto& [id, member] : members_)
         if (id != leads && !member.failed) return id;
     return {};
 }
 
-bool Group::commit(const payload::Envelope& block) {
+bool Cluster::commit(const payload::Envelope& block) {
     const auto end = std::chrono::steady_clock::now() + 30s;
     while (std::chrono::steady_clock::now() < end) {
         const auto leads = leader();
@@ -115,7 +115,7 @@ bool Group::commit(const payload::Envelope& block) {
     return false;
 }
 
-bool Group::all_reach(std::uint64_t number) {
+bool Cluster::all_reach(std::uint64_t number) {
     return until([&] {
         for (const auto& [id, member] : members_) {
             const auto& head = member.raft_node->head().head();
@@ -125,7 +125,7 @@ bool Group::all_reach(std::uint64_t number) {
     });
 }
 
-std::string Group::change(consensus::Change change, const std::string& id, std::string where) {
+std::string Cluster::change(consensus::Change change, const std::string& id, std::string where) {
     if (where.empty()) where = address(id);
     const auto answer = std::make_shared<std::optional<std::string>>();
     at(leader()).raft_node->change(
@@ -135,22 +135,22 @@ std::string Group::change(consensus::Change change, const std::string& id, std::
     return **answer;
 }
 
-std::vector<consensus::Entry> Group::log(const std::string& id) {
+std::vector<consensus::Entry> Cluster::log(const std::string& id) {
     std::vector<consensus::Entry> entries;
     const auto store = disk(id).open();
     for (const auto& facts : store->recovered().entries) entries.push_back(*store->read(facts.position.index));
     return entries;
 }
 
-std::optional<consensus::SnapshotMark> Group::snapshot(const std::string& id) {
+std::optional<consensus::SnapshotMark> Cluster::snapshot(const std::string& id) {
     return disk(id).open()->recovered().snapshot;
 }
 
-bool Group::holds_all(const std::string& id) {
+bool Cluster::holds_all(const std::string& id) {
     return until([&] { return missing(id) == 0; });
 }
 
-std::size_t Group::missing(const std::string& id) {
+std::size_t Cluster::missing(const std::string& id) {
     const auto store = disk(id).open();
     BlockNumber covered;
     if (store->recovered().snapshot) {

@@ -20,7 +20,7 @@ namespace conductor::raft_node::test {
 /// The block at this height, with its last transaction extended by `bytes`.
 [[nodiscard]] payload::Envelope padded_block(std::uint64_t number, std::size_t bytes);
 
-struct GroupSettings {
+struct ClusterSettings {
     std::uint64_t cache_bytes{16ULL << 20U};
     std::uint64_t snapshot_threshold{8192};
     std::uint64_t trailing{10240};  ///< entries and payloads kept behind a snapshot
@@ -29,7 +29,7 @@ struct GroupSettings {
     bool fast_failover{true};
 };
 
-class Group {
+class Cluster {
 public:
     struct Member {
         std::unique_ptr<RaftLinks> links;
@@ -38,8 +38,8 @@ public:
         bool failed{false};
     };
 
-    explicit Group(GroupSettings settings = {}) : settings_{settings} {}
-    ~Group();
+    explicit Cluster(ClusterSettings settings = {}) : settings_{settings} {}
+    ~Cluster();
 
     /// Starts it (again), on the port that it had.
     void start(const std::string& id);
@@ -82,7 +82,7 @@ public:
 private:
     [[nodiscard]] std::size_t missing(const std::string& id);
 
-    GroupSettings settings_;
+    ClusterSettings settings_;
     boost::asio::io_context core_;
     std::map<std::string, MemoryDisk> disks_;
     std::map<std::string, std::uint16_t> ports_;
