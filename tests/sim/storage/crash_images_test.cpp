@@ -16,7 +16,7 @@ using storage::LogStore;
 
 namespace {
 
-constexpr std::size_t steps_of_a_life = 14;
+constexpr std::size_t steps_per_run = 14;
 
 std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
     const auto* const text = std::getenv(variable);
@@ -67,7 +67,7 @@ void damage(DiskImage& image, bool voting, std::mt19937_64& draw) {
 
 struct Reopened {
     std::string fault;
-    CrashRun::Judgement judgement;
+    CrashRun::CheckResult checked;
     DiskImage disk;
 };
 
@@ -81,8 +81,8 @@ Reopened reopen(const CrashRun& run, DiskImage image, std::size_t operation, std
             result.fault = "open: " + store.error().text;
             return result;
         }
-        result.judgement = run.judge(**store, operation);
-        result.fault = result.judgement.fault;
+        result.checked = run.check_recovery(**store, operation);
+        result.fault = result.checked.fault;
         if (!result.fault.empty()) return result;
         first = (*store)->recovered();
     }
@@ -92,7 +92,7 @@ Reopened reopen(const CrashRun& run, DiskImage image, std::size_t operation, std
         return result;
     }
     result.fault = difference((*again)->recovered(), first);
-    if (result.fault.empty()) result.fault = difference(**again, result.judgement.log);
+    if (result.fault.empty()) result.fault = difference(**again, result.checked.log);
     if (!result.fault.empty()) result.fault = "second open: " + result.fault;
     again = {};
     result.disk = files.disk();
@@ -104,7 +104,7 @@ std::uint64_t every_crash_of(std::uint64_t seed, std::uint64_t limit) {
     std::uint64_t images = 0;
     CrashRun run{seed};
     INFO("CONDUCTOR_CRASH_SEED=" << seed);
-    REQUIRE(run.live(steps_of_a_life) == "");
+    REQUIRE(run.run_workload(steps_per_run) == "");
     for (std::size_t operation = 0; operation <= run.operations() && images < limit; ++operation) {
         std::mt19937_64 draw{seed * 1'000'003 + operation};
         INFO("operation " << operation << " of " << run.operations());
@@ -115,8 +115,8 @@ std::uint64_t every_crash_of(std::uint64_t seed, std::uint64_t limit) {
         REQUIRE(found.fault == "");
 
         if (operation % 4 != 0 || images >= limit) continue;
-        CrashRun after{draw(), found.disk, found.judgement.log, found.judgement.hard_state};
-        REQUIRE(after.live(4) == "");
+        CrashRun after{draw(), found.disk, found.checked.log, found.checked.hard_state};
+        REQUIRE(after.run_workload(4) == "");
         const auto second = draw() % (after.operations() + 1);
         INFO("second crash at operation " << second << " of " << after.operations());
         auto twice = after.crash(second, draw);

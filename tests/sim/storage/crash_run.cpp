@@ -61,7 +61,7 @@ void CrashRun::add_entries(StoreWrite& write, std::size_t count) {
     }
 }
 
-StoreWrite CrashRun::invent() {
+StoreWrite CrashRun::random_write() {
     StoreWrite write;
     if (pick(0, 5) == 0) {
         ++term_;
@@ -73,9 +73,9 @@ StoreWrite CrashRun::invent() {
         write.hard_state = state;
         votes_.push_back({begun_, unacknowledged, state});
     }
-    const auto what = pick(0, 11);
+    const auto choice = pick(0, 11);
     const auto reach = log_.snapshot ? log_.snapshot->last.index : LogIndex{0};
-    if (what == 0 && log_.last().index > reach) {  // an own snapshot
+    if (choice == 0 && log_.last().index > reach) {  // an own snapshot
         consensus::SnapshotMark mark;
         const auto covered = pick(std::max(reach.value() + 1, log_.first().value()), log_.last().index.value());
         const auto& entry = log_.entries[covered - log_.first().value()];
@@ -87,7 +87,7 @@ StoreWrite CrashRun::invent() {
         write.snapshot_payload = pick(0, 3) == 0 ? Bytes{} : bytes(pick(1, 5000));
         log_.take_snapshot(mark, write.snapshot_payload, false);
         became(log_);
-    } else if (what == 1) {  // a received one
+    } else if (choice == 1) {  // a received one
         ++term_;
         consensus::SnapshotMark mark;
         mark.last = {Term{term_}, LogIndex{log_.last().index.value() + pick(1, 50)}};
@@ -97,11 +97,11 @@ StoreWrite CrashRun::invent() {
         write.discard_log = true;
         log_.take_snapshot(mark, write.snapshot_payload, true);
         became(log_);
-    } else if (what < 4 && log_.last().index > reach && !log_.entries.empty()) {  // a conflict
+    } else if (choice < 4 && log_.last().index > reach && !log_.entries.empty()) {  // a conflict
         ++term_;
         const auto lowest = std::max(reach.value() + 1, log_.first().value());
         const LogIndex from{pick(lowest, log_.last().index.value())};
-        if (what == 2) {
+        if (choice == 2) {
             write.truncate = from;
             log_.truncate(from);
             became(log_);
@@ -109,7 +109,7 @@ StoreWrite CrashRun::invent() {
             // As in the protocol: the new entries replace the old ones without a truncation record.
             log_.truncate(from);
         }
-        if (what == 3 || pick(0, 1) == 0) {
+        if (choice == 3 || pick(0, 1) == 0) {
             add_entries(write, pick(1, 3));
             return write;
         }
@@ -119,7 +119,7 @@ StoreWrite CrashRun::invent() {
     return write;
 }
 
-std::string CrashRun::live(std::size_t steps) {
+std::string CrashRun::run_workload(std::size_t steps) {
     auto store = LogStore::open(files_, options());
     if (!store) return "open: " + store.error().text;
     for (std::size_t step = 0; step < steps; ++step) {
@@ -134,7 +134,7 @@ std::string CrashRun::live(std::size_t steps) {
             if (const auto done = (*store)->probe(); !done) fault = done.error().text;
         } else {
             std::vector<StoreWrite> batch;
-            for (auto count = pick(1, 3); count > 0; --count) batch.push_back(invent());
+            for (auto count = pick(1, 3); count > 0; --count) batch.push_back(random_write());
             // The first segment is named beside the vote, which is written again with that.
             if ((*store)->stats().segments == 0)
                 votes_.push_back({begun_, unacknowledged, votes_.back().state});
@@ -168,17 +168,17 @@ bool CrashRun::voting(std::size_t operation) const {
     });
 }
 
-CrashRun::Judgement CrashRun::judge(LogStore& store, std::size_t operation) const {
-    Judgement judgement;
-    judgement.hard_state = store.recovered().hard_state;
+CrashRun::CheckResult CrashRun::check_recovery(LogStore& store, std::size_t operation) const {
+    CheckResult checked;
+    checked.hard_state = store.recovered().hard_state;
     bool kept = false;
     for (std::size_t i = votes_.size(); i-- > 0 && !kept;) {
-        if (votes_[i].begun <= operation && votes_[i].state == judgement.hard_state) kept = true;
+        if (votes_[i].begun <= operation && votes_[i].state == checked.hard_state) kept = true;
         if (votes_[i].acked <= operation) break;
     }
     if (!kept) {
-        judgement.fault = "term and vote are not what was acknowledged";
-        return judgement;
+        checked.fault = "term and vote are not what was acknowledged";
+        return checked;
     }
     // Tries the states from the newest possible down to the newest acknowledged.
     std::string nearest;
@@ -188,13 +188,13 @@ CrashRun::Judgement CrashRun::judge(LogStore& store, std::size_t operation) cons
         nearest = difference(store.recovered(), moment.log);
         if (nearest.empty()) nearest = difference(store, moment.log);
         if (nearest.empty()) {
-            judgement.log = moment.log;
-            return judgement;
+            checked.log = moment.log;
+            return checked;
         }
         if (moment.acked <= operation) break;
     }
-    judgement.fault = "the log is none that it may be; nearest to the acknowledged one: " + nearest;
-    return judgement;
+    checked.fault = "the log matches no allowed state; difference from the acknowledged one: " + nearest;
+    return checked;
 }
 
 }  // namespace conductor::test

@@ -17,21 +17,20 @@ public:
     CrashRun(std::uint64_t seed, DiskImage disk = {}, ModelLog log = {}, consensus::HardState hard_state = {});
 
     /// Opens a store and runs `steps` operations. Returns the error, or an empty string.
-    [[nodiscard]] std::string live(std::size_t steps);
+    [[nodiscard]] std::string run_workload(std::size_t steps);
 
     [[nodiscard]] std::size_t operations() const { return files_.history().size(); }
-    /// The first operation after the store was opened.
     [[nodiscard]] DiskImage crash(std::size_t operation, std::mt19937_64& draw) const;
     [[nodiscard]] DiskImage whole(std::size_t operation) const;
     /// Whether term and vote were being written at that moment.
     [[nodiscard]] bool voting(std::size_t operation) const;
 
-    struct Judgement {
+    struct CheckResult {
         std::string fault;  ///< empty if the recovered state is correct
         ModelLog log;       ///< the recovered log
         consensus::HardState hard_state;
     };
-    [[nodiscard]] Judgement judge(storage::LogStore& store, std::size_t operation) const;
+    [[nodiscard]] CheckResult check_recovery(storage::LogStore& store, std::size_t operation) const;
 
     [[nodiscard]] static storage::StoreOptions options();
 
@@ -51,7 +50,7 @@ private:
         return std::uniform_int_distribution<std::uint64_t>{low, high}(draw_);
     }
     [[nodiscard]] Bytes bytes(std::size_t count);
-    [[nodiscard]] storage::StoreWrite invent();
+    [[nodiscard]] storage::StoreWrite random_write();
     void add_entries(storage::StoreWrite& write, std::size_t count);
     void became(ModelLog log) { moments_.push_back({begun_, unacknowledged, std::move(log)}); }
 

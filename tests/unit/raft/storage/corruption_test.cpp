@@ -210,7 +210,7 @@ TEST_CASE("a snapshot with a damaged payload keeps its metadata", "[storage][cor
     CHECK(store->snapshot_payload().error().code == StoreErrc::corrupt_record);
 }
 
-TEST_CASE("a snapshot's payload that cannot be read is taken from the log, and written anew",
+TEST_CASE("a snapshot's payload that cannot be read is taken from the log, and written again",
           "[storage][corruption]") {
     const std::size_t marker = GENERATE(0U, 16U);  // the prefix of a reset entry
     const auto data = filled(2000 + marker, 4);
@@ -246,9 +246,9 @@ TEST_CASE("truncating the whole log discards the snapshot", "[storage][corruptio
         auto store = must_open(files);
         must_append(*store, 1, 1, 30, 3000);
         must_write(*store, snapshot_at(1, 30, 31, filled(3000, 200)));
-        auto anew = write_of(commands(1, 1, 2, 700));
-        anew.truncate = LogIndex{1};
-        must_write(*store, anew);
+        auto replacement = write_of(commands(1, 1, 2, 700));
+        replacement.truncate = LogIndex{1};
+        must_write(*store, replacement);
         must_append(*store, 1, 3, 40, 3000);
     }
     for (const auto& entry : commands(1, 1, 2, 700)) model.append(entry);
@@ -438,8 +438,8 @@ TEST_CASE("a start does not depend on the index", "[storage][index]") {
 
 TEST_CASE("no corrupt byte of the index prevents a start", "[storage][index]") {
     CrashFiles files;
-    for (std::uint64_t life = 0; life < 2; ++life)  // each start turns LevelDB's log into a table
-        must_append(*must_open(files), 1, 1 + 20 * life, 20 + 20 * life, 3000);
+    for (std::uint64_t start = 0; start < 2; ++start)  // each start turns LevelDB's log into a table
+        must_append(*must_open(files), 1, 1 + 20 * start, 20 + 20 * start, 3000);
     auto whole = files.disk();
     const auto entries = must_open(files)->recovered().entries.size();
     const auto paths = whole.paths("/index/");

@@ -251,27 +251,28 @@ TEST_CASE("a store is refused and unchanged if op-conductor has run there since"
 TEST_CASE("a killed process loses no acknowledged write", "[storage][real]") {
     TemporaryDirectory directory;
     const auto options = store_options(directory / "a");
-    int told[2];
-    REQUIRE(::pipe(&told[0]) == 0);
+    int ack_pipe[2];
+    REQUIRE(::pipe(&ack_pipe[0]) == 0);
     const auto child = ::fork();
     if (child == 0) {
         PosixFiles files;
         auto store = LogStore::open(files, options);
         for (std::uint64_t index = 1; store; ++index) {
             const auto write = write_of(commands(1, index, index, 2000));
-            if (!(*store)->write({&write, 1}) || ::write(told[1], &index, sizeof index) != sizeof index) break;
+            if (!(*store)->write({&write, 1}) || ::write(ack_pipe[1], &index, sizeof index) != sizeof index)
+                break;
         }
         ::_exit(1);
     }
     std::uint64_t acknowledged = 0;
     for (int i = 0; i < 40; ++i)
-        REQUIRE(::read(told[0], &acknowledged, sizeof acknowledged) == sizeof acknowledged);
+        REQUIRE(::read(ack_pipe[0], &acknowledged, sizeof acknowledged) == sizeof acknowledged);
     ::kill(child, SIGKILL);
     ::waitpid(child, nullptr, 0);
-    ::close(told[1]);
+    ::close(ack_pipe[1]);
     std::uint64_t later = 0;
-    while (::read(told[0], &later, sizeof later) == sizeof later) acknowledged = later;
-    ::close(told[0]);
+    while (::read(ack_pipe[0], &later, sizeof later) == sizeof later) acknowledged = later;
+    ::close(ack_pipe[0]);
     PosixFiles files;
     const auto store = must_open(files, options);
     REQUIRE(store->recovered().entries.size() >= acknowledged);

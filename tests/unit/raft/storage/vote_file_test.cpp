@@ -65,7 +65,8 @@ TEST_CASE("of two good slots the later one counts", "[storage][vote]") {
     CHECK(must_open(files)->recovered().hard_state.term == Term{2});
 }
 
-TEST_CASE("with both slots bad the store does not open, and says to replace the member", "[storage][vote]") {
+TEST_CASE("with both slots bad the store does not open, and the error advises to replace the member",
+          "[storage][vote]") {
     CrashFiles files;
     must_write(*must_open(files), vote_for(7, "b"));
     spoil(files, 0);

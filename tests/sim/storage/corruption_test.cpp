@@ -15,10 +15,10 @@ using storage::StoreErrc;
 
 namespace {
 
-constexpr std::uint64_t lives = 40;
-constexpr int spots_of_a_life = 60;
+constexpr std::uint64_t runs = 40;
+constexpr int spots_per_run = 60;
 
-std::string rot(DiskImage& image, std::mt19937_64& draw) {
+std::string corrupt_disk(DiskImage& image, std::mt19937_64& draw) {
     const auto paths = image.paths("/data/a/");
     const auto& path = paths[draw() % paths.size()];
     auto& file = *image.find(path);
@@ -37,7 +37,7 @@ std::string rot(DiskImage& image, std::mt19937_64& draw) {
     return path + " at " + std::to_string(at) + ", bytes: " + std::to_string(bytes);
 }
 
-std::string fault_of(LogStore& store, const CrashRun::Judgement& before) {
+std::string fault_of(LogStore& store, const CrashRun::CheckResult& before) {
     const auto& state = store.recovered();
     const auto& entries = state.entries;
     const auto& written = before.log.entries;
@@ -65,23 +65,23 @@ std::string fault_of(LogStore& store, const CrashRun::Judgement& before) {
 }  // namespace
 
 TEST_CASE("corruption never loses data silently", "[storage][corruption]") {
-    for (std::uint64_t seed = 1; seed <= lives; ++seed) {
+    for (std::uint64_t seed = 1; seed <= runs; ++seed) {
         CrashRun run{seed};
-        REQUIRE(run.live(16) == "");
+        REQUIRE(run.run_workload(16) == "");
         CrashFiles files{run.whole(run.operations())};
-        CrashRun::Judgement before;
+        CrashRun::CheckResult before;
         {
             auto store = LogStore::open(files, CrashRun::options());
             REQUIRE(store.has_value());
-            before = run.judge(**store, run.operations());
+            before = run.check_recovery(**store, run.operations());
             REQUIRE(before.fault == "");
             REQUIRE((*store)->idle().has_value());  // the newest batch, too, has a record that calls it durable
         }
         const auto whole = files.disk();
         std::mt19937_64 draw{seed};
-        for (int spot = 0; spot < spots_of_a_life; ++spot) {
+        for (int spot = 0; spot < spots_per_run; ++spot) {
             files.disk() = whole;
-            const auto where = rot(files.disk(), draw);
+            const auto where = corrupt_disk(files.disk(), draw);
             INFO("seed " << seed << ", " << where);
             for (int start = 0; start < 2; ++start) {
                 const auto store = LogStore::open(files, CrashRun::options());

@@ -2,7 +2,7 @@
 // data; a power cut may lose it. Between two starts, durable data may be corrupted. Data that was acknowledged
 // or recovered once must be found again or be reported as corrupt. Refetched entries must stay.
 //
-// CONDUCTOR_DEATHS sets the number of stores and CONDUCTOR_DEATHS_SEED the first seed.
+// CONDUCTOR_CRASHES sets the number of stores and CONDUCTOR_CRASHES_SEED the first seed.
 #include <catch2/catch.hpp>
 
 #include <algorithm>
@@ -22,18 +22,18 @@ using storage::StoreWrite;
 
 namespace {
 
-class MortalStore {
+class CrashingStore {
 public:
-    explicit MortalStore(std::uint64_t seed)
+    explicit CrashingStore(std::uint64_t seed)
         : draw_{seed}, files_{std::make_unique<CrashFiles>(DiskImage{}, seed)} {}
 
     /// Returns the first error, or an empty string.
-    std::string run(int lives) {
-        for (int life = 0; life < lives; ++life) {
-            const auto calm = live();
-            if (!fault_.empty()) return "life " + std::to_string(life) + ": " + fault_;
-            if (pick(0, 1) == 0) cut_power(calm);
-            if (calm && pick(0, 1) == 0) rot();
+    std::string run(int runs) {
+        for (int run_number = 0; run_number < runs; ++run_number) {
+            const auto clean_exit = run_workload();
+            if (!fault_.empty()) return "run " + std::to_string(run_number) + ": " + fault_;
+            if (pick(0, 1) == 0) cut_power(clean_exit);
+            if (clean_exit && pick(0, 1) == 0) corrupt_disk();
             if (pick(0, 4) == 0)
                 for (const auto& path : files_->disk().paths("/index/")) files_->disk().remove(path);
         }
@@ -45,19 +45,19 @@ private:
         return std::uniform_int_distribution<std::uint64_t>{low, high}(draw_);
     }
 
-    void cut_power(bool calm) {
+    void cut_power(bool clean_exit) {
         const auto newest = newest_flushed();
         auto image = CrashedDisk{files_->history(), start_}.image(files_->history().size(), draw_);
         image.directories = files_->disk().directories;
-        if (!calm && newest && pick(0, 2) == 0) {
+        if (!clean_exit && newest && pick(0, 2) == 0) {
             // Also damages sectors next to those being written. Whether or not a record reveals this, all later
             // starts must agree with the first.
             image.files[newest->first][newest->second + 20] ^= 16;
             logs_.insert(logs_.begin(), before_.begin(), before_.end());
-            fresh_rot_ = ever_rotten_ = true;
-        } else if (const auto told = newest_told_of(image); told && pick(0, 1) == 0) {
-            image.files[told->first][told->second + 20] ^= 16;
-            fresh_rot_ = ever_rotten_ = true;
+            newly_corrupted_ = ever_corrupted_ = true;
+        } else if (const auto sealed = newest_sealed_batch(image); sealed && pick(0, 1) == 0) {
+            image.files[sealed->first][sealed->second + 20] ^= 16;
+            newly_corrupted_ = ever_corrupted_ = true;
         }
         start_ = image;
         files_ = std::make_unique<CrashFiles>(std::move(image), draw_());
@@ -91,7 +91,7 @@ private:
 
     // The first record of the newest batch, if that is in the last segment but one. The seal at the start of
     // the last segment reveals its loss.
-    static std::optional<std::pair<Inode, std::uint64_t>> newest_told_of(DiskImage& disk) {
+    static std::optional<std::pair<Inode, std::uint64_t>> newest_sealed_batch(DiskImage& disk) {
         const auto paths = disk.paths(".segment");
         const auto is = [](storage::RecordKind kind) {
             return [kind](const storage::LocatedRecord& record) { return record.header.kind == kind; };
@@ -114,36 +114,36 @@ private:
     }
 
     // True: the process ended by itself, and a record calls everything durable.
-    bool live() {
-        FaultyFiles dying{*files_};
-        const bool dies = pick(0, 3) != 0;
-        if (dies) dying.plan({"", "", EIO, pick(0, 1) == 0 ? pick(0, 60) : pick(0, 400), false});
-        auto store = LogStore::open(dying, CrashRun::options());
+    bool run_workload() {
+        FaultyFiles faulty{*files_};
+        const bool crashes = pick(0, 3) != 0;
+        if (crashes) faulty.plan({"", "", EIO, pick(0, 1) == 0 ? pick(0, 60) : pick(0, 400), false});
+        auto store = LogStore::open(faulty, CrashRun::options());
         if (!store) {
-            if (dying.struck() == 0) fault_ = "open: " + store.error().text;
+            if (faulty.struck() == 0) fault_ = "open: " + store.error().text;
             return false;
         }
-        if (dying.struck() > 0) return false;  // injected read errors make its report unreliable
-        judge(**store);
+        if (faulty.struck() > 0) return false;  // injected read errors make its report unreliable
+        check_recovery(**store);
         if (!fault_.empty()) {
-            if (dying.struck() > 0) fault_.clear();
+            if (faulty.struck() > 0) fault_.clear();
             return false;
         }
-        if (dying.struck() > 0) return false;
+        if (faulty.struck() > 0) return false;
         for (auto steps = pick(0, 12); steps > 0; --steps) {
             const auto done = pick(0, 7) == 0 ? (*store)->idle() : write(**store);
             if (done) continue;
-            if (dying.struck() == 0) fault_ = "write: " + done.error().text;
+            if (faulty.struck() == 0) fault_ = "write: " + done.error().text;
             return false;
         }
         const auto sealed = (*store)->idle().has_value();
-        if (!sealed && dying.struck() == 0) fault_ = "idle";
-        return sealed && dying.struck() == 0;
+        if (!sealed && faulty.struck() == 0) fault_ = "idle";
+        return sealed && faulty.struck() == 0;
     }
 
     // ---- checks after a start ----
 
-    void judge(LogStore& store) {
+    void check_recovery(LogStore& store) {
         const auto& state = store.recovered();
         if (std::ranges::count(votes_, state.hard_state) == 0) {
             fault_ = "term and vote are not what was acknowledged";
@@ -161,7 +161,7 @@ private:
             ever_lost_.insert(lost.begin(), lost.end());
             lost_ = std::move(lost);
             guessed_ = {state.guessed.begin(), state.guessed.end()};
-            fresh_rot_ = false;
+            newly_corrupted_ = false;
             return;
         }
         fault_ = "nearest to what was acknowledged: " + nearest;
@@ -173,7 +173,7 @@ private:
         const auto covered = state.snapshot ? state.snapshot->last.index : LogIndex{};
         const auto end = state.entries.empty() ? covered : state.entries.back().position.index;
         if (end != std::max(covered, log.last().index)) return "the log ends at " + std::to_string(end.value());
-        if (!ever_rotten_)
+        if (!ever_corrupted_)
             if (auto other = difference(store, log); !other.empty()) return other;
         for (const auto& entry : log.entries) {
             const auto index = entry.position.index;
@@ -195,7 +195,7 @@ private:
             // own entry was refetched.
             const auto known = ever_lost_.lower_bound(index);
             const bool near = known != ever_lost_.end() && known->value() - index.value() < 8;
-            if (!fresh_rot_ && !near) return name + " is called lost without need";
+            if (!newly_corrupted_ && !near) return name + " is intact but reported as lost";
             lost.insert(index);
         }
         return {};
@@ -206,7 +206,7 @@ private:
     Result<void, storage::StoreError> write(LogStore& store) {
         const auto lost = lost_;
         std::vector<StoreWrite> batch;
-        for (auto count = pick(1, 3); count > 0; --count) batch.push_back(invent());
+        for (auto count = pick(1, 3); count > 0; --count) batch.push_back(random_write());
         if (store.stats().segments == 0) votes_.push_back(votes_.back());
         const auto done = store.write(batch);
         if (!done) {
@@ -219,7 +219,7 @@ private:
         return done;
     }
 
-    StoreWrite invent() {
+    StoreWrite random_write() {
         StoreWrite write;
         auto log = logs_.back();
         if (pick(0, 7) == 0) {
@@ -230,20 +230,20 @@ private:
             votes_.push_back(state);
         }
         const auto reach = log.snapshot ? log.snapshot->last.index : LogIndex{};
-        const auto what = pick(0, 11);
-        if (what < 2 && log.last().index > reach && !log.entries.empty()) {
+        const auto choice = pick(0, 11);
+        if (choice < 2 && log.last().index > reach && !log.entries.empty()) {
             own_snapshot(write, log, reach);
-        } else if (what == 2) {
+        } else if (choice == 2) {
             received_snapshot(write, log);
         } else if (!lost_.empty()) {
-            if (what < 9) mend(write, log);
+            if (choice < 9) refetch(write, log);
         } else {
-            if (what < 5 && log.last().index > reach && !log.entries.empty()) {  // a conflict
+            if (choice < 5 && log.last().index > reach && !log.entries.empty()) {  // a conflict
                 ++term_;
                 const auto lowest = std::max(reach.next(), log.first());
                 const LogIndex from{pick(lowest.value(), log.last().index.value())};
                 log.truncate(from);
-                if (what == 3) {
+                if (choice == 3) {
                     write.truncate = from;
                     logs_.push_back(log);
                 } else {
@@ -300,7 +300,7 @@ private:
     }
 
     // As in replication: rewrites only the entry if its term is known, and otherwise truncates the log there.
-    void mend(StoreWrite& write, ModelLog& log) {
+    void refetch(StoreWrite& write, ModelLog& log) {
         const auto index = *lost_.begin();
         const auto from =
             log.entries.begin() + static_cast<std::ptrdiff_t>(index.value() - log.first().value());
@@ -336,7 +336,7 @@ private:
 
     // Corrupts one bit, sector or block of a segment. Spares the newest snapshot's metadata, which the log
     // needs, and the newest batch, whose loss no record would reveal.
-    void rot() {
+    void corrupt_disk() {
         auto& disk = files_->disk();
         const auto paths = disk.paths(".segment");
         if (paths.empty()) return;
@@ -355,7 +355,7 @@ private:
         // It was on the disk: a power cut does not heal it.
         start_ = disk;
         files_ = std::make_unique<CrashFiles>(start_, draw_());
-        fresh_rot_ = ever_rotten_ = true;
+        newly_corrupted_ = ever_corrupted_ = true;
     }
 
     std::vector<std::pair<std::string, std::uint64_t>> indispensable() {
@@ -381,8 +381,8 @@ private:
     std::set<LogIndex> lost_;
     std::set<LogIndex> ever_lost_;
     std::set<LogIndex> guessed_;
-    bool fresh_rot_{false};
-    bool ever_rotten_{false};
+    bool newly_corrupted_{false};
+    bool ever_corrupted_{false};
     std::string fault_;
 };
 
@@ -394,9 +394,9 @@ std::uint64_t setting(const char* variable, std::uint64_t otherwise) {
 }  // namespace
 
 TEST_CASE("repeated crashes never lose data silently", "[storage][crash][corruption]") {
-    const auto first = setting("CONDUCTOR_DEATHS_SEED", 1);
-    for (auto seed = first; seed < first + setting("CONDUCTOR_DEATHS", 100); ++seed) {
-        INFO("CONDUCTOR_DEATHS_SEED=" << seed);
-        CHECK(MortalStore{seed}.run(25) == "");
+    const auto first = setting("CONDUCTOR_CRASHES_SEED", 1);
+    for (auto seed = first; seed < first + setting("CONDUCTOR_CRASHES", 100); ++seed) {
+        INFO("CONDUCTOR_CRASHES_SEED=" << seed);
+        CHECK(CrashingStore{seed}.run(25) == "");
     }
 }
