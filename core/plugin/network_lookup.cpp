@@ -30,8 +30,8 @@ constexpr auto close_limit = 500ms;
 /// Blocking calls to a provider. The calling thread acts as the core thread while it waits.
 class Provider {
 public:
-    Provider(const Admitted& admitted, OptionValues options)
-        : instance_{{"network", admitted, std::move(options)},
+    Provider(const Admitted& loaded, OptionValues options)
+        : instance_{{"network", loaded, std::move(options)},
                     Ports{},  // logging, metrics and endpoints do not exist yet
                     std::make_shared<TimerThread>(),
                     [this](std::function<void()> work) { boost::asio::post(core_, std::move(work)); }},
@@ -78,11 +78,11 @@ ErrorText provider_error(const std::string& id, const std::string& why) {
 
 Result<std::unique_ptr<Provider>, ErrorText> open_provider(const NetworkProvider& wanted) {
     const Registry registry{RegistrySettings{.executable = own_executable()}};
-    const auto admitted = registry.find_and_load({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
-    if (!admitted) return provider_error(wanted.id, admitted.error().text);
-    auto options = check_options("network", {}, *admitted->descriptor, wanted.options, {});
+    const auto loaded = registry.find_and_load({wanted.id, CONDUCTOR_NETWORK_PROFILE, "network", {}, {}});
+    if (!loaded) return provider_error(wanted.id, loaded.error().text);
+    auto options = check_options("network", {}, *loaded->descriptor, wanted.options, {});
     if (!options) return provider_error(wanted.id, options.error().front());
-    auto provider = std::make_unique<Provider>(*admitted, std::move(*options));
+    auto provider = std::make_unique<Provider>(*loaded, std::move(*options));
     if (const auto opened = provider->open(); !opened) return provider_error(wanted.id, opened.error().text);
     return provider;
 }

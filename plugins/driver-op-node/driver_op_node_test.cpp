@@ -31,7 +31,7 @@ struct Full : Driven {
         for (std::size_t i = 1; i < count; ++i) list += "," + transaction;
         const auto at = block.body.find(*hashes);
         block.body.replace(at, hashes->size(), "[" + list + "]");
-        nodes.says("eth_getBlockByNumber", block);
+        nodes.responds("eth_getBlockByNumber", block);
         // Batches and single requests both ask in order, so the queued responses match the indices.
         for (std::size_t i = 0; i < count; ++i) nodes.result(raw_transaction, "\"" + text(i) + "\"");
     }
@@ -56,33 +56,33 @@ HttpReply lone_error(int code, const std::string& message) {
 TEST_CASE("a start passes the hash and recognises a running sequencer", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Driven driven;
-    driven.nodes.says("admin_startSequencer", recorded(flavour, "start with the head's hash"));
+    driven.nodes.responds("admin_startSequencer", recorded(flavour, "start with the head's hash"));
     CHECK_FALSE(driven.start(filled(0x11))->already);
     CHECK(driven.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
 
     Driven running;
-    running.nodes.says("admin_startSequencer", recorded(flavour, "start when running"));
+    running.nodes.responds("admin_startSequencer", recorded(flavour, "start when running"));
     CHECK(running.start(filled(0x11))->already);
 }
 
 TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     Driven mismatch;
-    mismatch.nodes.says("admin_startSequencer", recorded(flavour, "start with a wrong hash"));
+    mismatch.nodes.responds("admin_startSequencer", recorded(flavour, "start with a wrong hash"));
     const auto error = refused(mismatch.start(filled(0x11)));
     CHECK(error.status == CONDUCTOR_REMOTE_ERROR);
     CHECK(error.text.starts_with("block hash does not match: head 0x"));
 
     Driven follower;
-    follower.nodes.says("admin_startSequencer", recorded(flavour, "start on a follower"));
+    follower.nodes.responds("admin_startSequencer", recorded(flavour, "start on a follower"));
     CHECK(refused(follower.start(filled(0x11))).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(refused(follower.start(filled(0x11))).text == "sequencer is not the leader, aborting");
 }
 
 TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]") {
     Driven no_admin;
-    no_admin.nodes.says("admin_startSequencer", recorded("okx", "admin_foo"));
-    no_admin.nodes.says("admin_sequencerActive", recorded("okx", "admin_foo"));
+    no_admin.nodes.responds("admin_startSequencer", recorded("okx", "admin_foo"));
+    no_admin.nodes.responds("admin_sequencerActive", recorded("okx", "admin_foo"));
     CHECK(refused(no_admin.start(filled(1))).status == CONDUCTOR_BAD_CONFIG);
     CHECK_THAT(refused(no_admin.active()).text,
                Catch::Contains("enable rpc.enable-admin") && Catch::Contains("--mode sequencer"));
@@ -92,13 +92,13 @@ TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]")
     CHECK(refused(not_enabled.stop()).status == CONDUCTOR_BAD_CONFIG);
 
     Driven locked;
-    locked.nodes.says("admin_sequencerActive", HttpReply{401, "missing token"});
+    locked.nodes.responds("admin_sequencerActive", HttpReply{401, "missing token"});
     CHECK(refused(locked.active()).status == CONDUCTOR_BAD_CONFIG);
     CHECK(refused(locked.start(std::nullopt)).status == CONDUCTOR_BAD_CONFIG);
     CHECK_THAT(refused(locked.active()).text, Catch::Contains("credentials"));
 
     Driven vhosts;
-    vhosts.nodes.says("eth_getBlockByNumber", HttpReply{403, "invalid host specified\n"});
+    vhosts.nodes.responds("eth_getBlockByNumber", HttpReply{403, "invalid host specified\n"});
     CHECK_THAT(refused(vhosts.unsafe_head()).text,
                Catch::StartsWith("eth_getBlockByNumber at endpoint \"execution\": HTTP status 403") &&
                    Catch::Contains("--http.vhosts") && !Catch::Contains("credentials"));
@@ -119,7 +119,7 @@ TEST_CASE("auto mode starts without the hash only if the head matches", "[plugin
     driven.nodes.error("admin_startSequencer", -32602, "too many arguments, want at most 0");
     driven.nodes.result("admin_startSequencer", "null");
     driven.nodes.result("admin_sequencerActive", "false");
-    driven.nodes.says("eth_getBlockByNumber", latest);
+    driven.nodes.responds("eth_getBlockByNumber", latest);
     const auto head = driven.unsafe_head();
     REQUIRE(head);
 
@@ -135,7 +135,7 @@ TEST_CASE("auto mode starts without the hash only if the head matches", "[plugin
 TEST_CASE("hash-param mode never starts without the hash, parameterless mode never with it",
           "[plugins][driver-op-node]") {
     Driven strict{"hash-param"};
-    strict.nodes.says("admin_startSequencer", recorded("okx", "start params []"));
+    strict.nodes.responds("admin_startSequencer", recorded("okx", "start params []"));
     CHECK(refused(strict.start(filled(1))).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(strict.nodes.asked().size() == 1);
 
@@ -150,7 +150,7 @@ TEST_CASE("a stop returns the head, and succeeds if the sequencer is not running
     const auto flavour = GENERATE("base", "okx");
     Driven driven;
     const auto answer = recorded(flavour, "stop");
-    driven.nodes.says("admin_stopSequencer", answer);
+    driven.nodes.responds("admin_stopSequencer", answer);
     const auto stopped = driven.stop();
     REQUIRE(stopped);
     CHECK_FALSE(stopped->already);
@@ -158,7 +158,7 @@ TEST_CASE("a stop returns the head, and succeeds if the sequencer is not running
     CHECK(hex_of(*stopped->head) == string_at(answer.reply.body, "/result"));
 
     Driven idle;
-    idle.nodes.says("admin_stopSequencer", recorded(flavour, "stop when stopped"));
+    idle.nodes.responds("admin_stopSequencer", recorded(flavour, "stop when stopped"));
     CHECK(idle.stop()->already);
     CHECK_FALSE(idle.stop()->head);
 
@@ -170,7 +170,7 @@ TEST_CASE("a stop returns the head, and succeeds if the sequencer is not running
 
 TEST_CASE("active and conductor-enabled are asked of the node each time", "[plugins][driver-op-node]") {
     Driven driven;
-    driven.nodes.says("admin_sequencerActive", recorded("okx", "active"));
+    driven.nodes.responds("admin_sequencerActive", recorded("okx", "active"));
     driven.nodes.result("admin_sequencerActive", "true");
     driven.nodes.result("admin_sequencerActive", "\"yes\"");
     driven.nodes.result("admin_sequencerActive", "null");
@@ -179,8 +179,8 @@ TEST_CASE("active and conductor-enabled are asked of the node each time", "[plug
     CHECK(refused(driven.active()).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(refused(driven.active()).text == "the answer null has an unexpected type");
 
-    driven.nodes.says("admin_conductorEnabled", recorded("base", "admin_conductorEnabled"));
-    driven.nodes.says("admin_conductorEnabled", recorded("base", "admin_foo"));
+    driven.nodes.responds("admin_conductorEnabled", recorded("base", "admin_conductorEnabled"));
+    driven.nodes.responds("admin_conductorEnabled", recorded("base", "admin_foo"));
     driven.nodes.error("admin_conductorEnabled", -32000, "Method Not Found");
     driven.nodes.error("admin_conductorEnabled", -32000, "busy");
     CHECK(*driven.conductor_enabled());
@@ -193,7 +193,7 @@ TEST_CASE("blocks of op-geth are parsed", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     const auto answer = recorded(flavour, "eth_getBlockByNumber [\"0x1\", false]");
     Driven driven;
-    driven.nodes.says("eth_getBlockByNumber", answer);
+    driven.nodes.responds("eth_getBlockByNumber", answer);
     const auto block = driven.block_at(1);
     REQUIRE(block);
     CHECK(block->number == BlockNumber{1});
@@ -225,14 +225,14 @@ TEST_CASE("posting a payload distinguishes success, permanent and temporary erro
     const auto flavour = GENERATE("base", "okx");
     const auto known = recorded(flavour, "postUnsafePayload: old block, known");
     Driven driven;
-    driven.nodes.says("admin_postUnsafePayload", known);
+    driven.nodes.responds("admin_postUnsafePayload", known);
     const std::string envelope{*json_slice(known.params, "/0")};
     CHECK_FALSE(driven.post(envelope)->already);
     CHECK(driven.nodes.asked().back() == "node admin_postUnsafePayload [" + envelope + "]");
 
     const auto status = [&](const HttpReply& reply) {
         Driven other;
-        other.nodes.says("admin_postUnsafePayload", reply);
+        other.nodes.responds("admin_postUnsafePayload", reply);
         return refused(other.post("{}")).status;
     };
     CHECK(status(recorded(flavour, "postUnsafePayload: wrong blockHash").reply) == CONDUCTOR_REFUSED);
@@ -252,7 +252,7 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
     REQUIRE(string_at(envelope, "/executionPayload/blockHash") == string_at(block.reply.body, "/result/hash"));
 
     Driven driven;
-    driven.nodes.says("eth_getBlockByNumber", block);
+    driven.nodes.responds("eth_getBlockByNumber", block);
     driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex",
                         std::string{*json_slice(envelope, "/executionPayload/transactions/0")});
     const auto fetched = driven.payload_at(1);
@@ -333,7 +333,7 @@ TEST_CASE("an error within a batch or a timeout does not lead to single requests
     CHECK(driven.nodes.asked().back() == R"(execution eth_getBlockByNumber ["0x1",true])");
 
     Driven late;
-    late.nodes.says(
+    late.nodes.responds(
         "eth_getBlockByNumber",
         HttpReply{200, R"({"result":{"number":"0x1","hash":"0x11","transactions":["0x1","0x2"]}})"});
     late.nodes.fails(raw_transaction, {HttpError::Kind::timed_out, "no answer"});
@@ -343,7 +343,7 @@ TEST_CASE("an error within a batch or a timeout does not lead to single requests
 
 TEST_CASE("a payload with a missing transaction is an error", "[plugins][driver-op-node]") {
     Driven driven;
-    driven.nodes.says("eth_getBlockByNumber", recorded("okx", "eth_getBlockByNumber [\"0x1\", false]"));
+    driven.nodes.responds("eth_getBlockByNumber", recorded("okx", "eth_getBlockByNumber [\"0x1\", false]"));
     driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "null");
     driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "\"0x\"");
     driven.nodes.fails("eth_getRawTransactionByBlockHashAndIndex", {HttpError::Kind::timed_out, "late"});

@@ -41,7 +41,7 @@ TEST_CASE("net counts by net_peerCount, admin by the length of admin_peers", "[p
 TEST_CASE("a recorded peer count of op-geth is parsed", "[plugins][health-el-peers]") {
     const std::string flavour = GENERATE("base", "okx");
     ElCheck check{"net", 2};
-    check.nodes.says("net_peerCount", recorded(flavour, "net_peerCount"));
+    check.nodes.responds("net_peerCount", recorded(flavour, "net_peerCount"));
     CHECK(check.judge().status == CheckStatus::healthy);
     CHECK(check.world.metrics->gauges.at("connected_peers/") == 2);
 }

@@ -25,7 +25,7 @@ struct Sync : Check {
     explicit Sync(const std::string& flavour, std::vector<TomlEntry> more = {})
         : Check{"io.conductord.op-node-sync", with_interval(std::move(more))} {
         const auto answer = recorded(flavour, "optimism_syncStatus");
-        nodes.says("optimism_syncStatus", answer);
+        nodes.responds("optimism_syncStatus", answer);
         unsafe_s = std::stoll(std::string{*json_slice(answer.reply.body, "/result/unsafe_l2/timestamp")});
         safe_s = std::stoll(std::string{*json_slice(answer.reply.body, "/result/safe_l2/timestamp")});
     }
@@ -136,7 +136,7 @@ TEST_CASE("a node that does not answer, or answers with an error, is down", "[pl
     CHECK(check.world.log->lines.back().message ==
           (sync ? "health monitor failed to get sync status" : "health monitor failed to get peer stats"));
 
-    check.nodes.says(method, recorded("okx", "admin_foo"));
+    check.nodes.responds(method, recorded("okx", "admin_foo"));
     finding = check.judge();
     CHECK(finding.fault == FaultClass::node_down);
     CHECK(finding.detail == "the method admin_foo does not exist/is not available");
@@ -156,12 +156,12 @@ TEST_CASE("peers below the minimum are unhealthy, the minimum itself is not", "[
     const auto flavour = GENERATE("base", "okx");
     const auto min = [](std::int64_t n) { return raw("min", n); };
     Check enough{"io.conductord.op-node-peers", {min(2)}};  // recorded: 2 connected
-    enough.nodes.says("opp2p_peerStats", recorded(flavour, "opp2p_peerStats"));
+    enough.nodes.responds("opp2p_peerStats", recorded(flavour, "opp2p_peerStats"));
     CHECK(enough.judge().status == CheckStatus::healthy);
     CHECK(enough.world.metrics->gauges.at("connected_peers/") == 2);
 
     Check few{"io.conductord.op-node-peers", {min(3)}};
-    few.nodes.says("opp2p_peerStats", recorded(flavour, "opp2p_peerStats"));
+    few.nodes.responds("opp2p_peerStats", recorded(flavour, "opp2p_peerStats"));
     const auto finding = few.judge();
     CHECK(finding.status == CheckStatus::unhealthy);
     CHECK(finding.fault == FaultClass::hard);

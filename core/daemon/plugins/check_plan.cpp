@@ -22,17 +22,17 @@ std::uint32_t times(std::uint64_t count) {
 
 }  // namespace
 
-control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& admitted,
+control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& loaded,
                            const config::Resolved& values) {
     control::CheckPlan plan;
     plan.interval =
-        instance.interval.value_or(admitted.descriptor->interval_or(values.duration("healthcheck.interval")));
+        instance.interval.value_or(loaded.descriptor->interval_or(values.duration("healthcheck.interval")));
     plan.limit =
-        instance.timeout.value_or(admitted.descriptor->timeout_or(values.duration("healthcheck.timeout")));
+        instance.timeout.value_or(loaded.descriptor->timeout_or(values.duration("healthcheck.timeout")));
     auto& settings = plan.settings;
     settings.instance = instance.name;
     settings.role = instance.role == "advice" ? control::CheckRole::advice : control::CheckRole::gate;
-    settings.names_reason = !admitted.bundled;
+    settings.names_reason = !loaded.bundled;
     settings.failures_to_unhealthy =
         times(instance.failures_to_unhealthy.value_or(values.count("healthcheck.failures-to-unhealthy")));
     settings.successes_to_healthy =

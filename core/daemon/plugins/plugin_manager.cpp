@@ -81,13 +81,13 @@ void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& s
     if (resolved.request.kind == CONDUCTOR_LEADER_TRANSFER) transfer_.emplace(*slot.instance);
     if (resolved.request.kind != CONDUCTOR_HEALTH_CHECK) return;
     slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
-    plans_.push_back(plan_of(resolved.request.instance, resolved.admitted, settings.values));
-    if (resolved.admitted.bundled) gauges_->know(resolved.name(), resolved.admitted.descriptor->id);
+    plans_.push_back(plan_of(resolved.request.instance, resolved.loaded, settings.values));
+    if (resolved.loaded.bundled) gauges_->know(resolved.name(), resolved.loaded.descriptor->id);
 }
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
                                                       const plugin::OptionValues& options) const {
-    plugin::InstanceSpec spec{resolved.name(), resolved.admitted, options};
+    plugin::InstanceSpec spec{resolved.name(), resolved.loaded, options};
     return std::make_unique<plugin::Instance>(
         std::move(spec), ports_, timer_,
         [core = &core_](std::function<void()> work) { boost::asio::post(*core, std::move(work)); });

@@ -72,10 +72,10 @@ private:
                                 ": the name is taken by another instance");
         if (hung_) return;
         if (running_ != nullptr)
-            for (const auto& loaded : running_->plugins)
-                if (loaded.request.instance.plugin == request.instance.plugin &&
-                    loaded.request.kind == request.kind)
-                    return add_loaded(request, loaded.admitted);
+            for (const auto& earlier : running_->plugins)
+                if (earlier.request.instance.plugin == request.instance.plugin &&
+                    earlier.request.kind == request.kind)
+                    return add_loaded(request, earlier.loaded);
         const auto lookup = lookup_of(request);
         const auto found = registry_.find(lookup);
         if (!found) return problems_.push_back(found.error().text);
@@ -85,15 +85,15 @@ private:
             // Checked before loading, because the library's constructors may cause the crash.
             if (crashes_->excluded(request.instance.plugin)) return leave_out(request);
         }
-        const auto admitted = load(lookup, *found);
-        if (!admitted) return problems_.push_back(admitted.error().text);
-        add_loaded(request, *admitted);
+        const auto loaded = load(lookup, *found);
+        if (!loaded) return problems_.push_back(loaded.error().text);
+        add_loaded(request, *loaded);
     }
 
-    void add_loaded(const PluginRequest& request, const plugin::Admitted& admitted) {
-        auto options = plugin::check_options(request.subject, request.instance.place, *admitted.descriptor,
+    void add_loaded(const PluginRequest& request, const plugin::Admitted& loaded) {
+        auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
                                              request.instance.options.entries, endpoints_);
-        if (options) return out_.plugins.push_back({request, admitted, std::move(*options)});
+        if (options) return out_.plugins.push_back({request, loaded, std::move(*options)});
         for (const auto& problem : options.error()) problems_.push_back(problem);
     }
 
@@ -111,11 +111,11 @@ private:
     Result<plugin::Admitted, ErrorText> load(const plugin::LibraryRequest& request,
                                              const plugin::Installed& found) {
         std::packaged_task work{&plugin::Registry::load};
-        auto admitted = work.get_future();
+        auto loaded = work.get_future();
         std::thread thread{std::move(work), request, found};
-        if (admitted.wait_for(load_limit) == std::future_status::ready) {
+        if (loaded.wait_for(load_limit) == std::future_status::ready) {
             thread.join();
-            return admitted.get();
+            return loaded.get();
         }
         thread.detach();  // tidy: the start is refused, the process leaves by _exit
         hung_ = true;
@@ -170,10 +170,10 @@ Result<PluginPlan, Problems> resolve_for_reload(const config::Settings& settings
 
 Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated) {
     if (!same_instance(previous.request.instance, updated.request.instance) ||
-        updated.admitted.descriptor == nullptr)
+        updated.loaded.descriptor == nullptr)
         return Difference::restart;
     auto out = Difference::none;
-    for (const auto& spec : updated.admitted.descriptor->options) {
+    for (const auto& spec : updated.loaded.descriptor->options) {
         if (std::ranges::equal(previous.options.of(spec.key), updated.options.of(spec.key))) continue;
         if (!spec.live && !spec.secret) return Difference::restart;
         out = Difference::live;
@@ -203,8 +203,8 @@ std::vector<std::string> instances_needing_restart(const PluginPlan& previous, c
     for (const auto& [name, after] : updated.endpoints) {
         const auto& before = previous.endpoints.contains(name) ? previous.endpoints.at(name) : after;
         if (before.url == after.url && before.timeout == after.timeout && before.ca == after.ca) continue;
-        for (const auto& [request, admitted, options] : updated.plugins)
-            if (admitted.descriptor != nullptr && options.names_endpoint(*admitted.descriptor, name))
+        for (const auto& [request, loaded, options] : updated.plugins)
+            if (loaded.descriptor != nullptr && options.names_endpoint(*loaded.descriptor, name))
                 out.insert(request.instance.name);
     }
     return {out.begin(), out.end()};

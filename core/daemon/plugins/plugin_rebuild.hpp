@@ -31,8 +31,7 @@ struct Rebuild {
     std::function<std::unique_ptr<plugin::Instance>(const plugin::OptionValues&)> make;
     plugin::OptionValues old_options;
     plugin::OptionValues new_options;
-    /// Gets the error, or an empty string if the new instance is running. Called once, unless `closing` is set
-    /// first.
+    /// Gets the error, or an empty string if the new instance is running. Not called during shutdown.
     std::function<void(std::string)> done;
     RebuildLimits limits{};
 };

@@ -117,7 +117,7 @@ void work(const LyingHost& host, std::string_view kind, const void* table, void*
         const AtEdge<conductor_transfer> edge{transfer, host.of(Which::transfer, sizeof transfer)};
         (void)static_cast<const conductor_leader_transfer*>(table)->rank(self, call, edge.get());
     } else {
-        for (const auto& work : testing::work_calls(kind, table)) (void)work.run(self, *call);
+        for (const auto& function : testing::work_calls(kind, table)) (void)function.run(self, *call);
     }
 }
 

@@ -13,8 +13,8 @@ using namespace conductor::plugin::test;
 namespace {
 
 const Descriptor& sample() {
-    static const auto admitted = World::admit("sample", "org.example.sample");
-    return *admitted.descriptor;
+    static const auto loaded = World::admit("sample", "org.example.sample");
+    return *loaded.descriptor;
 }
 
 const Place whole{"conductord.toml", 10, 1};

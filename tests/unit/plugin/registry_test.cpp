@@ -48,9 +48,9 @@ LibraryRequest request(const std::string& id) {
     return {id, CONDUCTOR_HEALTH_CHECK, "health \"data-disk\"", {"conductord.toml", 9, 10}, ""};
 }
 std::string refusal(const Registry& registry, const LibraryRequest& lookup) {
-    const auto admitted = registry.find_and_load(lookup);
-    REQUIRE_FALSE(admitted);
-    return admitted.error().text;
+    const auto loaded = registry.find_and_load(lookup);
+    REQUIRE_FALSE(loaded);
+    return loaded.error().text;
 }
 
 /// The error for that variant of raw.cpp.
@@ -65,21 +65,21 @@ std::string refused_variant(const std::string& file, const std::string& variant)
 TEST_CASE("bundled plugins are found relative to the executable", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.bundled(), "sample");
-    const auto admitted = installation.registry().find_and_load(request("org.example.second"));
-    REQUIRE(admitted);
-    CHECK(admitted->bundled);
-    CHECK(admitted->library->path == file);
-    CHECK(admitted->descriptor->name == "Second");
+    const auto loaded = installation.registry().find_and_load(request("org.example.second"));
+    REQUIRE(loaded);
+    CHECK(loaded->bundled);
+    CHECK(loaded->library->path == file);
+    CHECK(loaded->descriptor->name == "Second");
 }
 
 TEST_CASE("a configured directory comes before the bundled ones", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.bundled(), "sample");
     const auto file = installation.install(installation.third_party(), "sample");
-    const auto admitted = installation.registry().find_and_load(request("org.example.sample"));
-    REQUIRE(admitted);
-    CHECK_FALSE(admitted->bundled);
-    CHECK(admitted->library->path == file);
+    const auto loaded = installation.registry().find_and_load(request("org.example.sample"));
+    REQUIRE(loaded);
+    CHECK_FALSE(loaded->bundled);
+    CHECK(loaded->library->path == file);
 }
 
 TEST_CASE("the id in the note decides, never the name of the file", "[plugin][registry]") {

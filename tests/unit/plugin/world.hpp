@@ -207,11 +207,10 @@ struct World {
 
     std::unique_ptr<Instance> make(const std::string& file, const std::string& id,
                                    std::vector<TomlEntry> options, WorkerLimits limits = {}) {
-        const auto admitted = admit(file, id);
-        auto values =
-            check_options("health \"test\"", {}, *admitted.descriptor, options, {"node", "execution"});
+        const auto loaded = admit(file, id);
+        auto values = check_options("health \"test\"", {}, *loaded.descriptor, options, {"node", "execution"});
         if (!values) FAIL(values.error().front());
-        return std::make_unique<Instance>(InstanceSpec{"test", admitted, std::move(*values)}, ports(), watch,
+        return std::make_unique<Instance>(InstanceSpec{"test", loaded, std::move(*values)}, ports(), watch,
                                           core.post(), limits);
     }
 

@@ -201,9 +201,9 @@ private:
             produces_ = true;
             loop_.answer(name, ctl::Done{});
         } else if (name == "post") {
-            const auto action = std::ranges::find(recording_, "admin_postUnsafePayload", &RecordedCall::method);
-            REQUIRE(action != recording_.end());
-            REQUIRE(driving_.post(std::string{*json_slice(action->params, "/0")}));
+            const auto posted = std::ranges::find(recording_, "admin_postUnsafePayload", &RecordedCall::method);
+            REQUIRE(posted != recording_.end());
+            REQUIRE(driving_.post(std::string{*json_slice(posted->params, "/0")}));
             loop_.answer(name, ctl::Done{});
         } else {
             FAIL("the recording has no such request: " << name);
@@ -274,7 +274,7 @@ TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the
                 continue;
             }
             row->used = true;
-            CHECK(row->ours == (differs[0] == '+' ? "more" : "less"));
+            CHECK(row->response == (differs[0] == '+' ? "more" : "less"));
         }
     }
     for (const auto& row : admitted) {

@@ -42,16 +42,16 @@ public:
     explicit Nodes(World& world) : http_{world.http} {
         http_->answer = [this](const HttpCall& call) { return reply(call); };
     }
-    void says(const std::string& method, HttpReply reply) {
+    void responds(const std::string& method, HttpReply reply) {
         answers_[method].push_back(Answer{std::move(reply)});
     }
-    void says(const std::string& method, const Exchange& exchange) { says(method, exchange.reply); }
+    void responds(const std::string& method, const Exchange& exchange) { responds(method, exchange.reply); }
     void result(const std::string& method, const std::string& json) {
-        says(method, HttpReply{200, R"({"jsonrpc":"2.0","id":1,"result":)" + json + "}"});
+        responds(method, HttpReply{200, R"({"jsonrpc":"2.0","id":1,"result":)" + json + "}"});
     }
     void error(const std::string& method, int code, const std::string& message) {
-        says(method, HttpReply{200, R"({"jsonrpc":"2.0","id":1,"error":{"code":)" + std::to_string(code) +
-                                        R"(,"message":)" + conductor::json::quote(message) + "}}"});
+        responds(method, HttpReply{200, R"({"jsonrpc":"2.0","id":1,"error":{"code":)" + std::to_string(code) +
+                                            R"(,"message":)" + conductor::json::quote(message) + "}}"});
     }
     void fails(const std::string& method, HttpError error) {
         answers_[method].push_back(Answer{std::move(error)});
@@ -59,7 +59,7 @@ public:
     /// Sets the whole response to the next batch. By default each call in a batch gets its queued response.
     void batch_says(HttpReply reply) { batches_.push_back(std::move(reply)); }
     /// Queues a response for a GET of `path`.
-    void page(const std::string& path, HttpReply reply) { says("GET " + path, std::move(reply)); }
+    void page(const std::string& path, HttpReply reply) { responds("GET " + path, std::move(reply)); }
 
     /// `endpoint method params` of every request, `endpoint GET path` of every page, in order.
     [[nodiscard]] const std::vector<std::string>& asked() const { return asked_; }

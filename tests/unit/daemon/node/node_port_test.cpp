@@ -116,7 +116,7 @@ struct Recorded {
         const auto payload = payload::envelope_from_json(envelope, {});
         REQUIRE(payload.has_value());
         head = {payload->number, payload->hash};
-        nodes.says("eth_getBlockByNumber", block);
+        nodes.responds("eth_getBlockByNumber", block);
         nodes.result("eth_getRawTransactionByBlockHashAndIndex",
                      std::string{*plugin::json_slice(envelope, "/executionPayload/transactions/0")});
     }
@@ -127,9 +127,9 @@ struct Recorded {
 TEST_CASE("each task calls the driver and returns its own result type", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_sequencerActive", "true");
-    rig.nodes.says("eth_getBlockByNumber", recorded("okx", "latest"));
-    rig.nodes.says("admin_startSequencer", recorded("okx", "start with the head's hash"));
-    rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
+    rig.nodes.responds("eth_getBlockByNumber", recorded("okx", "latest"));
+    rig.nodes.responds("admin_startSequencer", recorded("okx", "start with the head's hash"));
+    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
 
     CHECK(rig.ask(control::AskActive{}).as<control::ActiveIs>().active);
     const auto head = rig.ask(control::AskHead{}).as<control::HeadIs>().head;
@@ -142,14 +142,14 @@ TEST_CASE("each task calls the driver and returns its own result type", "[daemon
 
 TEST_CASE("starting a running sequencer reports already", "[daemon][node]") {
     Rig rig;
-    rig.nodes.says("admin_startSequencer", recorded("base", "start when running"));
+    rig.nodes.responds("admin_startSequencer", recorded("base", "start when running"));
     CHECK(rig.ask(control::StartSequencer{filled(1)}).as<control::Done>().already);
 }
 
 TEST_CASE("a failure keeps its kind and the node's error text", "[daemon][node]") {
     Rig rig;
     CHECK(rig.ask(control::AskActive{}).as<control::Failed>().kind == FailureKind::unreachable);
-    rig.nodes.says("admin_startSequencer", recorded("okx", "start on a follower"));
+    rig.nodes.responds("admin_startSequencer", recorded("okx", "start on a follower"));
     const auto refused = rig.ask(control::StartSequencer{filled(1)}).as<control::Failed>();
     CHECK(refused.kind == FailureKind::remote_error);
     CHECK(refused.text == "sequencer is not the leader, aborting");
@@ -170,7 +170,7 @@ TEST_CASE("each call outcome maps to a failure kind", "[daemon][node]") {
 
 TEST_CASE("a stop waits for an abandoned start to return", "[daemon][node]") {
     Rig rig;
-    rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
+    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
     rig.hang_on("admin_startSequencer");
     const auto start = rig.make(control::StartSequencer{filled(1)}, 10s);
     rig.wait_until_it_hangs();
@@ -184,7 +184,7 @@ TEST_CASE("a stop waits for an abandoned start to return", "[daemon][node]") {
 TEST_CASE("a call that is abandoned in the queue is never made", "[daemon][node]") {
     Rig rig;
     rig.nodes.result("admin_sequencerActive", "false");
-    rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
+    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
     rig.hang_on("admin_startSequencer");
     (void)rig.make(control::StartSequencer{filled(1)});
     rig.wait_until_it_hangs();
@@ -199,7 +199,7 @@ TEST_CASE("a call that is abandoned in the queue is never made", "[daemon][node]
 
 TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") {
     Rig rig;
-    rig.nodes.says("admin_stopSequencer", recorded("okx", "stop"));
+    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
     rig.read_hangs = true;
     const auto post = rig.make(control::PostPayload{BlockNumber{7}});
     REQUIRE(rig.pending_reads.size() == 1);
@@ -236,7 +236,7 @@ TEST_CASE("a payload to post comes from the log, and a missing one is not posted
 
     const auto known = recorded("okx", "postUnsafePayload: old block, known");
     rig.stored = std::string{*plugin::json_slice(known.params, "/0")};
-    rig.nodes.says("admin_postUnsafePayload", known);
+    rig.nodes.responds("admin_postUnsafePayload", known);
     (void)rig.ask(control::PostPayload{BlockNumber{8}}).as<control::Done>();
     CHECK(rig.log_reads == std::vector<std::uint64_t>{7, 8});
     CHECK(rig.nodes.asked().back() == "node admin_postUnsafePayload [" + rig.stored + "]");
@@ -266,7 +266,7 @@ TEST_CASE("a block from before Isthmus is fetched as the payload that its node h
     REQUIRE(committed.has_value());
     REQUIRE(committed->version == payload::Version::v3);
     Rig rig;
-    rig.nodes.says("eth_getBlockByNumber", recorded("base", "latest, an Ecotone block"));
+    rig.nodes.responds("eth_getBlockByNumber", recorded("base", "latest, an Ecotone block"));
     const auto json = payload::envelope_to_json(*committed);
     const auto transaction = [&](int at) {
         return plugin::json_slice(json, "/executionPayload/transactions/" + std::to_string(at));
@@ -293,7 +293,7 @@ TEST_CASE("a payload of another block, or one that does not hash to its block, i
     Rig forged;
     Recorded changed;
     changed.head = block.head;
-    forged.nodes.says("eth_getBlockByNumber", changed.block);
+    forged.nodes.responds("eth_getBlockByNumber", changed.block);
     forged.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "\"0x7e00\"");
     (void)forged.ask(control::FetchPayload{changed.head}).as<control::Failed>();
     CHECK_FALSE(forged.fetched_payload.take(changed.head).has_value());

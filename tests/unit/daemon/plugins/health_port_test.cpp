@@ -32,9 +32,9 @@ public:
 };
 
 plugin::Admitted bundled_check() {
-    auto admitted = World::admit("health-op-node", "io.conductord.op-node-sync");
-    admitted.bundled = true;
-    return admitted;
+    auto loaded = World::admit("health-op-node", "io.conductord.op-node-sync");
+    loaded.bundled = true;
+    return loaded;
 }
 
 config::Resolved health_settings() {
@@ -56,7 +56,7 @@ TEST_CASE("a finding reaches the control loop with its class and reason", "[daem
     CHECK(down->fault == control::FaultClass::node_down);
     CHECK(down->reason == "node.down");
 
-    checked.nodes.says("opp2p_peerStats", recorded("okx", "opp2p_peerStats"));
+    checked.nodes.responds("opp2p_peerStats", recorded("okx", "opp2p_peerStats"));
     const auto well = checked.judge();
     REQUIRE(well.has_value());
     CHECK(well->status == control::CheckStatus::healthy);
@@ -81,12 +81,12 @@ TEST_CASE("a check's plan prefers the file, then the plugin's default, then the 
           "[daemon][health]") {
     config::PluginInstance instance;
     instance.name = "sync";
-    const auto admitted = bundled_check();
-    const auto plain = plan_of(instance, admitted, health_settings());
+    const auto loaded = bundled_check();
+    const auto plain = plan_of(instance, loaded, health_settings());
     CHECK(plain.settings.instance == "sync");
     CHECK(plain.settings.role == control::CheckRole::gate);
-    CHECK(plain.interval == admitted.descriptor->interval_or(2s));
-    CHECK(plain.limit == admitted.descriptor->timeout_or(5s));
+    CHECK(plain.interval == loaded.descriptor->interval_or(2s));
+    CHECK(plain.limit == loaded.descriptor->timeout_or(5s));
     CHECK(plain.settings.hold_for == 3 * plain.interval);
     CHECK(plain.settings.fault_cooldown == 60s);
     CHECK(plain.settings.failures_to_unhealthy == 2);
@@ -100,7 +100,7 @@ TEST_CASE("a check's plan prefers the file, then the plugin's default, then the 
     instance.hold_for = 1s;
     instance.fault_cooldown = 9s;
     instance.failures_to_unhealthy = 9;
-    const auto configured = plan_of(instance, admitted, health_settings());
+    const auto configured = plan_of(instance, loaded, health_settings());
     CHECK(configured.settings.role == control::CheckRole::advice);
     CHECK(configured.interval == 7s);
     CHECK(configured.limit == 3s);
@@ -111,8 +111,8 @@ TEST_CASE("a check's plan prefers the file, then the plugin's default, then the 
 }
 
 TEST_CASE("only a third-party check adds its reason to the error text", "[daemon][health]") {
-    auto admitted = bundled_check();
-    CHECK_FALSE(plan_of({}, admitted, health_settings()).settings.names_reason);
-    admitted.bundled = false;
-    CHECK(plan_of({}, admitted, health_settings()).settings.names_reason);
+    auto loaded = bundled_check();
+    CHECK_FALSE(plan_of({}, loaded, health_settings()).settings.names_reason);
+    loaded.bundled = false;
+    CHECK(plan_of({}, loaded, health_settings()).settings.names_reason);
 }

@@ -139,7 +139,7 @@ TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][re
     const auto after = reread(was, extra("whatever = 1"));
     REQUIRE(after.plugins.size() == was.plugins.size() + 1);
     CHECK(file_check(after).request.instance.plugin == sample_id);
-    CHECK(file_check(after).admitted.library == nullptr);
+    CHECK(file_check(after).loaded.library == nullptr);
     CHECK(instances_needing_restart(was, after) == Names{"extra"});
 }
 

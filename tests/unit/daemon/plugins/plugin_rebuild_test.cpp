@@ -27,7 +27,7 @@ plugin::Admitted of_samples(const std::string& id) {
 class SlotFixture {
 public:
     explicit SlotFixture(const std::string& id, const std::string& mode, plugin::WorkerLimits limits = {})
-        : admitted_{of_samples(id)}, limits_{limits}, slot_{make(options(mode))} {
+        : loaded_{of_samples(id)}, limits_{limits}, slot_{make(options(mode))} {
         bool open = false;
         slot_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
         REQUIRE(until([&] { return open; }));
@@ -44,9 +44,9 @@ public:
 
     plugin::OptionValues options(const std::string& mode) {
         std::vector raw{plugin::test::raw("mode", mode)};
-        if (admitted_.descriptor->option("release") != nullptr)
+        if (loaded_.descriptor->option("release") != nullptr)
             raw.push_back(plugin::test::raw("release", release.string()));
-        auto values = plugin::check_options("health \"x\"", {}, *admitted_.descriptor, raw, {"node"});
+        auto values = plugin::check_options("health \"x\"", {}, *loaded_.descriptor, raw, {"node"});
         REQUIRE(values);
         return *values;
     }
@@ -88,13 +88,13 @@ public:
 private:
     std::unique_ptr<plugin::Instance> make(const plugin::OptionValues& values) {
         return std::make_unique<plugin::Instance>(
-            plugin::InstanceSpec{"x", admitted_, values}, world_.ports(), world_.watch,
+            plugin::InstanceSpec{"x", loaded_, values}, world_.ports(), world_.watch,
             [this](std::function<void()> work) { boost::asio::post(core_, std::move(work)); }, limits_);
     }
 
     boost::asio::io_context core_;
     World world_;
-    plugin::Admitted admitted_;
+    plugin::Admitted loaded_;
     plugin::WorkerLimits limits_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;
     std::unique_ptr<plugin::Instance> slot_;
