@@ -51,6 +51,16 @@ fs::path own_executable() {
     return fs::read_symlink("/proc/self/exe", error);
 }
 
+RegistrySettings registry_settings(const config::Resolved& values) {
+    RegistrySettings out;
+    for (const auto& directory : values.list("plugins.directories")) out.directories.emplace_back(directory);
+    out.executable = own_executable();
+    out.allow = values.list("plugins.allow");
+    out.trust = values.text("plugins.trust") == "user" ? Trust::user : Trust::root;
+    out.drafts = values.flag("plugins.drafts");
+    return out;
+}
+
 Registry::Registry(RegistrySettings settings) : settings_{std::move(settings)} {
     for (const auto& directory : settings_.directories) directories_.push_back({directory, false});
     if (!settings_.executable.empty()) {

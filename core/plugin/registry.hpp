@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "core/base/result.hpp"
+#include "core/config/resolved.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/note.hpp"
 #include "core/plugin/options.hpp"
@@ -30,6 +31,8 @@ struct RegistrySettings {
 
 /// The executable this process runs.
 [[nodiscard]] std::filesystem::path own_executable();
+/// From the options `plugins.*`, for this executable.
+[[nodiscard]] RegistrySettings registry_settings(const config::Resolved& values);
 
 struct LibraryRequest {
     std::string id;
@@ -64,6 +67,9 @@ public:
     [[nodiscard]] Result<Admitted, ErrorText> find_and_load(const LibraryRequest& request) const;
     /// Finds the library and runs all checks that do not require loading it.
     [[nodiscard]] Result<Installed, ErrorText> find(const LibraryRequest& request) const;
+    /// The checks of find(). The error is a sentence without its subject, such as `is not in plugins.allow`.
+    [[nodiscard]] Result<void, ErrorText> check_installed(const LibraryRequest& request,
+                                                          const Installed& found) const;
     /// Loads a library that find() has accepted.
     [[nodiscard]] static Result<Admitted, ErrorText> load(const LibraryRequest& request,
                                                           const Installed& found);
@@ -73,8 +79,6 @@ private:
         std::filesystem::path path;
         bool bundled{false};
     };
-    [[nodiscard]] Result<void, ErrorText> check_installed(const LibraryRequest& request,
-                                                          const Installed& found) const;
     [[nodiscard]] bool allowed(std::string_view id) const;
 
     RegistrySettings settings_;

@@ -1,22 +1,18 @@
 #include "core/conductorctl/plugins/lookup.hpp"
 
-#include <algorithm>
 #include <system_error>
 
 #include "core/config/local_daemon.hpp"
 #include "core/config/tables.hpp"
-#include "core/plugin/trust.hpp"
 
 namespace conductor::conductorctl {
 
 namespace fs = std::filesystem;
 
 plugin::Registry registry_of(const Context& context) {
-    plugin::RegistrySettings settings;
-    for (const auto& list :
-         {context.list("--directory"), context.local_daemon().settings.values.list("plugins.directories")})
-        settings.directories.insert(settings.directories.end(), list.begin(), list.end());
-    settings.executable = plugin::own_executable();
+    auto settings = plugin::registry_settings(context.local_daemon().settings.values);
+    const auto given = context.list("--directory");
+    settings.directories.insert(settings.directories.begin(), given.begin(), given.end());
     return plugin::Registry{std::move(settings)};
 }
 
@@ -38,14 +34,16 @@ ChosenLibrary choose(const Context& context, const std::string& plugin) {
                        "conductorctl plugin list"};
 }
 
-std::string refusal(const ChosenLibrary& chosen) {
-    for (const auto& note : chosen.notes)
-        if (!plugin::speaks_abi(note.abi_major, note.abi_minor))
-            return "it is for ABI " + plugin::abi_of(note) + "; this conductord speaks ABI " +
-                   plugin::own_abi();
-    const auto trust = chosen.bundled ? plugin::check_bundled(chosen.file, plugin::own_executable())
-                                      : plugin::check_trust(chosen.file, plugin::Trust::root);
-    return trust ? "" : trust.error().text;
+std::string refusal(const Context& context, const ChosenLibrary& chosen) {
+    const auto registry = registry_of(context);
+    std::string reason;
+    for (const auto& note : chosen.notes) {
+        const auto checked =
+            registry.check_installed({note.id, note.kind, {}, {}, {}}, {chosen.file, note, chosen.bundled});
+        if (checked) return {};
+        reason = "it " + checked.error().text;
+    }
+    return reason;
 }
 
 }  // namespace conductor::conductorctl

@@ -21,7 +21,7 @@ struct ChosenLibrary {
 /// Throws if there is no such library.
 [[nodiscard]] ChosenLibrary choose(const Context& context, const std::string& plugin);
 
-/// Why the daemon would not load it; empty: it would.
-[[nodiscard]] std::string refusal(const ChosenLibrary& chosen);
+/// Why this host's daemon would load none of the chosen plugins; empty if it would load one.
+[[nodiscard]] std::string refusal(const Context& context, const ChosenLibrary& chosen);
 
 }  // namespace conductor::conductorctl

@@ -109,7 +109,7 @@ int plugin_inspect(const Context& context) {
     for (const auto& note : chosen.notes)
         notes.add({plugin::sanitize_text(note.id), plugin::sanitize_text(note.kind),
                    plugin::sanitize_text(note.version), plugin::abi_of(note)});
-    const auto refused = refusal(chosen);
+    const auto refused = refusal(context, chosen);
     ChildResult child;
     if (context.has("--options"))
         child = in_child([&](int out) { write_all(out, declared(chosen, context.format)); }, inspect_timeout);

@@ -120,7 +120,7 @@ int plugin_validate(const Context& context) {
                        line.problem.empty() ? line.note : line.problem});
         }
     }
-    const auto refused = refusal(chosen);
+    const auto refused = refusal(context, chosen);
     if (context.json()) {
         context.out << json::Object{}
                            .add("path", chosen.file.string())

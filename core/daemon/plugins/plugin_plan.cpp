@@ -15,16 +15,6 @@ namespace {
 
 constexpr auto load_limit = std::chrono::seconds{5};
 
-plugin::RegistrySettings registry_settings(const config::Resolved& values) {
-    plugin::RegistrySettings out;
-    for (const auto& directory : values.list("plugins.directories")) out.directories.emplace_back(directory);
-    out.executable = plugin::own_executable();
-    out.allow = values.list("plugins.allow");
-    out.trust = values.text("plugins.trust") == "user" ? plugin::Trust::user : plugin::Trust::root;
-    out.drafts = values.flag("plugins.drafts");
-    return out;
-}
-
 plugin::LibraryRequest lookup_of(const PluginRequest& request) {
     const auto& wanted = request.instance;
     return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
@@ -36,7 +26,7 @@ class PlanBuilder {
 public:
     /// `crashes` is set at the start, `running` at a reload.
     PlanBuilder(const config::Settings& settings, const plugin::CrashMarks* crashes, const PluginPlan* running)
-        : registry_{registry_settings(settings.values)}, crashes_{crashes}, running_{running} {}
+        : registry_{plugin::registry_settings(settings.values)}, crashes_{crashes}, running_{running} {}
 
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
         auto requests = plugin_requests(settings);

@@ -88,6 +88,20 @@ TEST_CASE("plugin list ignores an invalid response of the daemon", "[ctl]") {
     CHECK(line_of(run, "io.conductord.op-node-sync ").ends_with("installed"));
 }
 
+TEST_CASE("plugin inspect applies plugins.trust and plugins.allow as the daemon does", "[ctl]") {
+    const TempDir work{"ctl-trust"};
+    const auto copy = work.path() / "copy.so";
+    std::filesystem::copy_file(library("sample"), copy);
+    std::filesystem::permissions(copy, std::filesystem::perms{0644});
+    const auto inspect = [&](const std::string& allow) {
+        const auto file = work.path() / "conductord.toml";
+        std::ofstream{file} << "[plugins]\ntrust = 'user'\nallow = ['" << allow << "']\n";
+        return conductorctl({"--config", file, "plugin", "inspect", copy}).text;
+    };
+    CHECK_THAT(inspect("org.example.sample"), Catch::Contains("would be loaded"));
+    CHECK_THAT(inspect("org.other.*"), Catch::Contains("would be refused: it is not in plugins.allow"));
+}
+
 TEST_CASE("plugin inspect shows a library's plugins and whether the daemon would load it", "[ctl]") {
     const auto bundled = conductorctl({"plugin", "inspect", "io.conductord.op-node-sync", "--options"});
     CHECK(bundled.code == 0);
