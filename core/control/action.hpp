@@ -60,9 +60,9 @@ struct TransferLead {  ///< → Done once this member no longer leads
 using Task = std::variant<AskActive, AskHead, AskBlock, PostPayload, FetchPayload, StartSequencer,
                           StopSequencer, ConfirmLead, CommitPayload, RankTargets, TransferLead>;
 
-enum class CallTarget : std::uint8_t { node, group };
+enum class CallTarget : std::uint8_t { node, raft };
 [[nodiscard]] constexpr CallTarget target_of(const Task& task) noexcept {
-    return task.index() < 7 ? CallTarget::node : CallTarget::group;
+    return task.index() < 7 ? CallTarget::node : CallTarget::raft;
 }
 /// The label for metrics and logs.
 [[nodiscard]] constexpr const char* name_of(const Task& task) noexcept {

@@ -67,8 +67,8 @@ void ControlLoop::shut_down(std::function<void()> finished) {
 template <class OperatorRequest>
 void ControlLoop::ask(OperatorDone done) {
     later([this, done = std::move(done)]() mutable {
-        const OperatorRequestId ask{++last_ask_};
-        asks_.emplace(ask, std::move(done));
+        const OperatorRequestId ask{++last_request_id_};
+        operator_requests_.emplace(ask, std::move(done));
         enqueue(OperatorRequest{ask});
     });
 }
@@ -164,7 +164,7 @@ void ControlLoop::carry_out(const Decision& decision) {
     for (const auto call : decision.abandon)
         if (const auto flight = in_flight_.extract(call)) port(flight.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {
-        const auto asked = asks_.extract(reply.request_id);
+        const auto asked = operator_requests_.extract(reply.request_id);
         CONDUCTOR_CHECK(!asked.empty());
         asked.mapped()(reply.error);
     }
@@ -212,7 +212,7 @@ void ControlLoop::note_health(const HealthStatus& verdict) {
 }
 
 CallPort& ControlLoop::port(CallTarget which) {
-    return which == CallTarget::node ? deps_.node : deps_.group;
+    return which == CallTarget::node ? deps_.node : deps_.raft;
 }
 
 Eligibility ControlLoop::eligibility() const {

@@ -24,7 +24,7 @@ public:
     struct Dependencies {
         CoreLoop& core;
         CallPort& node;
-        CallPort& group;
+        CallPort& raft;
         ControlObserver& observer;
         std::vector<HealthCheck*> checks;  ///< as HealthSchedulerSettings::checks
         /// Called at the end of a turn that has changed the eligibility.
@@ -108,8 +108,8 @@ private:
 
     RoleChanged role_;  ///< as Raft reported it last
 
-    std::uint64_t last_ask_{0};
-    std::map<OperatorRequestId, OperatorDone> asks_;
+    std::uint64_t last_request_id_{0};
+    std::map<OperatorRequestId, OperatorDone> operator_requests_;
     std::vector<std::function<void()>> on_finished_;
     std::map<Call, CallTarget> in_flight_;  ///< neither abandoned nor answered
 

@@ -7,9 +7,9 @@ constexpr Duration repeat_period = std::chrono::seconds{30};
 }
 
 std::string to_text(const LoopState& loop_state) {
-    const auto word = [](bool value) { return value ? "true" : "false"; };
-    return std::string{"leader: "} + word(loop_state.leader) + ", healthy: " + word(loop_state.healthy) +
-           ", active: " + word(loop_state.active);
+    const auto text = [](bool value) { return value ? "true" : "false"; };
+    return std::string{"leader: "} + text(loop_state.leader) + ", healthy: " + text(loop_state.healthy) +
+           ", active: " + text(loop_state.active);
 }
 
 std::optional<std::uint64_t> RepeatFilter::pass(Instant now, const std::string& text) {

@@ -48,14 +48,14 @@ HandOverStep HandOverRun::begin_transfer() {
     if (ranked_)
         try_next(step);
     else
-        step.group = RankTargets{order_.cause, order_.failed};
+        step.raft = RankTargets{order_.cause, order_.failed};
     return step;
 }
 
 void HandOverRun::try_next(HandOverStep& step) {
     if (at_ < order_.targets.size()) {
         step.lines.push_back(attempt_line());
-        step.group = TransferLead{order_.targets[at_]};
+        step.raft = TransferLead{order_.targets[at_]};
         return;
     }
     const auto* all_failed =
@@ -63,7 +63,7 @@ void HandOverRun::try_next(HandOverStep& step) {
                      : "all strategy targets failed, falling back to default leader transfer";
     if (!order_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
     fallback_ = true;
-    step.group = TransferLead{};
+    step.raft = TransferLead{};
 }
 
 Line HandOverRun::attempt_line() const {
@@ -95,7 +95,7 @@ void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
     ++at_;
 }
 
-HandOverStep HandOverRun::group_answered(const Answer& answer) {
+HandOverStep HandOverRun::raft_answered(const Answer& answer) {
     CONDUCTOR_CHECK(transfer_ == Part::running);
     HandOverStep step;
     const auto* failed = std::get_if<Failed>(&answer);

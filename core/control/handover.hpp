@@ -27,7 +27,7 @@ struct HandOverOrder {
 /// The policy's next steps for this attempt. Every member may be empty.
 struct HandOverStep {
     std::optional<Task> node;
-    std::optional<Task> group;
+    std::optional<Task> raft;
     std::vector<Line> lines;
     std::vector<Count> counts;
     std::vector<ServerId> failed;  ///< targets that have just failed
@@ -39,7 +39,7 @@ public:
 
     [[nodiscard]] HandOverStep begin();
     [[nodiscard]] HandOverStep node_answered(bool stopped, const std::string& error);
-    [[nodiscard]] HandOverStep group_answered(const Answer& answer);
+    [[nodiscard]] HandOverStep raft_answered(const Answer& answer);
     /// Begins the transfer if the stop has exceeded its soft timeout.
     [[nodiscard]] HandOverStep tick(Instant now);
     /// This member no longer leads. A running transfer counts as successful, and no new one begins.

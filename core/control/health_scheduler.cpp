@@ -32,11 +32,11 @@ bool same_status(HealthStatus a, HealthStatus b) {
 }  // namespace
 
 HealthScheduler::HealthScheduler(const HealthSchedulerSettings& settings, Instant now)
-    : beat_{settings.beat},
+    : round_interval_{settings.beat},
       aggregator_{settings_of(settings.checks)},
       wall_{settings.wall_tolerance},
-      next_beat_{now + settings.beat} {
-    CONDUCTOR_CHECK(beat_ > Duration::zero());
+      next_round_{now + settings.beat} {
+    CONDUCTOR_CHECK(round_interval_ > Duration::zero());
     checks_.reserve(settings.checks.size());
     for (const auto& plan : settings.checks) {
         CONDUCTOR_CHECK(plan.interval > Duration::zero());
@@ -48,16 +48,16 @@ SchedulerOutput HealthScheduler::wake(Instant now, std::chrono::nanoseconds wall
     SchedulerOutput step;
     expire(now);
     close_if_over(now, step);
-    const bool at_beat = now >= next_beat_;
-    if (at_beat) {
+    const bool round_begins = now >= next_round_;
+    if (round_begins) {
         if (open_) close(now, step);
-        move_past(next_beat_, beat_, now);
+        move_past(next_round_, round_interval_, now);
         open_ = true;
-        given_early_ = false;
+        reported_early_ = false;
         step.wall_jumped = wall_.jumped(now, wall);
         if (step.wall_jumped) aggregator_.skip_next();
     }
-    begin_due(now, at_beat, step);
+    begin_due(now, round_begins, step);
     close_if_over(now, step);
     report_if_changed(now, step);
     return step;
@@ -65,8 +65,8 @@ SchedulerOutput HealthScheduler::wake(Instant now, std::chrono::nanoseconds wall
 
 SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std::optional<Finding>& finding) {
     SchedulerOutput step;
-    const auto check = std::find_if(checks_.begin(), checks_.end(), [&](const Check& one) {
-        return one.running && one.running->run_id == run_id;
+    const auto check = std::find_if(checks_.begin(), checks_.end(), [&](const Check& candidate) {
+        return candidate.running && candidate.running->run_id == run_id;
     });
     if (check == checks_.end()) return step;
     if (finding) check->took = now - check->running->begun;
@@ -79,7 +79,7 @@ SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std
 }
 
 Instant HealthScheduler::next_deadline(Instant now) const {
-    auto next = next_beat_;
+    auto next = next_round_;
     for (const auto& check : checks_) {
         next = std::min(next, check.due);
         if (check.running) next = std::min(next, check.running->deadline);
@@ -108,7 +108,7 @@ void HealthScheduler::expire(Instant now) {
     }
 }
 
-void HealthScheduler::begin_due(Instant now, bool at_beat, SchedulerOutput& step) {
+void HealthScheduler::begin_due(Instant now, bool round_begins, SchedulerOutput& step) {
     for (std::size_t i = 0; i < checks_.size(); ++i) {
         auto& check = checks_[i];
         if (now < check.due) continue;
@@ -116,7 +116,7 @@ void HealthScheduler::begin_due(Instant now, bool at_beat, SchedulerOutput& step
         if (check.running) continue;
         const CheckRunId run_id{++runs_};
         check.running = {run_id, now, now + check.limit};
-        if (at_beat) awaited_.insert(run_id);
+        if (round_begins) awaited_.insert(run_id);
         step.begin.push_back({run_id, i, check.limit});
     }
 }
@@ -129,16 +129,16 @@ void HealthScheduler::close(Instant now, SchedulerOutput& step) {
     open_ = false;
     awaited_.clear();
     auto verdict = aggregator_.verdict(now);
-    step.again = given_early_ && same_status(verdict, given_);
-    step.verdict = given_ = std::move(verdict);
+    step.again = reported_early_ && same_status(verdict, reported_);
+    step.verdict = reported_ = std::move(verdict);
     step.ended = true;
 }
 
 void HealthScheduler::report_if_changed(Instant now, SchedulerOutput& step) {
     auto verdict = aggregator_.verdict(now);
-    if (same_status(verdict, given_)) return;
-    step.verdict = given_ = std::move(verdict);
-    given_early_ = open_;
+    if (same_status(verdict, reported_)) return;
+    step.verdict = reported_ = std::move(verdict);
+    reported_early_ = open_;
 }
 
 }  // namespace conductor::control

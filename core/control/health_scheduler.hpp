@@ -74,21 +74,21 @@ private:
         std::optional<Duration> took;
     };
     void expire(Instant now);
-    void begin_due(Instant now, bool at_beat, SchedulerOutput& step);
+    void begin_due(Instant now, bool round_begins, SchedulerOutput& step);
     void close_if_over(Instant now, SchedulerOutput& step);
     void close(Instant now, SchedulerOutput& step);
     void report_if_changed(Instant now, SchedulerOutput& step);
 
-    Duration beat_;
+    Duration round_interval_;
     std::vector<Check> checks_;
     HealthAggregator aggregator_;
     WallWatch wall_;
-    Instant next_beat_;
+    Instant next_round_;
     bool open_{false};
-    bool given_early_{false};       ///< the open round has already reported `given_`
+    bool reported_early_{false};    ///< the open round has already reported `reported_`
     std::set<CheckRunId> awaited_;  ///< runs that the open round waits for
     std::uint64_t runs_{0};
-    HealthStatus given_;
+    HealthStatus reported_;
 };
 
 }  // namespace conductor::control

@@ -103,22 +103,22 @@ HealthStatus HealthAggregator::verdict(Instant now) const {
     bool faults = true;
     for (const auto& check : checks_) {
         if (check.settings.role != CheckRole::gate) continue;
-        const auto stands = state_of(now, check);
-        if (stands.status == CheckStatus::degraded) verdict.degraded = true;
-        if (!fails(stands.status)) continue;
+        const auto state = state_of(now, check);
+        if (state.status == CheckStatus::degraded) verdict.degraded = true;
+        if (!fails(state.status)) continue;
 
-        const auto fault = stands.finding ? stands.finding->fault : FaultClass::hard;
+        const auto fault = state.finding ? state.finding->fault : FaultClass::hard;
         stale = stale && fault == FaultClass::stale;
         partial = partial && fault == FaultClass::builder_partial;
-        faults = faults && stands.fault;
+        faults = faults && state.fault;
         verdict.fault_cooldown =
             std::max(verdict.fault_cooldown.value_or(Duration::zero()), check.settings.fault_cooldown);
         if (!std::exchange(verdict.healthy, false)) continue;  // the first failing gate gives the text
 
         verdict.fault = fault;
-        if (stands.finding) {
-            verdict.text = identity(fault, check.settings.names_reason ? stands.finding->reason : "");
-            verdict.detail = stands.finding->detail;
+        if (state.finding) {
+            verdict.text = identity(fault, check.settings.names_reason ? state.finding->reason : "");
+            verdict.detail = state.finding->detail;
         } else {
             verdict.text = identity(fault, check.settings.names_reason ? "other" : "");
             verdict.detail = "check " + check.settings.instance + " could not tell";
@@ -149,17 +149,17 @@ void HealthAggregator::skip_next() {
 std::vector<CheckReport> HealthAggregator::report(Instant now) const {
     std::vector<CheckReport> reports;
     for (const auto& check : checks_) {
-        const auto stands = state_of(now, check);
+        const auto state = state_of(now, check);
         auto& report = reports.emplace_back();
         report.instance = check.settings.instance;
         report.role = check.settings.role;
-        report.status = stands.status;
+        report.status = state.status;
         report.since = check.since;
-        if (stands.finding) {
-            report.fault = stands.finding->fault;
-            report.reason = stands.finding->reason;
-            report.detail = stands.finding->detail;
-            report.since_unix = stands.finding->since_unix;
+        if (state.finding) {
+            report.fault = state.finding->fault;
+            report.reason = state.finding->reason;
+            report.detail = state.finding->detail;
+            report.since_unix = state.finding->since_unix;
         }
     }
     return reports;

@@ -18,8 +18,8 @@ namespace conductor::control {
 enum class CheckStatus : std::uint8_t { unknown, healthy, unhealthy, degraded };
 /// Empty for unknown.
 [[nodiscard]] constexpr std::string_view to_text(CheckStatus status) noexcept {
-    constexpr std::string_view words[] = {"", "healthy", "unhealthy", "degraded"};
-    return words[static_cast<std::size_t>(status)];
+    constexpr std::string_view names[] = {"", "healthy", "unhealthy", "degraded"};
+    return names[static_cast<std::size_t>(status)];
 }
 
 enum class FaultClass : std::uint8_t {

@@ -41,7 +41,7 @@ Decision Policy::step(Instant now, const Event& event) {
     now_ = now;
     out_ = {};
     s_.peers.expire(now);
-    std::visit([this](const auto& what) { on(what); }, event);
+    std::visit([this](const auto& alternative) { on(alternative); }, event);
     expire();
     advance();
     health_is_new_ = false;
@@ -87,10 +87,10 @@ void Policy::lost_lead() {
     // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
     if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
     run_->lost_lead();
-    abandon(group_);
+    abandon(raft_);
     if (run_->ended()) return conclude_hand_over();
     if (s_.stopping) return;
-    row_succeeded();
+    action_succeeded();
     run_.reset();
     plan_ = Plan::stop;
     action_ = LoopAction::stop;
@@ -225,7 +225,7 @@ void Policy::on(const StopRequest&) {
 }
 
 void Policy::on(const Answered& event) {
-    for (auto* flight : {&node_, &group_}) {
+    for (auto* flight : {&node_, &raft_}) {
         if (!*flight || (*flight)->call != event.call) continue;
         const auto task = (*flight)->task;
         flight->reset();
@@ -262,7 +262,7 @@ void Policy::reset_backoff() {
 
 // The policy enforces the time limits itself, so that a port that never responds cannot block it.
 void Policy::expire() {
-    for (auto* flight : {&node_, &group_}) {
+    for (auto* flight : {&node_, &raft_}) {
         if (!*flight || now_ < (*flight)->deadline) continue;
         const auto task = (*flight)->task;
         abandon(*flight);
@@ -287,7 +287,7 @@ std::optional<Instant> Policy::next_deadline() const {
         if (when && (!next || *when < *next)) next = when;
     };
     if (node_) consider(node_->deadline);
-    if (group_) consider(group_->deadline);
+    if (raft_) consider(raft_->deadline);
     consider(start_wait_);
     if (run_) consider(run_->next_deadline());
     consider(shutdown_deadline_);
@@ -312,7 +312,7 @@ void Policy::advance() {
     if (paused_or_not_ready()) return while_idle();
     if (s_.leads) s_.started_by = StartedBy::loop;
 
-    s_.stays_until = stays_until();
+    s_.transfer_held_until = transfer_held_until();
     const auto choice = next_action(now_, s_, settings_.rules);
     recheck_at_ = choice.recheck_at;
     cancel_outdated_plan(choice);
@@ -351,7 +351,7 @@ void Policy::apply_choice(const Choice& choice) {
     action_ = choice.action;
     entry_ = choice.as_before ? s_.prev : s_.loop_state();
     switch (choice.action) {
-        case LoopAction::follow_sick:
+        case LoopAction::follow_unhealthy:
             if (health_is_new_)
                 log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
                     {{"server", settings_.self.text()}});
@@ -359,7 +359,7 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::follow:
         case LoopAction::sequence:
             if (s_.leads) transfer_rate_.reset();
-            row_succeeded();
+            action_succeeded();
             return refresh_if_due();
         case LoopAction::grace:
         case LoopAction::leave_running:

@@ -186,7 +186,7 @@ private:
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
     /// The end of the rate limit on transfers; empty if a transfer is allowed now.
-    [[nodiscard]] std::optional<Instant> stays_until() const;
+    [[nodiscard]] std::optional<Instant> transfer_held_until() const;
     void consider_yield();
     void begin_shutdown();
     void active_reported(const Answer& answer);
@@ -198,8 +198,8 @@ private:
     void abandon(std::optional<PendingCall>& flight);
     void abort_plan();
     void answer_resumes(const std::string& error);
-    void row_succeeded();
-    void row_failed(const std::string& error, const char* action, const char* reason);
+    void action_succeeded();
+    void action_failed(const std::string& error, const char* action, const char* reason);
     void log(Level level, const char* message, const char* event, std::vector<Fact> facts);
     void log_step(const char* message, const char* event);
     void log_failed_step(const std::string& error, const char* event);
@@ -219,7 +219,7 @@ private:
     LoopAction action_{LoopAction::follow};  ///< the action that the plan carries out
     LoopState entry_;                        ///< the state in which that action began
     std::optional<PendingCall> node_;
-    std::optional<PendingCall> group_;
+    std::optional<PendingCall> raft_;
     SequencerStart start_;
     std::optional<Instant> start_wait_;
     std::optional<HandOverRun> run_;

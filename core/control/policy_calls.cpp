@@ -8,7 +8,7 @@ namespace conductor::control {
 
 void Policy::issue(Task task) {
     const auto target = target_of(task);
-    auto& flight = target == CallTarget::node ? node_ : group_;
+    auto& flight = target == CallTarget::node ? node_ : raft_;
     if (target == CallTarget::node && refreshing()) abandon(node_);  // any call replaces AskActive
     CONDUCTOR_CHECK(!flight.has_value());
 
@@ -50,7 +50,7 @@ void Policy::abort_plan() {
             {{"action", std::string{name_of(node_->task)}}});
     }
     abandon(node_);
-    abandon(group_);
+    abandon(raft_);
     start_wait_.reset();
     start_.abandon();
     run_.reset();
@@ -61,7 +61,7 @@ void Policy::answer_resumes(const std::string& error) {
     for (const auto request : std::exchange(resumes_, {})) out_.replies.push_back({request, error});
 }
 
-void Policy::row_succeeded() {
+void Policy::action_succeeded() {
     reset_backoff();
     if (entry_ == s_.prev) return;
     log(Level::info, "state changed", "state_changed",
@@ -71,7 +71,7 @@ void Policy::row_succeeded() {
     prev_presumed_ = false;
 }
 
-void Policy::row_failed(const std::string& error, const char* action, const char* reason) {
+void Policy::action_failed(const std::string& error, const char* action, const char* reason) {
     const bool produces = s_.leads && s_.verdict.healthy && s_.active == Active::yes;
     const bool other_leads = !s_.leads && s_.hears_leader;
     const bool has_time = (produces || other_leads) && !s_.stopping;

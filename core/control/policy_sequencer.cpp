@@ -1,4 +1,5 @@
-// The policy stops and starts the sequencer, and tracks whether it is active.
+// The policy stops and starts the sequencer, and tracks whether it is active. This file only carries the
+// actions out. state_table.cpp decides when, except for the stop at shutdown (policy_transfer.cpp).
 #include <algorithm>
 #include <utility>
 
@@ -18,9 +19,9 @@ void Policy::stop_ended(const Answer& answer) {
     plan_ = Plan::none;
     const auto error = note_stop(answer);
     finished_ = s_.stopping && error.empty();  // the stop was the last step of the shutdown
-    if (!error.empty()) return row_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
+    if (!error.empty()) return action_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
     s_.fell_idle = action_ == LoopAction::stop_sibling && s_.leads;  // restart it even if the chain has stalled
-    row_succeeded();
+    action_succeeded();
 }
 
 std::string Policy::note_stop(const Answer& answer) {
@@ -86,7 +87,7 @@ void Policy::started(const Started& started) {
     else
         log(Level::info, "started sequencer", "seq_start_ok",
             {{"head", to_hex(started.head)}, {"term", s_.term.value()}});
-    row_succeeded();
+    action_succeeded();
 }
 
 void Policy::refused(const StartFailure& refusal) {
@@ -100,8 +101,8 @@ void Policy::refused(const StartFailure& refusal) {
     // leader too, it does so only if a healthy voter is known.
     const bool healthy_voter = std::ranges::any_of(s_.peers.rows, peer_status::healthy_candidate);
     // The rate limit on transfers applies here too.
-    if (action_ != LoopAction::start_stalled || (refusal.hold && !healthy_voter) || stays_until())
-        return row_failed(refusal.text, "start", name_of(refusal.why));
+    if (action_ != LoopAction::start_stalled || (refusal.hold && !healthy_voter) || transfer_held_until())
+        return action_failed(refusal.text, "start", name_of(refusal.why));
     log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
         {{"server", settings_.self.text()}, {"err", refusal.text}});
     begin_hand_over(Cause::unhealthy);
@@ -113,8 +114,8 @@ void Policy::active_reported(const Answer& answer) {
         answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);
         if (!paused_or_not_ready() && plan_ == Plan::none && action_ == LoopAction::ask_active &&
             s_.active == Active::unknown)
-            row_failed("failed to get sequencer active status: " + failed->text, "active",
-                       name_of(failed->kind));
+            action_failed("failed to get sequencer active status: " + failed->text, "active",
+                          name_of(failed->kind));
         return;
     }
     const auto* reported = std::get_if<ActiveIs>(&answer);

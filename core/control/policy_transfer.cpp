@@ -30,12 +30,12 @@ void Policy::follow(HandOverStep step) {
     for (auto& count : step.counts) out_.counts.push_back(count);
     for (const auto& id : step.failed) failed_targets_[id] = now_;
     if (step.node) issue(std::move(*step.node));
-    if (step.group) {
-        if (const auto* transfer = std::get_if<TransferLead>(&*step.group)) {
+    if (step.raft) {
+        if (const auto* transfer = std::get_if<TransferLead>(&*step.raft)) {
             last_target_ = transfer->target;
             last_transfer_at_ = now_;
         }
-        issue(std::move(*step.group));
+        issue(std::move(*step.raft));
     }
 }
 
@@ -45,12 +45,12 @@ void Policy::hand_over_answered(const Task& task, const Answer& answer) {
         const auto error = note_stop(answer);
         follow(run_->node_answered(error.empty(), error));
     } else {
-        follow(run_->group_answered(answer));
+        follow(run_->raft_answered(answer));
     }
     if (run_ && run_->ended()) conclude_hand_over();
 }
 
-std::optional<Instant> Policy::stays_until() const {
+std::optional<Instant> Policy::transfer_held_until() const {
     const auto& rows = s_.peers.rows;
     const auto others =
         std::ranges::count_if(rows, [](const peer_status::PeerEntry& row) { return row.member.voter; });
@@ -64,13 +64,13 @@ void Policy::conclude_hand_over() {
     const auto error = run.error();
     if (s_.stopping) {
         finished_ = !run.stop_failed();
-        if (!finished_) row_failed(error, "stop", "failed");
+        if (!finished_) action_failed(error, "stop", "failed");
         return;
     }
     if (yielding) return;
     if (!run.transferred()) s_.transfer_failed = true;
-    if (error.empty()) return row_succeeded();
-    row_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
+    if (error.empty()) return action_succeeded();
+    action_failed(error, run.stop_failed() ? "stop" : "transfer", "failed");
 }
 
 // A leader that was elected while paused or not ready transfers leadership once per term, to a member that
@@ -81,7 +81,7 @@ void Policy::consider_yield() {
     const bool idle = s_.active == Active::no || (!s_.ready && s_.active != Active::yes);
     // The target may fail to start and return leadership at once, so the rate limit applies. The next round of
     // health checks tries again.
-    if (!idle || stays_until()) return;
+    if (!idle || transfer_held_until()) return;
 
     const peer_status::PeerEntry* successor = nullptr;
     for (const auto& row : s_.peers.rows)

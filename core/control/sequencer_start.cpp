@@ -44,7 +44,7 @@ const peer_status::PeerEntry* highest_voter_above(const peer_status::View& peers
 
 StartStep SequencerStart::begin(const StartInputs& inputs) {
     replicated_.reset();
-    ring_from_.reset();
+    postable_from_.reset();
     const auto held = withheld(inputs);
     return {held ? refuse(*held) : confirm(), {}};
 }
@@ -106,7 +106,7 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
     if (confirmed.term != inputs.term)
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
-    ring_from_ = confirmed.ring_from;
+    postable_from_ = confirmed.ring_from;
     if (!replicated_ && !settings_.empty_rule)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
@@ -140,7 +140,7 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
             const StartFailure because{
                 .why = StartRefusal::peer_ahead,
                 .text = "voter " + highest->member.id.text() + " is above the replicated head",
-                .who = {highest->member.id},
+                .blocked_by = {highest->member.id},
                 .hold = true,
                 .alarm = true};
             if (auto hand_over = transfer_to(now, {highest}, because)) return *hand_over;
@@ -180,24 +180,24 @@ StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
             status.overridden == peer_status::Tristate::unknown)
             silent.push_back(row.member.id);
         if (status.head && status.head->number == node_.number && status.head->hash != node_.hash)
-            refusal.who.push_back(row.member.id);
+            refusal.blocked_by.push_back(row.member.id);
     }
     if (!active.empty()) {
         refusal.why = StartRefusal::peer_active;
-        refusal.who = active;
+        refusal.blocked_by = active;
         return refuse(refusal);
     }
     if (const auto* highest = highest_voter_above(inputs.peers, node_.number)) {
         refusal.why = StartRefusal::peer_ahead;
-        refusal.who = {highest->member.id};
+        refusal.blocked_by = {highest->member.id};
         if (auto hand_over = transfer_to(now, {highest}, refusal)) return *hand_over;
         return refuse(refusal);
     }
     if (!silent.empty() && !inputs.waived) {
-        refusal.who = silent;
+        refusal.blocked_by = silent;
         return refuse(refusal);
     }
-    if (!refusal.who.empty()) return refuse(refusal);
+    if (!refusal.blocked_by.empty()) return refuse(refusal);
     return start(inputs, node_);
 }
 
@@ -210,20 +210,20 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
         if (gap == 1) return post_next(next);
         return refuse({.why = StartRefusal::behind, .text = mismatch});
     }
-    const bool in_ring = ring_from_ && *ring_from_ <= next;
-    const bool will_take = !too_large_ || *too_large_ < next;
-    const bool can_post = in_ring && will_take;
+    const bool in_log = postable_from_ && *postable_from_ <= next;
+    const bool node_accepts = !too_large_ || *too_large_ < next;
+    const bool can_post = in_log && node_accepts;
     if (can_post && gap <= settings_.depth) return post_next(next);
     const bool can_post_all = can_post && settings_.depth > 1;  // a depth of 1 asks for op-conductor's rule
     if (can_post_all && !voter_may_be_above_node(inputs)) return post_next(next);
 
     const bool overdue = now - *behind_since_ >= settings_.catchup_timeout;
-    const StartFailure because{.why = will_take ? StartRefusal::behind : StartRefusal::post_too_large,
+    const StartFailure because{.why = node_accepts ? StartRefusal::behind : StartRefusal::post_too_large,
                                .text = mismatch,
-                               .alarm = overdue || !will_take};
+                               .alarm = overdue || !node_accepts};
     // If the node refuses a payload, leadership is transferred at once. Otherwise gossip gets
     // `control.catchup-timeout` first.
-    if (overdue || !will_take) {
+    if (overdue || !node_accepts) {
         if (auto hand_over = to_level_voter(now, inputs, because)) return *hand_over;
         if (auto hand_over = to_nearer_voter(now, inputs, because)) return *hand_over;
         if (can_post_all) return post_next(next);
@@ -239,8 +239,8 @@ bool SequencerStart::voter_may_be_above_node(const StartInputs& inputs) const {
     return std::ranges::any_of(inputs.peers.rows, [&](const peer_status::PeerEntry& row) {
         const auto& status = row.status;
         const bool above = status.head && status.head->number > node_.number;
-        const bool cannot_say = status.protocol == peer_status::Protocol::go || !row.age;
-        return row.member.voter && (above || cannot_say);
+        const bool head_unknown = status.protocol == peer_status::Protocol::go || !row.age;
+        return row.member.voter && (above || head_unknown);
     });
 }
 
@@ -368,10 +368,10 @@ std::optional<StartFailure> SequencerStart::withheld(const StartInputs& inputs) 
                          .alarm = true};
     for (const auto& row : inputs.peers.rows) {
         if (row.status.overridden != peer_status::Tristate::yes) continue;
-        refusal.who.push_back(row.member.id);
+        refusal.blocked_by.push_back(row.member.id);
         refusal.text += " " + row.member.id.text();
     }
-    if (refusal.who.empty()) return std::nullopt;
+    if (refusal.blocked_by.empty()) return std::nullopt;
     return refusal;
 }
 

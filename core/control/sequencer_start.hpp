@@ -51,11 +51,11 @@ enum class StartRefusal : std::uint8_t {
 
 struct StartFailure {
     StartRefusal why{};
-    std::string text;             ///< op-conductor's text, if it has this error
-    std::vector<ServerId> who{};  ///< members that hold the start back
-    bool hold{false};             ///< another member must change; a transfer alone does not help
-    bool alarm{false};            ///< needs an operator
-    bool outcome_unknown{false};  ///< the sequencer may have started nevertheless
+    std::string text;                    ///< op-conductor's text, if it has this error
+    std::vector<ServerId> blocked_by{};  ///< members that hold the start back
+    bool hold{false};                    ///< another member must change; a transfer alone does not help
+    bool alarm{false};                   ///< needs an operator
+    bool outcome_unknown{false};         ///< the sequencer may have started nevertheless
 };
 struct Started {
     bool already{false};  ///< the sequencer was active before the call
@@ -148,7 +148,7 @@ private:
     std::vector<Line> lines_;  ///< log lines of the current step
     Phase phase_{Phase::idle};
     std::optional<Head> replicated_;  ///< as confirmed in this attempt
-    std::optional<BlockNumber> ring_from_;
+    std::optional<BlockNumber> postable_from_;
     Head node_;  ///< the node's newest block
     BlockNumber posting_;
     Instant insert_until_{};

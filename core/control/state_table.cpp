@@ -1,3 +1,5 @@
+// Decides when the sequencer is started or stopped and when leadership is transferred. Begin at next_action().
+// A leader stops its sequencer with `hand_over` or `stop_sibling`, a follower with `stop`.
 #include "core/control/state_table.hpp"
 
 #include <algorithm>
@@ -16,7 +18,7 @@ bool no_successor(const peer_status::View& view) {
 Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
     if (s.active == Active::unknown) return {LoopAction::ask_active};
     if (s.active == Active::no)
-        return s.verdict.healthy ? Choice{LoopAction::follow} : Choice{LoopAction::follow_sick};
+        return s.verdict.healthy ? Choice{LoopAction::follow} : Choice{LoopAction::follow_unhealthy};
     if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running};
     if (s.started_by == StartedBy::other) {
         if (!s.hears_leader) return {LoopAction::leave_running};
@@ -54,8 +56,8 @@ Choice waiting(Instant now, const Situation& s, const LoopRules& rules) {
 
 // A leader that was healthy and now lacks only its builder keeps sequencing, unless a healthy voter is known.
 bool lacks_builder_alone(const Situation& s, const LoopRules& rules) {
-    return rules.hold_partial && s.prev == LoopState{true, true, true} && s.verdict.only_partial &&
-           !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
+    return rules.hold_partial && s.prev == LoopState{.leader = true, .healthy = true, .active = true} &&
+           s.verdict.only_partial && !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
 }
 
 std::optional<Instant> cooling_until(Instant now, const Situation& s, const LoopRules& rules) {
@@ -73,14 +75,15 @@ Choice unhealthy_and_stopped(Instant now, const Situation& s, const LoopRules& r
     if (s.fell_idle && lacks_builder_alone(s, rules))
         return {.action = LoopAction::start_stalled, .as_before = true};
     if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
-    if (s.stays_until) return {LoopAction::hold_lead, s.stays_until};
+    if (s.transfer_held_until) return {LoopAction::hold_lead, s.transfer_held_until};
     return {LoopAction::transfer};
 }
 
 Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& rules) {
     const bool blocks_wait =
         s.verdict.fault == FaultClass::node_down || s.verdict.fault == FaultClass::builder_partial;
-    if (s.prev == LoopState{true, false, false} && !blocks_wait && !s.wait_is_over) {
+    const bool started_unhealthy = s.prev == LoopState{.leader = true, .healthy = false, .active = false};
+    if (started_unhealthy && !blocks_wait && !s.wait_is_over) {
         if (s.sibling && s.verdict.only_stale) return {LoopAction::stop_sibling};
         return waiting(now, s, rules);
     }
@@ -89,7 +92,7 @@ Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& ru
         return {LoopAction::hold_partial};
     }
     if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
-    if (s.stays_until) return {LoopAction::hold_lead, s.stays_until};
+    if (s.transfer_held_until) return {LoopAction::hold_lead, s.transfer_held_until};
     return {LoopAction::hand_over};
 }
 

@@ -63,7 +63,7 @@ struct Situation {
     std::optional<Instant> progress_at;  ///< the replicated head last moved
     std::optional<Instant> fault_transfer_at;
     /// The end of the rate limit on transfers, if it applies (transfer_rate_limit.hpp).
-    std::optional<Instant> stays_until;
+    std::optional<Instant> transfer_held_until;
 
     peer_status::View peers;
 
@@ -79,22 +79,22 @@ struct Situation {
 };
 
 enum class LoopAction : std::uint8_t {
-    follow,         ///< F-T-F: nothing
-    follow_sick,    ///< F-F-F: log it
-    ask_active,     ///< F-?-unknown: ask the node
-    grace,          ///< F-?-T in the startup grace period: nothing
-    leave_running,  ///< F-?-T, not started by the loop, and there is no cluster or no leader: nothing
-    stop,           ///< F-?-T
-    sequence,       ///< T-T-T: nothing
-    stop_sibling,   ///< T-T-T or `wait`, after a conflicting payload: stop, then start on the head
-    start,          ///< T-T-F
-    start_stalled,  ///< T-F-F: the whole chain is stalled, being unhealthy is expected
-    transfer,       ///< T-F-F otherwise
-    wait,           ///< T-F-T after such a start: until health returns
-    hold_partial,   ///< T-F-T after T-T-T: only the builder is missing, and no healthy voter is known
-    hold_fault,     ///< T-F-?: checks give no result, and that caused a transfer recently
-    hold_lead,      ///< T-F-?: the rate limit on transfers applies
-    hand_over,      ///< T-F-T otherwise: stop and transfer
+    follow,            ///< F-T-F: nothing
+    follow_unhealthy,  ///< F-F-F: log it
+    ask_active,        ///< F-?-unknown: ask the node
+    grace,             ///< F-?-T in the startup grace period: nothing
+    leave_running,     ///< F-?-T, not started by the loop, and there is no cluster or no leader: nothing
+    stop,              ///< F-?-T
+    sequence,          ///< T-T-T: nothing
+    stop_sibling,      ///< T-T-T or `wait`, after a conflicting payload: stop, then start on the head
+    start,             ///< T-T-F
+    start_stalled,     ///< T-F-F: the whole chain is stalled, being unhealthy is expected
+    transfer,          ///< T-F-F otherwise
+    wait,              ///< T-F-T after such a start: until health returns
+    hold_partial,      ///< T-F-T after T-T-T: only the builder is missing, and no healthy voter is known
+    hold_fault,        ///< T-F-?: checks give no result, and that caused a transfer recently
+    hold_lead,         ///< T-F-?: the rate limit on transfers applies
+    hand_over,         ///< T-F-T otherwise: stop and transfer
 };
 
 struct Choice {

@@ -18,8 +18,8 @@ using UnixTime = std::chrono::nanoseconds;  ///< since the Unix epoch, by the wa
 /// The start of a check's current state. The check's own value wins, unless it is missing or in the future.
 [[nodiscard]] inline std::optional<UnixTime> shown_since(const CheckReport& report,
                                                          const std::optional<UnixTime>& counted, UnixTime now) {
-    const bool said = report.since_unix > UnixTime::zero() && report.since_unix <= now;
-    return said ? std::optional<UnixTime>{report.since_unix} : counted;
+    const bool plausible = report.since_unix > UnixTime::zero() && report.since_unix <= now;
+    return plausible ? std::optional<UnixTime>{report.since_unix} : counted;
 }
 
 struct HealthReport {

@@ -6,12 +6,12 @@ namespace conductor::control {
 
 namespace {
 
-constexpr std::size_t enough = 64;  // more than the voters of any cluster plus all doublings
+constexpr std::size_t max_counted = 64;  // more than the voters of any cluster plus all doublings
 
 }  // namespace
 
 void TransferRateLimit::handed_over(Instant now) {
-    times_ = std::min(times(now) + 1, enough);
+    times_ = std::min(times(now) + 1, max_counted);
     last_ = now;
 }
 
@@ -21,10 +21,10 @@ std::size_t TransferRateLimit::times(Instant now) const {
 
 std::optional<Instant> TransferRateLimit::held_until(Instant now, std::size_t others) const {
     const auto free = std::max<std::size_t>(1, others);
-    const auto made = times(now);
-    if (made < free) return std::nullopt;
+    const auto transfers = times(now);
+    if (transfers < free) return std::nullopt;
     auto wait = settings_.first;
-    for (auto i = free; i < made && wait < settings_.most; ++i) wait *= 2;
+    for (auto i = free; i < transfers && wait < settings_.most; ++i) wait *= 2;
     const auto until = last_ + std::min(wait, settings_.most);
     return now < until ? std::optional{until} : std::nullopt;
 }

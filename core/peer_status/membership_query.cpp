@@ -21,7 +21,7 @@ MembershipAnswer read_membership(std::string_view text, const ServerId& self,
                                  const std::vector<std::string>& addresses) {
     const auto servers = json::View::parse(text)["servers"];
     if (!servers.exists() || !(servers.is_null() || servers.is_array())) return MembershipAnswer::silent;
-    auto membership = MembershipAnswer::no_group;
+    auto membership = MembershipAnswer::no_cluster;
     for (const auto& server : servers.elements()) {
         const auto id = server["id"].string();
         if (!id) return MembershipAnswer::silent;
@@ -38,32 +38,32 @@ MembershipQuery::MembershipQuery(asio::io_context& core, ServerId self, Duration
 
 void MembershipQuery::ask(std::vector<Contact> contacts, Done done) {
     CONDUCTOR_CHECK(asking_ == 0);
-    heard_.clear();
+    answers_.clear();
     if (contacts.empty()) return done({});
     asking_ = contacts.size();
     done_ = std::move(done);
-    for (const auto& one : contacts) heard_.push_back({one.member.id, MembershipAnswer::silent});
-    for (std::size_t place = 0; place < contacts.size(); ++place)
-        tasks_.spawn(core_.get_executor(), ask_one(std::move(contacts[place]), place));
+    for (const auto& peer : contacts) answers_.push_back({peer.member.id, MembershipAnswer::silent});
+    for (std::size_t index = 0; index < contacts.size(); ++index)
+        tasks_.spawn(core_.get_executor(), ask_one(std::move(contacts[index]), index));
 }
 
-std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> heard) const {
-    for (auto& one : heard)
-        if (!one.answer.empty()) one.membership = read_membership(one.answer, self_, addresses_);
-    return heard;
+std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> answers) const {
+    for (auto& peer : answers)
+        if (!peer.answer.empty()) peer.membership = read_membership(peer.answer, self_, addresses_);
+    return answers;
 }
 
-asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t place) {
+asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t index) {
     auto call = contact.query("conductor_clusterMembership", limit_, membership_limit);
     const auto answer = co_await rpc_.call(std::move(call));
     if (answer) {
-        heard_[place].membership = read_membership(*answer, self_, addresses_);
-        heard_[place].answer = *answer;
+        answers_[index].membership = read_membership(*answer, self_, addresses_);
+        answers_[index].answer = *answer;
     }
     if (--asking_ > 0) co_return;
     const auto done = std::exchange(done_, {});
-    const auto heard = std::exchange(heard_, {});
-    done(heard);
+    const auto answers = std::exchange(answers_, {});
+    done(answers);
 }
 
 }  // namespace conductor::peer_status

@@ -19,12 +19,12 @@ namespace conductor::peer_status {
 
 enum class MembershipAnswer : std::uint8_t {
     silent,      ///< no readable response
-    no_group,    ///< the conductor is in no cluster
+    no_cluster,  ///< the conductor is in no cluster
     not_listed,  ///< its cluster lists neither this id nor this address
     listed,      ///< as voter or non-voter, since a member may have been demoted after it voted
 };
 struct PeerAnswer {
-    ServerId who;
+    ServerId id;
     MembershipAnswer membership{MembershipAnswer::silent};
     std::string answer{};  ///< the raw result; empty if there is none
 };
@@ -39,7 +39,7 @@ public:
     /// because its votes and entries count as long as a cluster lists it.
     void introduce(std::vector<std::string> addresses) { addresses_ = std::move(addresses); }
     /// Evaluates responses again that arrived before introduce().
-    [[nodiscard]] std::vector<PeerAnswer> read_again(std::vector<PeerAnswer> heard) const;
+    [[nodiscard]] std::vector<PeerAnswer> read_again(std::vector<PeerAnswer> answers) const;
     /// One query at a time. `done` runs once on the core thread, unless stop() comes first. Without contacts it
     /// runs before this returns.
     void ask(std::vector<Contact> contacts, Done done);
@@ -47,7 +47,7 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    boost::asio::awaitable<void> ask_one(Contact contact, std::size_t place);
+    boost::asio::awaitable<void> ask_one(Contact contact, std::size_t index);
 
     boost::asio::io_context& core_;
     ServerId self_;
@@ -55,7 +55,7 @@ private:
     Duration limit_;
     http::Client http_;
     http::JsonRpcClient rpc_{http_};
-    std::vector<PeerAnswer> heard_;
+    std::vector<PeerAnswer> answers_;
     std::size_t asking_{0};
     Done done_;
     TaskGroup tasks_;

@@ -59,7 +59,7 @@ void Poller::set_contacts(std::vector<Contact> contacts) {
     }
     known_ = std::move(known);
     update_members();
-    hurry_ = true;
+    poll_now_ = true;
     timer_.cancel();
     if (!std::exchange(running_, true)) tasks_.spawn(core_.get_executor(), run());
 }
@@ -67,15 +67,15 @@ void Poller::set_contacts(std::vector<Contact> contacts) {
 void Poller::update_members() {
     std::vector<Member> members;
     members.reserve(known_.size());
-    for (const auto& one : known_) members.push_back(one.contact.member);
+    for (const auto& peer : known_) members.push_back(peer.contact.member);
     table_.set_members(members);
 }
 
 // Null unless member and address are both unchanged.
 Poller::Known* Poller::find(const Contact& contact) {
-    const auto found = std::ranges::find_if(known_, [&](const Known& one) {
-        return one.contact.member.id == contact.member.id && one.contact.url == contact.url &&
-               one.contact.member.reach == contact.member.reach;
+    const auto found = std::ranges::find_if(known_, [&](const Known& peer) {
+        return peer.contact.member.id == contact.member.id && peer.contact.url == contact.url &&
+               peer.contact.member.reach == contact.member.reach;
     });
     return found == known_.end() ? nullptr : &*found;
 }
@@ -85,14 +85,14 @@ Poller::Known* Poller::find(const Contact& contact) {
 asio::awaitable<void> Poller::run() {
     while (true) {
         const auto next = now() + settings_.interval;
-        hurry_ = false;
+        poll_now_ = false;
         begin_round();
         while (asking_ > 0) {
             timer_.expires_at(asio::steady_timer::time_point::max());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
         }
         callbacks_.round_ended();
-        while (!hurry_ && now() < next) {
+        while (!poll_now_ && now() < next) {
             timer_.expires_after(next - now());
             (void)co_await timer_.async_wait(as_tuple(use_awaitable));
         }
@@ -100,46 +100,46 @@ asio::awaitable<void> Poller::run() {
 }
 
 void Poller::begin_round() {
-    for (auto& one : known_) {
-        if (one.contact.member.reach == Reach::none) continue;
+    for (auto& peer : known_) {
+        if (peer.contact.member.reach == Reach::none) continue;
         ++asking_;
-        const bool known_as_go = one.go_rounds > 0;
-        if (known_as_go) --one.go_rounds;
-        tasks_.spawn(core_.get_executor(), ask(one.contact, known_as_go));
+        const bool known_as_go = peer.go_rounds > 0;
+        if (known_as_go) --peer.go_rounds;
+        tasks_.spawn(core_.get_executor(), ask(peer.contact, known_as_go));
     }
 }
 
 asio::awaitable<void> Poller::ask(Contact contact, bool known_as_go) {
     const auto until = now() + settings_.limit;
-    PollResult heard;
+    PollResult result;
     if (!known_as_go) {
         auto call = contact.query("conductor_peerStatus", settings_.limit, max_status_bytes);
         const auto answer = co_await rpc_.call(std::move(call));
-        if (answer) heard.status = read_status(*answer);
-        heard.found_go = !answer && does_not_know(answer.error());
-        if (!answer && !heard.found_go) heard.why = answer.error().message;
+        if (answer) result.status = read_status(*answer);
+        result.found_go = !answer && does_not_know(answer.error());
+        if (!answer && !result.found_go) result.why = answer.error().message;
     }
-    if (known_as_go || heard.found_go) heard.status = co_await poll_op_conductor(contact, until);
-    record_result(contact, std::move(heard));
+    if (known_as_go || result.found_go) result.status = co_await poll_op_conductor(contact, until);
+    record_result(contact, std::move(result));
     if (--asking_ == 0) timer_.cancel();
 }
 
-void Poller::record_result(const Contact& contact, PollResult heard) {
-    auto* const one = find(contact);
-    if (one == nullptr) return;  // the member was removed, or its address has changed
+void Poller::record_result(const Contact& contact, PollResult result) {
+    auto* const peer = find(contact);
+    if (peer == nullptr) return;  // the member was removed, or its address has changed
     const auto& id = contact.member.id;
-    if (!heard.status) {
-        one->go_rounds = 0;
-    } else if (heard.found_go) {
-        one->go_rounds = rounds_taken_for_go;
+    if (!result.status) {
+        peer->go_rounds = 0;
+    } else if (result.found_go) {
+        peer->go_rounds = rounds_taken_for_go;
     }
     // The guessed address leads back to this member.
-    if (heard.status && heard.status->id == self_ && contact.member.reach == Reach::guessed) {
-        one->contact.member.reach = Reach::none;
+    if (result.status && result.status->id == self_ && contact.member.reach == Reach::guessed) {
+        peer->contact.member.reach = Reach::none;
         return update_members();
     }
-    const auto notes = heard.status ? table_.answered(now(), id, std::move(*heard.status))
-                                    : table_.silent(now(), id, heard.why);
+    const auto notes = result.status ? table_.answered(now(), id, std::move(*result.status))
+                                     : table_.silent(now(), id, result.why);
     for (const auto& note : notes) callbacks_.noted(note);
 }
 

@@ -53,7 +53,7 @@ private:
     boost::asio::awaitable<void> ask(Contact contact, bool known_as_go);
     boost::asio::awaitable<std::optional<Status>> poll_op_conductor(const Contact& contact, Instant until);
     void begin_round();
-    void record_result(const Contact& contact, PollResult heard);
+    void record_result(const Contact& contact, PollResult result);
     void update_members();
     [[nodiscard]] Known* find(const Contact& contact);
 
@@ -68,7 +68,7 @@ private:
     boost::asio::steady_timer timer_;
     std::size_t asking_{0};
     bool running_{false};
-    bool hurry_{false};
+    bool poll_now_{false};
     TaskGroup tasks_;
 };
 

@@ -12,7 +12,7 @@ namespace conductor::peer_status {
 
 namespace {
 
-constexpr std::string_view our_protocol{"conductord"};
+constexpr std::string_view conductord_protocol{"conductord"};
 constexpr std::string_view go_protocol{"op-conductor"};
 // A larger value makes no sense and could overflow a Duration.
 constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
@@ -38,7 +38,7 @@ std::optional<json::Object> nullable(const std::optional<Head>& head) {
 }
 
 json::Object status_object(const ServerId& id, const Status& status) {
-    constexpr std::string_view protocols[] = {"", go_protocol, our_protocol};
+    constexpr std::string_view protocols[] = {"", go_protocol, conductord_protocol};
     return json::Object{}
         .add("id", id.text())
         .add("version", nullable(status.version))
@@ -86,7 +86,7 @@ std::string table_json(const View& view) {
 
 std::optional<Status> read_status(std::string_view text) {
     const auto object = json::View::parse(text);
-    bool valid = object["protocol"].string() == our_protocol;
+    bool valid = object["protocol"].string() == conductord_protocol;
     const auto field = [&](std::string_view key, auto read) {
         auto value = std::invoke(read, object[key]);
         valid = valid && (value.has_value() || object[key].is_null());

@@ -30,7 +30,7 @@ public:
         root.budget = budget_;
         steps_.push_back({0, {}});
         const auto root_step = static_cast<std::uint32_t>(steps_.size() - 1);
-        judge(root, root_step);
+        verify(root, root_step);
         (void)is_new(root);
         std::deque<std::pair<World, std::uint32_t>> frontier;
         frontier.emplace_back(std::move(root), root_step);
@@ -44,7 +44,7 @@ public:
                 if (next.broken().empty() && !is_new(next)) continue;
                 steps_.push_back({step, turn});
                 const auto next_step = static_cast<std::uint32_t>(steps_.size() - 1);
-                judge(next, next_step);
+                verify(next, next_step);
                 if (!broken.empty()) break;
                 frontier.emplace_back(std::move(next), next_step);
             }
@@ -60,7 +60,7 @@ private:
         return seen_.insert(std::hash<std::string>{}(world.fingerprint())).second;
     }
 
-    void judge(const World& world, std::uint32_t step) {
+    void verify(const World& world, std::uint32_t step) {
         if (seen_.size() > most_states)
             broken = "the number of states is not what was thought" + way_to(step) + "\n" + world.fingerprint();
         else if (!world.broken().empty())
@@ -118,7 +118,7 @@ TEST_CASE("the invariants hold with a node that is behind, ahead or on another b
     exhaust({.stand = stand}, 2);
 }
 TEST_CASE("the invariants hold with a node whose missing payloads are not in the log", "[model][control]") {
-    exhaust({.stand = Stand::two_behind, .ring = false}, 2);
+    exhaust({.stand = Stand::two_behind, .postable = false}, 2);
 }
 TEST_CASE("the invariants hold with an empty log", "[model][control]") {
     exhaust({.empty = true, .peers = Peers::unasked}, 2);

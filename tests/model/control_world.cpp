@@ -95,7 +95,7 @@ std::string to_text(const Turn& turn) {
                                      "peers",  "crash",       "revive", "block",  "sibling",
                                      "pause",  "resume",      "waive",  "stop"};
     std::string text = names[static_cast<std::size_t>(turn.kind)];
-    if (is_call(turn.kind)) text += turn.callee == CallTarget::node ? " node" : " group";
+    if (is_call(turn.kind)) text += turn.callee == CallTarget::node ? " node" : " cluster";
     constexpr const char* health[] = {"well", "stale", "hard", "node-down"};
     constexpr const char* peers[] = {"unasked", "silent", "fine", "stalled", "overridden"};
     if (turn.kind == Turn::Kind::health) text += std::string{" "} + health[turn.argument];
@@ -108,7 +108,7 @@ World::World(const Origin& origin)
       producing_{origin.producing},
       paused_{origin.paused},
       empty_{origin.empty},
-      ring_{origin.ring},
+      postable_{origin.postable},
       go_{origin.go} {
     switch (origin.stand) {
         case Stand::level:
@@ -147,7 +147,7 @@ std::vector<Turn> World::turns() const {
     std::vector<Turn> turns;
     if (finished_) return turns;
     if (policy_.next_deadline()) turns.push_back({Kind::time});
-    for (const auto callee : {CallTarget::node, CallTarget::group}) {
+    for (const auto callee : {CallTarget::node, CallTarget::raft}) {
         const auto* action = flight(callee);
         if (!action) continue;
         turns.push_back({Kind::answer, callee});
@@ -293,7 +293,7 @@ Answer World::perform(const Task& task) {
         confirmed_term_ = term_;
         confirmed_head_ = empty_ ? std::nullopt : std::optional{fsm()};
         return Confirmed{term_, confirmed_head_,
-                         ring_ && !empty_ ? std::optional{BlockNumber{3}} : std::nullopt};
+                         postable_ && !empty_ ? std::optional{BlockNumber{3}} : std::nullopt};
     }
     if (std::holds_alternative<CommitPayload>(task)) {
         if (!leads_) return Failed{FailureKind::not_leader, "node is not the leader"};
@@ -309,21 +309,21 @@ Answer World::perform(const Task& task) {
     return Done{};
 }
 
-void World::carry_out(CallTarget callee, bool effect, bool tell) {
+void World::carry_out(CallTarget callee, bool effect, bool respond) {
     const auto action = *flight(callee);
     std::erase_if(in_flight_, [&](const Action& other_action) { return other_action.call == action.call; });
     const bool led = leads_;
     Answer answer = Failed{FailureKind::remote_error, "refused"};
     const auto head_before = fsm_number_;
     if (effect) answer = perform(action.task);
-    if (effect && !tell) answer = Failed{FailureKind::timed_out, "lost"};
+    if (effect && !respond) answer = Failed{FailureKind::timed_out, "lost"};
 
     const auto* failed = std::get_if<Failed>(&answer);
     if (failed && std::holds_alternative<ConfirmLead>(action.task)) failed_confirm_ = now_;
     if (failed && std::holds_alternative<StopSequencer>(action.task)) failed_stop_ = now_;
     if (std::holds_alternative<StartSequencer>(action.task) && !failed) waived_ = false;
-    if (const auto* told = std::get_if<ActiveIs>(&answer)) {
-        if (peer_status::tristate(told->active) != policy_.situation().active) forget_failures();
+    if (const auto* reported = std::get_if<ActiveIs>(&answer)) {
+        if (peer_status::tristate(reported->active) != policy_.situation().active) forget_failures();
     }
     if (led && !leads_) {
         forget_failures();
@@ -386,7 +386,7 @@ void World::look_at(const Decision& decision) {
     finished_ = finished_ || decision.finished;
     if (finished_ && !decision.actions.empty()) violate("an action after the end");
     if (policy_.situation().leads != leads_ && !decision.actions.empty() && leads_)
-        violate("leadership is believed otherwise than consensus says");
+        violate("the policy and Raft disagree about leadership");
     const auto node_calls = std::count_if(in_flight_.begin(), in_flight_.end(), [](const Action& action) {
         return target_of(action.task) == CallTarget::node;
     });
@@ -419,7 +419,7 @@ void World::look_at(const Action& action) {
         if (!go_ && peers_ == Peers::overridden) violate("a start beside an overridden conductor");
         if (!go_ && peers_ == Peers::unasked) violate("a start before the peers were asked");
         if (empty_ && (go_ || (peers_ == Peers::silent && !waived_)))
-            violate("silence is not consent: an empty group was started without its voters' word");
+            violate("silence is not consent: an empty cluster was started without reports from all voters");
         if (fitness_ == Fitness::node_down) violate("a start although the node is known to be down");
     }
     if (stops && leads_ && fitness_ == Fitness::well && !stopping_ && !policy_.situation().sibling)
@@ -445,7 +445,7 @@ std::string World::unsettled(bool as_leader) const {
     calm.up_ = true;
     calm.forked_ = false;
     calm.ghost_.reset();
-    if (calm.el_number_ < calm.fsm_number_ && !calm.ring_) calm.el_number_ = calm.fsm_number_;  // gossip
+    if (calm.el_number_ < calm.fsm_number_ && !calm.postable_) calm.el_number_ = calm.fsm_number_;  // gossip
     if (calm.go_) calm.el_number_ = calm.fsm_number_;
     calm.take({Turn::Kind::health, CallTarget::node, static_cast<std::uint8_t>(Fitness::well)});
     calm.see_peers(Peers::fine);
@@ -458,8 +458,8 @@ std::string World::unsettled(bool as_leader) const {
         if (calm.settled(as_leader)) return {};
         if (calm.flight(CallTarget::node))
             calm.take({Turn::Kind::answer, CallTarget::node});
-        else if (calm.flight(CallTarget::group))
-            calm.take({Turn::Kind::answer, CallTarget::group});
+        else if (calm.flight(CallTarget::raft))
+            calm.take({Turn::Kind::answer, CallTarget::raft});
         else if (const auto due = calm.policy_.next_deadline(); due && *due < cycle_at)
             calm.take({Turn::Kind::time});
         else {

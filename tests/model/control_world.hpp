@@ -25,7 +25,7 @@ struct Origin {
     bool producing{false};
     bool paused{false};
     bool empty{false};  ///< nothing was ever committed
-    bool ring{true};
+    bool postable{true};
     bool go{false};
     Peers peers{Peers::fine};
     Planted planted{Planted::none};
@@ -80,7 +80,7 @@ private:
     void give(const Event& event);
     void look_at(const Decision& decision);
     void look_at(const Action& action);
-    void carry_out(CallTarget callee, bool effect, bool tell);
+    void carry_out(CallTarget callee, bool effect, bool respond);
     [[nodiscard]] Answer perform(const Task& task);
     void see_peers(Peers peers);
     void violate(const std::string& what);
@@ -102,7 +102,7 @@ private:
     bool paused_{false};
     bool asked_to_resume_{false};
     bool empty_{false};
-    bool ring_{true};
+    bool postable_{true};
     bool go_{false};
     bool stopping_{false};
     bool finished_{false};

@@ -56,7 +56,7 @@ std::string Policy::fingerprint(Instant now) const {
     since(s_.waiting_since, rows.recovery_grace);
     if (s_.waiting_since) since(s_.progress_at, rows.progress_span);
     since(s_.fault_transfer_at, s_.verdict.fault_cooldown.value_or(rows.fault_cooldown_span));
-    for (const auto* flight : {&node_, &group_}) {
+    for (const auto* flight : {&node_, &raft_}) {
         if (!*flight) continue;
         text += name_of((*flight)->task);
         until((*flight)->deadline);
@@ -108,7 +108,7 @@ std::string SequencerStart::fingerprint(Instant now) const {
     };
     if (phase_ != Phase::idle) {
         if (replicated_) head(*replicated_);
-        if (ring_from_) text += "r" + number(ring_from_->value());
+        if (postable_from_) text += "r" + number(postable_from_->value());
         head(node_);
         text += number(posting_.value());
     }

@@ -54,17 +54,17 @@ TEST_CASE("every scenario begins with a comment that links to its rule", "[scena
 
 TEST_CASE("an invalid or failing step is reported with file and line", "[scenario]") {
     using Catch::Matchers::StartsWith;
-    CHECK(outcome("group of 3\nelect a\n\nexpect a leads\n") == "all well");
-    CHECK_THAT(outcome("group of 3\nelect a\nexpect b leads\n"), StartsWith("script.txt:3: "));
-    CHECK_THAT(outcome("group of 3\nelect a\nexpect no member leads for 1 s\n"),
+    CHECK(outcome("cluster of 3\nelect a\n\nexpect a leads\n") == "all well");
+    CHECK_THAT(outcome("cluster of 3\nelect a\nexpect b leads\n"), StartsWith("script.txt:3: "));
+    CHECK_THAT(outcome("cluster of 3\nelect a\nexpect no member leads for 1 s\n"),
                StartsWith("script.txt:3: expect no member leads for 1 s: it is not so for that long"));
-    CHECK_THAT(outcome("group of 3\nelect a\nexpect b leads within 1 s\n"),
+    CHECK_THAT(outcome("cluster of 3\nelect a\nexpect b leads within 1 s\n"),
                StartsWith("script.txt:3: expect b leads within 1 s: it is not so"));
-    CHECK_THAT(outcome("group of 3\n\na dances\n"), StartsWith("script.txt:3: a dances: no such step"));
+    CHECK_THAT(outcome("cluster of 3\n\na dances\n"), StartsWith("script.txt:3: a dances: no such step"));
     CHECK_THAT(outcome("expect a dances\n"), StartsWith("script.txt:1: expect a dances: no such expectation"));
-    CHECK_THAT(outcome("group of 3\nelect d\n"), StartsWith("script.txt:2: elect d: there is no member d"));
-    CHECK_THAT(outcome("group of 0\n"), StartsWith("script.txt:1: group of 0: 1 to 9 members"));
-    CHECK_THAT(outcome("elect a\ngroup of 3\n"), StartsWith("script.txt:2: group of 3: no such step"));
+    CHECK_THAT(outcome("cluster of 3\nelect d\n"), StartsWith("script.txt:2: elect d: there is no member d"));
+    CHECK_THAT(outcome("cluster of 0\n"), StartsWith("script.txt:1: cluster of 0: 1 to 9 members"));
+    CHECK_THAT(outcome("elect a\ncluster of 3\n"), StartsWith("script.txt:2: cluster of 3: no such step"));
     CHECK_THAT(outcome("a stops\nexpect a holds its vote\n"), StartsWith("script.txt:2: "));
     CHECK_THAT(outcome("a stops\na stops\n"), StartsWith("script.txt:2: a stops: it is down"));
     CHECK_THAT(outcome("elect a\na proposes X beside Y\n"), StartsWith("script.txt:2: "));
@@ -74,16 +74,17 @@ TEST_CASE("an invalid or failing step is reported with file and line", "[scenari
                StartsWith("script.txt:1: expect a produces: there are no control"));
     CHECK_THAT(outcome("a does not start\n"), StartsWith("script.txt:1: a does not start: it is up"));
     CHECK_THAT(outcome("a stops\na does not start\n"), StartsWith("script.txt:2: a does not start: it starts"));
-    CHECK_THAT(outcome("the first vote slot of a rots\n"), StartsWith("script.txt:1: the first"));
-    CHECK_THAT(outcome("a stops\nthe first vote slot of a rots\n"), StartsWith("script.txt:2: the first"));
+    CHECK_THAT(outcome("the first vote slot of a is corrupted\n"), StartsWith("script.txt:1: the first"));
+    CHECK_THAT(outcome("a stops\nthe first vote slot of a is corrupted\n"),
+               StartsWith("script.txt:2: the first"));
     CHECK_THAT(outcome("isolate a\nisolate b\nelect a\n"),
                StartsWith("script.txt:3: elect a: no leader is elected"));
 }
 
 TEST_CASE("a script that loses a majority of disks fails with file and line", "[scenario]") {
     // With two empty disks of three, either a rule is violated or no leader is elected.
-    const auto told = outcome(
-        "group of 3\nelect a\na commits 3 blocks\na stops\nb starts empty\nc starts empty\n"
+    const auto report = outcome(
+        "cluster of 3\nelect a\na commits 3 blocks\na stops\nb starts empty\nc starts empty\n"
         "expect one member leads within 20 s\n");
-    CHECK(told.find("script.txt:7: ") == 0);
+    CHECK(report.find("script.txt:7: ") == 0);
 }

@@ -19,7 +19,7 @@ std::string names_of(const std::vector<peer_status::PeerAnswer>& responses,
     std::string out;
     for (const auto& response : responses)
         if (std::ranges::find(kinds, response.membership) != kinds.end())
-            out += (out.empty() ? "" : " ") + response.who.text();
+            out += (out.empty() ? "" : " ") + response.id.text();
     return out;
 }
 

@@ -44,7 +44,7 @@ std::optional<cluster_view::Block> reported_block(const std::optional<peer_statu
 
 std::string start_error_text(const control::StartFailure& failure) {
     std::string members;
-    for (const auto& id : failure.who) members += " " + id.text();
+    for (const auto& id : failure.blocked_by) members += " " + id.text();
     return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
 }
 

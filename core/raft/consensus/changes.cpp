@@ -7,7 +7,7 @@
 
 namespace conductor::consensus {
 
-void Raft::State::change_asked(const ConfChangeRequest& ask) {
+void Raft::State::change_requested(const ConfChangeRequest& ask) {
     if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
     if (leader_state->transfer) return refuse(ask.request_id, RejectReason::transfer_in_progress);
     leader_state->changes.push_back(
@@ -40,11 +40,11 @@ bool Raft::State::takes_needed_vote(const PendingChange& change) const {
     const bool takes = change.change == Change::demote_voter || change.change == Change::remove_server;
     const auto voters = count_voters(members);
     if (!takes || voters < 2 || !is_voter(members, change.id)) return false;
-    const auto there = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
+    const auto reachable = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
         return peer.id != change.id && is_voter(members, peer.id) && !peer.lost_log && is_reachable(peer);
     });
     const bool counts = change.id != settings.self.id && is_voter(members, settings.self.id);
-    return static_cast<std::size_t>(there) + (counts ? 1 : 0) < majority(voters - 1);
+    return static_cast<std::size_t>(reachable) + (counts ? 1 : 0) < majority(voters - 1);
 }
 
 void Raft::State::expire_changes() {
@@ -84,10 +84,10 @@ void Raft::State::begin_change(PendingChange change) {
         return refuse_change(change, RejectReason::configuration_changed, detail);
     }
     const auto* progress = peer(change.id);
-    const bool heals = !change.request_id && change.change != Change::remove_server;
+    const bool automatic = !change.request_id && change.change != Change::remove_server;
     // While the change was queued, an operator may have changed the member, or it may have become unreachable.
     const bool due = progress != nullptr && progress->lost_log && (progress->voter || has_recovered(*progress));
-    if (heals && !due) return refuse_change(change, RejectReason::configuration_changed);
+    if (automatic && !due) return refuse_change(change, RejectReason::configuration_changed);
     const auto* server = find_server(membership.latest(), change.id);
     const bool votes_already = is_voter(membership.latest(), change.id);
     const bool two_steps = change.change == Change::add_voter && change.request_id && !votes_already &&
@@ -145,10 +145,10 @@ std::optional<Position> Raft::State::append_configuration(const PendingChange& c
 // Whether the present voters can commit while one more voter is still catching up. If not, having the leader's
 // no-op is not enough for a vote: the no-op may be old, and commits would stop until the rest is sent.
 bool Raft::State::has_quorum_without_new_voter() const {
-    const auto there = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
+    const auto reachable = std::ranges::count_if(leader_state->peers, [&](const Progress& peer) {
         return peer.voter && !peer.lost_log && is_reachable(peer) && keeps_up(peer);
     });
-    return static_cast<std::size_t>(there) + 1 >= majority(count_voters(membership.latest()) + 1);
+    return static_cast<std::size_t>(reachable) + 1 >= majority(count_voters(membership.latest()) + 1);
 }
 
 void Raft::State::watch_promotion() {
@@ -161,11 +161,11 @@ void Raft::State::watch_promotion() {
     }
     const bool settled = membership.latest_index() <= commit && commit >= leader_state->noop;
     // A nonvoter may have stored the no-op long ago and be unreachable now.
-    const bool there = known != nullptr && is_reachable(*known);
+    const bool reachable = known != nullptr && is_reachable(*known);
     // Committed entries may depend on the earlier acknowledgements of a member that lost its log.
     const bool needs_all = !has_quorum_without_new_voter() || (known != nullptr && known->lost_log);
     const bool caught_up =
-        there && known->match >= leader_state->promotion->proof && (!needs_all || keeps_up(*known));
+        reachable && known->match >= leader_state->promotion->proof && (!needs_all || keeps_up(*known));
     const bool late = now >= leader_state->promotion->until;
     if (!(settled && caught_up) && !late) return;
 

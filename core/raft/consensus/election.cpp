@@ -1,5 +1,7 @@
 // Elections: timeouts, pre-votes, votes, and the conditions under which a node does not campaign. See
-// docs/design/raft.md#election-timeout.
+// docs/design/raft.md#election-timeout. random_election_timeout() decides when a follower starts an election.
+// voter() decides how long it rejects other candidates, so change the two together. The other rules for
+// granting a vote are in vote.cpp.
 #include <algorithm>
 #include <utility>
 
@@ -10,18 +12,19 @@ namespace conductor::consensus {
 
 namespace {
 
-// Fast failover waits L + margin + jitter. The jitter keeps two followers from colliding in every round.
-constexpr Duration gone_margin = std::chrono::milliseconds{100};
-constexpr Duration gone_jitter = std::chrono::milliseconds{50};
+// Fast failover waits `lease_timeout` + margin + jitter. The jitter keeps two followers from colliding in every
+// round.
+constexpr Duration fast_failover_margin = std::chrono::milliseconds{100};
+constexpr Duration fast_failover_jitter = std::chrono::milliseconds{50};
 // The wait after a split vote: long compared with one round of votes, short compared with an election timeout.
-constexpr Duration split_least = std::chrono::milliseconds{20};
-constexpr Duration split_most = std::chrono::milliseconds{220};
-constexpr std::size_t most_rejected_candidates = 64;
+constexpr Duration min_split_wait = std::chrono::milliseconds{20};
+constexpr Duration max_split_wait = std::chrono::milliseconds{220};
+constexpr std::size_t max_rejected_candidates = 64;
 
 }  // namespace
 
 bool Raft::State::may_campaign() const {
-    const bool voter = is_voter(membership.latest(), settings.self.id) || leaving();
+    const bool voter = is_voter(membership.latest(), settings.self.id) || is_removing_itself();
     const bool whole = corrupt.empty() && log.last() >= hard.acked_end;
     const bool trusted = whole || settings.give_up_unreadable;
     // If the bootstrapping node returns with an empty disk, the first entries that it receives list it as the
@@ -35,7 +38,7 @@ bool Raft::State::may_campaign() const {
 // A leader that removed itself and lost leadership before the commit may be the only member with that entry. No
 // shorter log can win then, so it must campaign and finish the change. No other nonvoter campaigns, as in
 // hashicorp/raft.
-bool Raft::State::leaving() const {
+bool Raft::State::is_removing_itself() const {
     const auto index = membership.latest_index();
     return self_removal_term && index > commit && log.term_at(index) <= self_removal_term &&
            is_voter(membership.committed(), settings.self.id);
@@ -60,21 +63,23 @@ bool Raft::State::is_sole_voter() const {
 // from the arrival of a response, so this does not hold for its leaders.
 bool Raft::State::fails_over_on_silence() const {
     if (!fast_failover_peers.contains(leader.id)) return false;
-    if (settings.lease_timeout + gone_margin >= settings.heartbeat_timeout) return false;
+    if (settings.lease_timeout + fast_failover_margin >= settings.heartbeat_timeout) return false;
     return std::ranges::all_of(membership.latest().servers, [&](const Server& server) {
         return server.suffrage != Suffrage::voter || server.id == settings.self.id ||
                fast_failover_peers.contains(server.id);
     });
 }
 
+// How long a follower waits for a leader. As in hashicorp/raft, the wait derives from `heartbeat_timeout`;
+// `election_timeout` limits one round of a candidate. A paused or unready node lets the others go first.
 Duration Raft::State::random_election_timeout() {
-    const auto beat = settings.heartbeat_timeout;
-    if (!eligibility.eligible) return random.between(2 * beat, 3 * beat);
+    const auto base = settings.heartbeat_timeout;
+    if (!eligibility.eligible) return random.between(2 * base, 3 * base);
     if (leader_gone || (fails_over_on_silence() && may_campaign())) {
-        const auto least = settings.lease_timeout + gone_margin;  // never below the leader's lease
-        return random.between(least, least + gone_jitter);
+        const auto least = settings.lease_timeout + fast_failover_margin;  // never below the leader's lease
+        return random.between(least, least + fast_failover_jitter);
     }
-    return random.once_or_twice(beat);
+    return random.once_or_twice(base);
 }
 
 // A voter that has heard a leader within the shortest election timeout rejects other candidates. hashicorp/raft
@@ -199,9 +204,9 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& as
     voter.retried =
         before != rejected_candidates.end() && now - before->second >= 2 * settings.election_timeout;
     const auto decision = decide_vote(voter, received.from, ask);
-    const bool no_vote_for_it =
+    const bool not_listed_as_voter =
         decision == VoteDecision::unknown_member || decision == VoteDecision::not_a_voter;
-    if (no_vote_for_it && has_newer_log(voter, ask)) reject_candidate(received.from.id);
+    if (not_listed_as_voter && has_newer_log(voter, ask)) reject_candidate(received.from.id);
     const bool keeps_term = decision == VoteDecision::unknown_member || decision == VoteDecision::leader_alive;
     if (adopts_term(voter, ask, decision)) become_follower(ask.term, "a candidate has a higher term");
 
@@ -220,9 +225,10 @@ void Raft::State::vote_requested(const Received& received, const VoteRequest& as
     reply(received, VoteReply{ask.ballot, term, granted}, Needs::term);  // the vote is part of the hard state
 }
 
-// If the candidate still asks after 2E and no leader has been heard, only its log decides the vote.
+// If the candidate still asks after two election timeouts and no leader has been heard, only its log decides
+// the vote.
 void Raft::State::reject_candidate(const ServerId& candidate) {
-    if (rejected_candidates.size() >= most_rejected_candidates)
+    if (rejected_candidates.size() >= max_rejected_candidates)
         rejected_candidates.clear();  // a real member asks again
     rejected_candidates.try_emplace(candidate, now);
 }
@@ -257,7 +263,7 @@ void Raft::State::split_vote() {
     const bool over = campaign->ballot == Ballot::vote && !campaign->transfer && campaign->asked;
     const auto is_silent = [&](const auto& asked) { return asked.second == silent_leader; };
     if (over && std::ranges::all_of(campaign->waiting, is_silent))
-        election_at = std::min(election_at, now + random.between(split_least, split_most));
+        election_at = std::min(election_at, now + random.between(min_split_wait, max_split_wait));
 }
 
 void Raft::State::leader_is_gone() {

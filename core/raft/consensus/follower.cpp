@@ -111,7 +111,7 @@ bool Raft::State::store_entries(const AppendRequest& request) {
     for (; entry != request.entries.end(); ++entry) {
         const auto index = entry->position.index;
         if (index > log.last().index) break;
-        const auto known = log.term_at(index);  // unknown: behind our snapshot
+        const auto known = log.term_at(index);  // unknown: covered by the snapshot
         const bool same = !known || *known == entry->position.term;
         if (same && corrupt.count(index) == 0) continue;
         if (same && guessed.count(index) == 0) {
@@ -125,7 +125,7 @@ bool Raft::State::store_entries(const AppendRequest& request) {
         const auto before = log.term_at(LogIndex{entry->position.index.value() - 1});
         if (before && *before > entry->position.term) return false;
     }
-    for (const auto* one : missed) put_back(*one);
+    for (const auto* replacement : missed) put_back(*replacement);
     if (entry == request.entries.end()) return true;
 
     const auto index = entry->position.index;

@@ -16,9 +16,9 @@ struct Flight {
     Instant sent_at;
     LogIndex prev;  ///< the request carries (prev, last]; for a snapshot both are its last index
     LogIndex last;
-    LogIndex acknowledged;  ///< the peer's match index at `sent_at`
-    bool heals{false};      ///< sent without a predecessor (hashicorp/raft #697)
-    bool whole{false};      ///< reaches the commit index of `sent_at`
+    LogIndex acknowledged;       ///< the peer's match index at `sent_at`
+    bool without_prev{false};    ///< sent without a predecessor (hashicorp/raft #697)
+    bool reaches_commit{false};  ///< reaches the commit index of `sent_at`
 };
 
 enum class Mode : std::uint8_t {
@@ -38,7 +38,7 @@ struct Progress {
     LogIndex match;
     LogIndex announced;        ///< the last commit index sent to it
     LogIndex restored;         ///< index of the snapshot just installed; 0 once later entries were accepted
-    bool heal{false};          ///< the next append goes without a predecessor
+    bool omit_prev{false};     ///< the next append goes without a predecessor
     bool wants_contact{true};  ///< an append is due even if it carries nothing
     std::vector<Flight> bulk;
     unsigned failures{0};
@@ -52,7 +52,7 @@ struct Progress {
     bool slow_heartbeats{true};  ///< false if the last response came within T/10
 
     Instant contact{Instant::min()};       ///< send time of the newest accepted request
-    Instant caught_up_at{Instant::min()};  ///< the same, among requests with Flight::whole
+    Instant caught_up_at{Instant::min()};  ///< the same, among requests with Flight::reaches_commit
     Exchange confirmed;                    ///< the newest request it answered with Success in this term
 };
 

@@ -14,24 +14,24 @@ namespace {
 // Larger numbers are rejected. Accepting one near 2^64 would leave no room for further terms or entries.
 constexpr Term greatest_term{std::uint64_t{1} << 62U};
 constexpr LogIndex greatest_index{std::uint64_t{1} << 62U};
-constexpr std::size_t longest_name = 1024;  // a vote is kept with the candidate's address
+constexpr std::size_t max_name_bytes = 1024;  // a vote is kept with the candidate's address
 
 struct Plausible {
     bool operator()(const AppendRequest& m) const {
-        return fine(m.term) && fine(m.prev) && m.commit <= greatest_index &&
+        return in_range(m.term) && in_range(m.prev) && m.commit <= greatest_index &&
                m.entries.size() < greatest_index.value();
     }
-    bool operator()(const VoteRequest& m) const { return fine(m.term) && fine(m.last); }
-    bool operator()(const SnapshotRequest& m) const { return fine(m.term) && fine(m.last); }
-    bool operator()(const AppendReply& m) const { return fine(m.term) && m.last_log <= greatest_index; }
-    bool operator()(const VoteReply& m) const { return fine(m.term); }
-    bool operator()(const SnapshotReply& m) const { return fine(m.term); }
+    bool operator()(const VoteRequest& m) const { return in_range(m.term) && in_range(m.last); }
+    bool operator()(const SnapshotRequest& m) const { return in_range(m.term) && in_range(m.last); }
+    bool operator()(const AppendReply& m) const { return in_range(m.term) && m.last_log <= greatest_index; }
+    bool operator()(const VoteReply& m) const { return in_range(m.term); }
+    bool operator()(const SnapshotReply& m) const { return in_range(m.term); }
     bool operator()(const TimeoutNowRequest&) const { return true; }
     bool operator()(const TimeoutNowReply&) const { return true; }
     bool operator()(const ErrorReply&) const { return true; }
 
-    static bool fine(Term term) { return term <= greatest_term; }
-    static bool fine(const Position& at) { return fine(at.term) && at.index <= greatest_index; }
+    static bool in_range(Term term) { return term <= greatest_term; }
+    static bool in_range(const Position& at) { return in_range(at.term) && at.index <= greatest_index; }
 };
 
 bool is_request(const Message& message) {
@@ -177,9 +177,9 @@ void Raft::State::handle(const Input& input) {
                        leader_unanswered(lost);
                    },
                    [&](const Bootstrap& ask) { bootstrap(ask); }, [&](const Proposed& ask) { propose(ask); },
-                   [&](const ReadIndexRequest& ask) { read_asked(ask); },
-                   [&](const ConfChangeRequest& ask) { change_asked(ask); },
-                   [&](const TransferLeadershipRequest& ask) { transfer_asked(ask); },
+                   [&](const ReadIndexRequest& ask) { read_requested(ask); },
+                   [&](const ConfChangeRequest& ask) { change_requested(ask); },
+                   [&](const TransferLeadershipRequest& ask) { transfer_requested(ask); },
                    [&](const Persisted& done) { persisted_up_to(done.ticket); },
                    [&](const Applied& done) { applied_up_to(done); },
                    [&](const StoreChanged& change) { store_changed(change.condition); },
@@ -189,14 +189,14 @@ void Raft::State::handle(const Input& input) {
                    [&](const VoteHoldChanged& change) { vote_hold_changed(change); }},
         input);
     if (abandoned && hard.term == term_before.next()) reclaim_leadership();
-    pump();
+    run_leader_work();
 }
 
 void Raft::State::tick() {
     if (!leader_state && now >= election_at) election_timeout();
 }
 
-void Raft::State::pump() {
+void Raft::State::run_leader_work() {
     if (leader_state) advance_leader_commit();
     if (!leader_state) return;
     announce_if_leading();
@@ -218,7 +218,7 @@ Instant Raft::State::deadline() const {
 void Raft::State::received(const Received& message) {
     const bool asks = is_request(message.message);
     const bool named =
-        message.from.id.text().size() <= longest_name && message.from.address.size() <= longest_name;
+        message.from.id.text().size() <= max_name_bytes && message.from.address.size() <= max_name_bytes;
     if (!named || !std::visit(Plausible{}, message.message)) {
         if (asks) out.close_connection.push_back(message.exchange);
         return;
@@ -364,7 +364,7 @@ void Raft::State::rebuild_membership() {
     membership = Membership{};
     if (mark) membership.restored(mark->configuration, mark->configuration_index);
     for (auto index = log.first(); log.holds(index); index = index.next())
-        if (const auto& made = log.at(index).configuration) membership.appended(*made, index);
+        if (const auto& configuration = log.at(index).configuration) membership.appended(*configuration, index);
     membership.committed_up_to(commit);
 }
 

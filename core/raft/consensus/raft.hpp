@@ -56,12 +56,12 @@ struct Tick {};  ///< next_deadline() has come
 /// Identifies one inbound connection; never reused. 0 means unknown, and is not tracked.
 using Connection = Ordinal<struct ConnectionTag>;
 struct Received {
-    Exchange exchange;  ///< chosen by the transport for a request; a response repeats ours
+    Exchange exchange;  ///< chosen by the transport for a request; a response has that of its request
     Sender from;
     Message message;
     Connection connection{};  ///< of a request; a rejected append may have to close it
 };
-struct Unanswered {  ///< a request of ours failed: refused, timed out, or its connection broke
+struct Unanswered {  ///< an outgoing request failed: refused, timed out, or its connection broke
     ServerId peer;
     Exchange exchange;
     std::string cause{};  ///< appears in the error of a failed transfer

@@ -6,7 +6,7 @@
 
 namespace conductor::consensus {
 
-void Raft::State::read_asked(const ReadIndexRequest& ask) {
+void Raft::State::read_requested(const ReadIndexRequest& ask) {
     if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
     leader_state->reads.push_back({ask.request_id, std::nullopt, {}});
 }

@@ -59,17 +59,17 @@ void Raft::State::heartbeat(Progress& peer) {
     beat.heartbeat = true;
     const auto exchange = request(peer.id, std::move(beat));
     peer.heartbeats.push_back({exchange, now, {}, {}, peer.match, false});
-    peer.heartbeat_at = peer.slow_heartbeats ? now + settings.heartbeat_timeout / 10 : next_beat();
+    peer.heartbeat_at = peer.slow_heartbeats ? now + settings.heartbeat_timeout / 10 : next_heartbeat();
 }
 
 // Heartbeats to all members are sent in common rounds, so an idle leader wakes once per round. Two rounds fit
 // into a lease. The interval stays within that of hashicorp/raft, T/10 to 2T/10.
-Instant Raft::State::next_beat() {
+Instant Raft::State::next_heartbeat() {
     const auto shortest = settings.heartbeat_timeout / 10;
-    if (leader_state->next_beat < now + shortest)
-        leader_state->next_beat =
+    if (leader_state->next_heartbeat < now + shortest)
+        leader_state->next_heartbeat =
             now + std::clamp<Duration>(settings.lease_timeout * 2 / 5, shortest, 2 * shortest);
-    return leader_state->next_beat;
+    return leader_state->next_heartbeat;
 }
 
 void Raft::State::replicate_to(Progress& peer) {
@@ -78,10 +78,10 @@ void Raft::State::replicate_to(Progress& peer) {
         if (peer.bulk.size() >= room) return;
 
         const bool entries = peer.next <= sendable(peer);
-        const bool news =
+        const bool commit_advanced =
             peer.mode == Mode::stream && peer.announced < std::min(commit, LogIndex{peer.next.value() - 1});
         const bool quiet = peer.bulk.empty() && now >= peer.quiet_at;
-        if (!entries && !news && !quiet && !peer.wants_contact) return;
+        if (!entries && !commit_advanced && !quiet && !peer.wants_contact) return;
         if (!send_append(peer) && !send_snapshot(peer)) return;
     }
 }
@@ -104,12 +104,12 @@ bool Raft::State::send_append(Progress& peer) {
 
     AppendRequest append;
     append.term = hard.term;
-    append.prev = peer.heal ? Position{} : Position{*term, before};
+    append.prev = peer.omit_prev ? Position{} : Position{*term, before};
     append.first = peer.next;
     std::uint64_t bytes = 0;
     auto last = before;
     // After a failure, probe without entries, so that none are read and sent to a dead member.
-    const bool empty_probe = peer.failures > 0 && peer.mode == Mode::probe && !peer.heal;
+    const bool empty_probe = peer.failures > 0 && peer.mode == Mode::probe && !peer.omit_prev;
     const auto end = empty_probe ? before : sendable(peer);
     while (last < end && log.holds(last.next()) && append.count < settings.max_append_entries) {
         const auto size = log.at(last.next()).bytes;
@@ -123,7 +123,7 @@ bool Raft::State::send_append(Progress& peer) {
     append.commit = empty_probe ? LogIndex{} : std::min(commit, last);
     peer.announced = append.commit;
     const auto exchange = request(peer.id, std::move(append));
-    peer.bulk.push_back({exchange, now, before, last, peer.match, peer.heal, last >= commit});
+    peer.bulk.push_back({exchange, now, before, last, peer.match, peer.omit_prev, last >= commit});
     peer.wants_contact = false;
     peer.quiet_at = now + bulk_keepalive;
     if (peer.mode == Mode::stream) peer.next = last.next();
@@ -159,7 +159,7 @@ void Raft::State::bulk_failed(Progress& peer) {
     peer.bulk.clear();
     if (peer.match != LogIndex{}) peer.next = peer.match.next();
     peer.mode = Mode::probe;
-    peer.heal = false;
+    peer.omit_prev = false;
     peer.announced = {};
     peer.wants_contact = true;
     peer.failures += 1;
@@ -201,9 +201,9 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
 
     if (reply.success) {
         peer.bulk_at = now;
-        peer.heal = false;
+        peer.omit_prev = false;
         if (flight.last > flight.prev) peer.restored = {};
-        if (flight.whole) peer.caught_up_at = std::max(peer.caught_up_at, flight.sent_at);
+        if (flight.reaches_commit) peer.caught_up_at = std::max(peer.caught_up_at, flight.sent_at);
         peer.match = std::max(peer.match, flight.last);
         if (peer.mode == Mode::probe) peer.next = peer.match.next();
         peer.mode = Mode::stream;
@@ -215,16 +215,16 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
     const auto tried = flight.prev.next();  // peer.next is further ahead while pipelining
     bulk_failed(peer);
     peer.failures = reply.no_retry_backoff ? 0 : peer.failures;
-    if (peer.restored != LogIndex{} && flight.prev == peer.restored && !flight.heals) {
+    if (peer.restored != LogIndex{} && flight.prev == peer.restored && !flight.without_prev) {
         // The peer installed the snapshot but kept conflicting entries (hashicorp/raft #697). An append without
         // a predecessor makes it find the conflict.
-        peer.heal = peer.restored < log.last().index;
+        peer.omit_prev = peer.restored < log.last().index;
         peer.next = peer.restored.next();
     } else {
         const auto hint = std::min(flight.prev, reply.last_log.next());
         peer.next = std::max({LogIndex{1}, peer.match.next(), hint});
     }
-    const bool moved = peer.next < tried || peer.heal;
+    const bool moved = peer.next < tried || peer.omit_prev;
     if (moved) leader_state->stuck_index = {};  // the search for the match counts as progress
     if (reply.no_retry_backoff && moved) peer.bulk_at = now;
 }

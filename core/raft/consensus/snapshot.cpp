@@ -94,7 +94,8 @@ void Raft::State::snapshot_requested(const Received& received, const SnapshotReq
         readable_again({}, request.last.index);
         log.compact(mark);
         for (auto index = request.last.index.next(); log.holds(index); index = index.next())
-            if (const auto& made = log.at(index).configuration) membership.appended(*made, index);
+            if (const auto& configuration = log.at(index).configuration)
+                membership.appended(*configuration, index);
         membership.committed_up_to(commit);
     } else {
         // With conflicting entries the leader would resend the snapshot forever (hashicorp/raft #697).

@@ -58,7 +58,7 @@ struct Promotion {
 struct Transfer {
     enum class Phase : std::uint8_t { catching_up, asked, lost };
     RequestId request_id;
-    bool chosen_by_us{false};
+    bool chosen_by_leader{false};
     Instant final_deadline;  ///< writes resume at this time at the latest
     ServerId target;
     std::set<ServerId> declined;
@@ -88,7 +88,7 @@ struct LeaderState {
     LogIndex stuck_matched;
     Instant stuck_until{Instant::max()};
     bool reconnected{false};
-    Instant next_beat{Instant::min()};  ///< the next round of heartbeats
+    Instant next_heartbeat{Instant::min()};  ///< the next round of heartbeats
 };
 
 /// A write that is not on disk yet.
@@ -128,7 +128,7 @@ struct Raft::State {
     WriteTicket hard_ticket;  ///< of the last hard state
     WriteTicket persisted;
     std::deque<Unpersisted> unpersisted;
-    LogIndex durable;  ///< our own match
+    LogIndex durable;  ///< the last index that is flushed on this node
     std::optional<SnapshotMark> stored_snapshot;
     bool stored_snapshot_has_payload{false};
 
@@ -160,7 +160,7 @@ struct Raft::State {
     std::optional<HoldRelease> hold_release;
     Term true_commit_in;  ///< the leader of this term does not cap the commit index at the end of each append
     EligibilityChanged eligibility;
-    /// Candidates with a newer log that are no voters in our configuration, and the time of their first
+    /// Candidates with a newer log that are not voters in the latest configuration, and the time of their first
     /// request. Cleared when a leader is heard.
     std::map<ServerId, Instant> rejected_candidates;
     ServerId declined_to;
@@ -177,7 +177,7 @@ struct Raft::State {
 
     // ---- raft.cpp ----
     void handle(const Input& input);
-    void pump();  ///< runs the leader's pending work after each input
+    void run_leader_work();  ///< runs the leader's pending work after each input
     void tick();
     [[nodiscard]] Instant deadline() const;
     Write& write();
@@ -208,7 +208,7 @@ struct Raft::State {
 
     // ---- election.cpp ----
     [[nodiscard]] bool may_campaign() const;
-    [[nodiscard]] bool leaving() const;
+    [[nodiscard]] bool is_removing_itself() const;
     [[nodiscard]] bool voted_for_itself() const;
     [[nodiscard]] bool is_sole_voter() const;
     [[nodiscard]] bool fails_over_on_silence() const;
@@ -259,7 +259,7 @@ struct Raft::State {
     // ---- replication.cpp ----
     [[nodiscard]] Progress* peer(const ServerId& id);
     void heartbeat(Progress& peer);
-    [[nodiscard]] Instant next_beat();
+    [[nodiscard]] Instant next_heartbeat();
     void replicate_to(Progress& peer);
     void replicate_to_all();
     [[nodiscard]] LogIndex sendable(const Progress& peer) const;
@@ -282,12 +282,12 @@ struct Raft::State {
     bool store_entries(const AppendRequest& request);
 
     // ---- reads.cpp ----
-    void read_asked(const ReadIndexRequest& ask);
+    void read_requested(const ReadIndexRequest& ask);
     void note_reads();
     void serve_reads();
 
     // ---- changes.cpp ----
-    void change_asked(const ConfChangeRequest& ask);
+    void change_requested(const ConfChangeRequest& ask);
     void serve_changes();
     [[nodiscard]] bool takes_needed_vote(const PendingChange& change) const;
     void expire_changes();
@@ -301,10 +301,10 @@ struct Raft::State {
     void watch_promotion();
 
     // ---- transfer.cpp ----
-    void transfer_asked(const TransferLeadershipRequest& ask);
+    void transfer_requested(const TransferLeadershipRequest& ask);
     void push_transfer();
     void transfer_failed(RejectReason why, std::string detail);
-    void give_transfer_up();
+    void abandon_transfer();
     [[nodiscard]] bool leads_after_abandoned_transfer() const;
     void reclaim_leadership();
     void next_target(const std::string& why);

@@ -17,7 +17,7 @@ std::string without_percent(std::string text) {
 
 }  // namespace
 
-void Raft::State::transfer_asked(const TransferLeadershipRequest& ask) {
+void Raft::State::transfer_requested(const TransferLeadershipRequest& ask) {
     if (ask.target == settings.self.id) return refuse(ask.request_id, RejectReason::self_transfer);
     if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
     if (leader_state->transfer) return refuse(ask.request_id, RejectReason::transfer_in_progress);
@@ -31,7 +31,7 @@ void Raft::State::transfer_asked(const TransferLeadershipRequest& ask) {
 
     Transfer transfer;
     transfer.request_id = ask.request_id;
-    transfer.chosen_by_us = ask.target.empty();
+    transfer.chosen_by_leader = ask.target.empty();
     transfer.target = target;
     transfer.until = now + settings.election_timeout;
     transfer.final_deadline = now + 2 * settings.election_timeout;
@@ -59,7 +59,7 @@ void Raft::State::push_transfer() {
     const auto* target = peer(transfer.target);
     const bool late = now >= transfer.until;
     if (transfer.phase != Transfer::Phase::catching_up) {
-        if (late) give_transfer_up();
+        if (late) abandon_transfer();
         return;
     }
     if (target == nullptr || !target->voter) return transfer_failed(RejectReason::replication_failed, {});
@@ -73,7 +73,7 @@ void Raft::State::send_timeout_now() {
     transfer.phase = Transfer::Phase::asked;
     transfer.until = std::min(now + settings.election_timeout, transfer.final_deadline);
     // A keep-alive behind TimeoutNow would hide the age of that request from a frozen target, and hold back the
-    // no-op of give_transfer_up().
+    // no-op of abandon_transfer().
     if (auto* target = peer(transfer.target)) target->quiet_at = transfer.until;
 }
 
@@ -84,7 +84,7 @@ void Raft::State::transfer_failed(RejectReason why, std::string detail) {
 
 // TimeoutNow and the target's vote requests may still be in flight. TimeoutNow precedes later entries on the
 // same connection, so a target that obeys late lacks the no-op appended here and cannot win.
-void Raft::State::give_transfer_up() {
+void Raft::State::abandon_transfer() {
     transfer_failed(RejectReason::transfer_timeout, {});
     leader_state->announce_after = append_own(EntryType::noop, {}, nullptr).index;
 }
@@ -106,10 +106,10 @@ bool Raft::State::transfer_answered(const Received& reply) {
     auto& transfer = *leader_state->transfer;
     if (transfer.exchange != reply.exchange) return false;
     const auto* error = std::get_if<ErrorReply>(&reply.message);
-    if (error == nullptr) return true;  // it will campaign; we wait for its term
+    if (error == nullptr) return true;  // the target will campaign with a higher term
 
     const bool declined = error->text.starts_with(not_eligible);
-    if (transfer.chosen_by_us || !declined || transfer.repeated) {
+    if (transfer.chosen_by_leader || !declined || transfer.repeated) {
         next_target(error->text);
     } else {
         transfer.repeated = true;  // a named target obeys the second request
@@ -122,7 +122,7 @@ bool Raft::State::transfer_answered(const Received& reply) {
 void Raft::State::next_target(const std::string& why) {
     auto& transfer = *leader_state->transfer;
     transfer.declined.insert(transfer.target);
-    const auto next = transfer.chosen_by_us ? transfer_target(transfer.declined) : ServerId{};
+    const auto next = transfer.chosen_by_leader ? transfer_target(transfer.declined) : ServerId{};
     if (next.empty())
         return transfer_failed(RejectReason::timeout_now_failed, transfer.target.text() + ": " + why);
     transfer.target = next;

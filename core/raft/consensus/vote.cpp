@@ -1,3 +1,6 @@
+// The rules for granting a vote. The voter logs each refusal at level debug as `vote refused`, with the
+// VoteDecision as `why`. For a member that is not made a voter, see changes.cpp; for one that withholds its own
+// vote, see vote_hold.cpp.
 #include "core/raft/consensus/vote.hpp"
 
 #include <algorithm>

@@ -15,10 +15,10 @@ enum class VoteDecision : std::uint8_t {
     held,            ///< this node may have forgotten a vote
     unknown_member,  ///< not in the latest configuration
     leader_alive,    ///< a leader is known, and it is not the candidate
-    stale_term,
-    not_a_voter,  ///< a member, but without a vote
-    already_voted,
-    log_behind,
+    stale_term,      ///< the candidate's term is below the voter's
+    not_a_voter,     ///< a member, but without a vote
+    already_voted,   ///< for another candidate in this term
+    log_behind,      ///< the voter has, or has acknowledged, a newer entry than the candidate
 };
 
 /// The voter's state at the time of the request.

@@ -22,15 +22,15 @@ void Raft::State::vote_hold_changed(VoteHoldChanged change) {
     if (next != VoteHold::held) hold_release.reset();
     if (next == VoteHold::none) start_timer();
     if (next != VoteHold::none && (campaign || leader_state)) become_follower(hard.term, "the vote is held");
-    for (const auto& one : std::exchange(votes_waiting, {}))
-        vote_requested(one, std::get<VoteRequest>(one.message));
+    for (const auto& deferred : std::exchange(votes_waiting, {}))
+        vote_requested(deferred, std::get<VoteRequest>(deferred.message));
 }
 
 // Defers a vote request while the other members are queried, which takes a fraction of a second. If none lists
 // this node, the candidate gets the vote without asking again.
 bool Raft::State::defer_vote(const Received& received, const VoteRequest& ask) {
-    constexpr std::size_t most_waiting = 8;
-    if (hold != VoteHold::asking || votes_waiting.size() >= most_waiting) return false;
+    constexpr std::size_t max_waiting = 8;
+    if (hold != VoteHold::asking || votes_waiting.size() >= max_waiting) return false;
     if (decide_vote(voter(), received.from, ask) != VoteDecision::held) return false;
     votes_waiting.push_back(received);
     out.votes_waiting.push_back(received.from);

@@ -78,7 +78,7 @@ asio::awaitable<void> Acceptor::stop() {
     for (const auto& [id, peer] : all) peer->close();
     co_await tasks_.stop();
     inbound_.clear();
-    asked_.clear();
+    connection_of_.clear();
 }
 
 asio::awaitable<void> Acceptor::accept() {
@@ -121,7 +121,7 @@ void Acceptor::refused(const asio::ip::address& from) {
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {
-    while (co_await peer->wait_until_below(options_.max_owed_requests, options_.max_owed_bytes)) {
+    while (co_await peer->wait_until_below(options_.max_pending_requests, options_.max_pending_bytes)) {
         const auto whole = co_await next_request(peer);
         if (!whole) break;
         auto request = wire::decode_request(*whole);
@@ -249,13 +249,13 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest ask
         if (transfer_has_expired(*peer, options_.timeout_now_max_age))
             return peer->answer(exchange, wire::encode(wire::reply_of(self_, rpc, expired)));
     }
-    asked_.emplace(exchange, peer->id());
+    connection_of_.emplace(exchange, peer->id());
     events_.on_request(peer->id(), exchange, asked.from, std::move(asked.message));
 }
 
 void Acceptor::reply(Exchange exchange, const Message& message) {
     const auto peer = owner_of(exchange);
-    asked_.erase(exchange);
+    connection_of_.erase(exchange);
     if (!peer) return;
     const auto* pending = peer->find(exchange);
     if (pending != nullptr) peer->answer(exchange, wire::encode(wire::reply_of(self_, pending->rpc, message)));
@@ -266,8 +266,8 @@ void Acceptor::close_connection(Exchange exchange) {
 }
 
 Acceptor::Peer Acceptor::owner_of(Exchange exchange) const {
-    const auto asked = asked_.find(exchange);
-    if (asked == asked_.end()) return nullptr;
+    const auto asked = connection_of_.find(exchange);
+    if (asked == connection_of_.end()) return nullptr;
     const auto place = inbound_.find(asked->second);
     return place == inbound_.end() ? nullptr : place->second;
 }
@@ -279,7 +279,7 @@ void Acceptor::undecodable(const Peer& peer, const std::string& why) {
     peer->ended = true;
     // A node that cannot decode a member's entries never catches up. The member retries, so log each reason
     // once.
-    if (peer->unidentified || peer->sender.empty() || std::exchange(unread_, why) == why)
+    if (peer->unidentified || peer->sender.empty() || std::exchange(last_decode_error_, why) == why)
         return logging::debug("raft connection closed", {{"why", why}});
     logging::warn("cannot decode a request from a raft member",
                   {{"id", peer->sender.text()}, {"why", why}, {"event", "raft_unreadable"}});
@@ -301,7 +301,7 @@ void Acceptor::left(const Peer& peer) {
 
 void Acceptor::forget(const Peer& peer) {
     unidentified_.leave(peer->id());
-    for (const auto& pending : peer->pending()) asked_.erase(pending.exchange);
+    for (const auto& pending : peer->pending()) connection_of_.erase(pending.exchange);
     inbound_.erase(peer->id());
 }
 

@@ -31,8 +31,8 @@ struct AcceptorOptions {
     AllowList allowed;
     std::chrono::milliseconds unidentified_timeout{30000};  ///< for one whole message
     std::chrono::milliseconds member_time_limit{30000};     ///< between two reads inside a message
-    std::size_t max_owed_requests{64};                      ///< reading pauses at this many pending responses
-    std::size_t max_owed_bytes{64 << 20};
+    std::size_t max_pending_requests{64};                   ///< reading pauses at this many pending responses
+    std::size_t max_pending_bytes{64 << 20};
     /// A TimeoutNow that has waited this long in the socket is declined. Leaders abandon a transfer after 1 s
     /// by default; a conductord leader that is still waiting repeats the request.
     std::chrono::milliseconds timeout_now_max_age{900};
@@ -64,7 +64,7 @@ public:
              AcceptorEvents events);
 
     /// Opens the port; 0: any. Connections are accepted from here on.
-    ///   errors  of the system; invalid_argument: `host` is no address
+    /// Fails with a system error, or with `invalid_argument` if `host` is not an IP address.
     [[nodiscard]] Result<void> listen(const std::string& host, std::uint16_t port);
     [[nodiscard]] std::uint16_t port() const;
     /// Sets the header of responses, if the address depends on the port that listen() got. Call it in the same
@@ -106,11 +106,11 @@ private:
     AcceptorEvents events_;
     boost::asio::ip::tcp::acceptor listener_;
     std::map<consensus::Connection, Peer> inbound_;
-    std::map<consensus::Exchange, consensus::Connection> asked_;
+    std::map<consensus::Exchange, consensus::Connection> connection_of_;
     UnidentifiedPeers unidentified_;
     AcceptorStats stats_;
     std::set<boost::asio::ip::address> refused_;  ///< already logged
-    std::string unread_;                          ///< the last logged decoding error of a member's request
+    std::string last_decode_error_;               ///< the last logged decoding error of a member's request
     std::uint64_t last_connection_{0};
     std::uint64_t last_exchange_{0};
     TaskGroup tasks_;

@@ -52,8 +52,8 @@ std::string dial_error_text(const std::string& address, const boost::system::err
 
 std::string failed_dial(const std::string& address, const boost::system::error_code& error) {
     if (const auto fault = fault_of(address); !fault.empty()) return "dial tcp: " + fault;
-    const auto words = dial_error_text(address, error);
-    return "dial tcp" + (words.starts_with("lookup ") ? ": " + words : " " + words);
+    const auto reason = dial_error_text(address, error);
+    return "dial tcp" + (reason.starts_with("lookup ") ? ": " + reason : " " + reason);
 }
 
 }  // namespace conductor::transport

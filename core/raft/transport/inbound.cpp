@@ -76,8 +76,8 @@ asio::awaitable<void> Inbound::sleep(asio::steady_timer& timer) {
 }
 
 asio::awaitable<bool> Inbound::wait_until_below(std::size_t requests, std::size_t bytes) {
-    const auto much = [&] { return pending_.size() >= requests || pending_bytes_ >= bytes; };
-    while (!closed_ && !pending_.empty() && much()) co_await sleep(room_);
+    const auto over_limit = [&] { return pending_.size() >= requests || pending_bytes_ >= bytes; };
+    while (!closed_ && !pending_.empty() && over_limit()) co_await sleep(room_);
     co_return !closed_;
 }
 

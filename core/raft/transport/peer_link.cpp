@@ -120,24 +120,24 @@ void PeerLink::send(Exchange exchange, const Message& request, std::span<const w
     }
     if (outgoing.rpc != wire::Rpc::install_snapshot) return ask(elections_, std::move(outgoing));
 
-    if (snapshots_under_way_ >= max_snapshots) return give_up_soon(exchange, "snapshots are under way already");
+    if (snapshots_under_way_ >= max_snapshots) return fail_later(exchange, "snapshots are under way already");
     ++snapshots_under_way_;
     if (!tasks_.spawn(executor_, send_snapshot(std::move(outgoing)))) --snapshots_under_way_;
 }
 
 void PeerLink::ask(RpcConnection& connection, OutgoingRequest outgoing) {
     const auto exchange = outgoing.exchange;
-    if (!connection.ask(std::move(outgoing))) give_up_soon(exchange, "the queue to this peer is full");
+    if (!connection.ask(std::move(outgoing))) fail_later(exchange, "the queue to this peer is full");
 }
 
 // Reports the failure later, because the caller of send() is not reentrant.
-void PeerLink::give_up_soon(Exchange exchange, std::string why) {
-    const auto tell = [](LinkEvents events, Exchange lost, std::string reason) -> asio::awaitable<void> {
+void PeerLink::fail_later(Exchange exchange, std::string why) {
+    const auto report = [](LinkEvents events, Exchange lost, std::string reason) -> asio::awaitable<void> {
         const auto executor = co_await asio::this_coro::executor;
         co_await asio::post(executor, asio::use_awaitable);
         events.on_unanswered(lost, reason, Sent::never);
     };
-    tasks_.spawn(executor_, tell(events_, exchange, std::move(why)));
+    tasks_.spawn(executor_, report(events_, exchange, std::move(why)));
 }
 
 asio::awaitable<void> PeerLink::send_snapshot(OutgoingRequest outgoing) {

@@ -19,12 +19,12 @@ namespace conductor::transport {
 
 class PeerLink {
 public:
-    /// `self` is the constant header of all our requests; the address of `peer` is resolved at every dial.
+    /// `self` is the constant header of all requests; the address of `peer` is resolved at every dial.
     PeerLink(boost::asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
              RpcConnectionOptions options, LinkEvents events);
 
     /// Each request ends in one on_reply or on_unanswered, unless stop() comes first.
-    ///   before  `request` is a request; `entries` are an append's, `payload` is a snapshot's
+    /// `request` must be a request. `entries` belong to an append, `payload` to a snapshot.
     void send(consensus::Exchange exchange, const consensus::Message& request,
               std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
     /// Applies to the next dial. An open connection stays until it breaks or returns an error.
@@ -40,7 +40,7 @@ private:
     boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
     void ask(RpcConnection& connection, OutgoingRequest outgoing);
     /// Fails a request that was never sent.
-    void give_up_soon(consensus::Exchange exchange, std::string why);
+    void fail_later(consensus::Exchange exchange, std::string why);
 
     boost::asio::any_io_executor executor_;
     consensus::Sender self_;

@@ -49,12 +49,12 @@ std::optional<ErrorText> sequence_error(const AppendEntries& message) {
     return std::nullopt;
 }
 
-Result<Message, ErrorText> meaning(AppendEntries message) {
+Result<Message, ErrorText> convert_request(AppendEntries message) {
     if (const auto error = sequence_error(message)) return *error;
     consensus::AppendRequest ask;
     ask.term = message.term;
     ask.heartbeat = is_heartbeat(message);
-    // Without an index there is no predecessor, and its term says nothing.
+    // Without an index there is no predecessor, and its term is ignored.
     if (message.prev_index != LogIndex{}) ask.prev = {message.prev_term, message.prev_index};
     ask.first = message.entries.empty() ? message.prev_index.next() : message.entries.front().position.index;
     ask.count = message.entries.size();
@@ -63,17 +63,17 @@ Result<Message, ErrorText> meaning(AppendEntries message) {
     return Message{std::move(ask)};
 }
 
-Result<Message, ErrorText> meaning(const RequestVote& message) {
+Result<Message, ErrorText> convert_request(const RequestVote& message) {
     return Message{consensus::VoteRequest{
         Ballot::vote, message.term, {message.last_term, message.last_index}, message.transfer}};
 }
 
-Result<Message, ErrorText> meaning(const RequestPreVote& message) {
+Result<Message, ErrorText> convert_request(const RequestPreVote& message) {
     return Message{
         consensus::VoteRequest{Ballot::pre_vote, message.term, {message.last_term, message.last_index}, false}};
 }
 
-Result<Message, ErrorText> meaning(const InstallSnapshot& message) {
+Result<Message, ErrorText> convert_request(const InstallSnapshot& message) {
     if (message.size < 0) return ErrorText{"snapshot of negative size"};
     // Version 0 knew only voters by address, and no index of its own for them.
     const auto legacy = message.snapshot_version == 0;
@@ -88,26 +88,26 @@ Result<Message, ErrorText> meaning(const InstallSnapshot& message) {
     return Message{std::move(ask)};
 }
 
-Result<Message, ErrorText> meaning(const TimeoutNow&) {
+Result<Message, ErrorText> convert_request(const TimeoutNow&) {
     return Message{consensus::TimeoutNowRequest{}};
 }
 
-Message meaning_of(const std::monostate&) {
+Message convert_reply(const std::monostate&) {
     return consensus::ErrorReply{"answer without a body"};
 }
-Message meaning_of(const AppendEntriesReply& body) {
+Message convert_reply(const AppendEntriesReply& body) {
     return consensus::AppendReply{body.term, body.last_log, body.success, body.no_retry_backoff};
 }
-Message meaning_of(const RequestVoteReply& body) {
+Message convert_reply(const RequestVoteReply& body) {
     return consensus::VoteReply{Ballot::vote, body.term, body.granted};
 }
-Message meaning_of(const RequestPreVoteReply& body) {
+Message convert_reply(const RequestPreVoteReply& body) {
     return consensus::VoteReply{Ballot::pre_vote, body.term, body.granted};
 }
-Message meaning_of(const InstallSnapshotReply& body) {
+Message convert_reply(const InstallSnapshotReply& body) {
     return consensus::SnapshotReply{body.term, body.success};
 }
-Message meaning_of(const TimeoutNowReply&) {
+Message convert_reply(const TimeoutNowReply&) {
     return consensus::TimeoutNowReply{};
 }
 
@@ -201,8 +201,8 @@ Result<DecodedRequest, ErrorText> understand(Request request) {
     }
     if (asked.refusal) return asked;
 
-    auto message =
-        std::visit([](auto&& held) { return meaning(std::forward<decltype(held)>(held)); }, std::move(request));
+    auto message = std::visit([](auto&& held) { return convert_request(std::forward<decltype(held)>(held)); },
+                              std::move(request));
     if (!message) return message.error();
     asked.message = std::move(*message);
     return asked;
@@ -212,10 +212,10 @@ Message understand(Rpc asked, const Reply& reply) {
     CONDUCTOR_CHECK(std::holds_alternative<std::monostate>(reply.body) ||
                     reply.body.index() == static_cast<std::size_t>(asked) + 1);
     if (!reply.error.empty()) return consensus::ErrorReply{reply.error};
-    return std::visit([](const auto& body) { return meaning_of(body); }, reply.body);
+    return std::visit([](const auto& body) { return convert_reply(body); }, reply.body);
 }
 
-std::string_view answerer(const Reply& reply) {
+std::string_view responder_id(const Reply& reply) {
     return std::visit(
         [](const auto& body) -> std::string_view {
             if constexpr (std::is_same_v<std::decay_t<decltype(body)>, std::monostate>)

@@ -32,15 +32,15 @@ struct DecodedRequest {
 [[nodiscard]] consensus::Message understand(Rpc asked, const Reply& reply);
 
 /// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
-[[nodiscard]] std::string_view answerer(const Reply& reply);
+[[nodiscard]] std::string_view responder_id(const Reply& reply);
 
-/// A request of ours without bodies: an append's entries and a snapshot's payload are added by the caller.
-///   before  `message` is a request
+/// Converts an outgoing request. The caller adds the entries of an append or the payload of a snapshot.
+/// `message` must be a request.
 [[nodiscard]] Request request_of(const consensus::Sender& self, const consensus::Message& message,
                                  std::uint64_t snapshot_bytes = 0);
-/// An answer of ours to a request of that type. An ErrorReply gets an ordinary body, all zero, as Go's
+/// Converts the response to a request of type `asked`. An ErrorReply gets an ordinary body, all zero, as Go's
 /// handlers give it.
-///   before  `message` is a reply that fits
+/// `message` must be a response of the matching type.
 [[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc asked, const consensus::Message& message);
 
 }  // namespace conductor::wire

@@ -20,9 +20,9 @@ const Tuning beside_node{false, {}, {}, {}, true};
 /// Drops single appends of a busy Go leader. After each, all members must catch up within the limit. The limit
 /// is generous, because a stopped pipeline never recovers.
 void lose_appends(int rounds, std::chrono::seconds time_limit) {
-    Mixed group{{Kind::go, Kind::ours}, beside_node};
-    REQUIRE(group.form() == "");
-    auto& go = group.go(0);
+    MixedCluster cluster{{Kind::go, Kind::conductord}, beside_node};
+    REQUIRE(cluster.form() == "");
+    auto& go = cluster.go(0);
     std::uint64_t height = 2'000'000;
     for (int round = 0; round < rounds; ++round) {
         INFO("round " << round);
@@ -30,26 +30,26 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
         // One after the other fills the pipeline with a gap in its middle.
         REQUIRE(go.load(small_block(height), height, 40) == "");
         height += 40;
-        REQUIRE(eventually(time_limit, [&] { return group.at(1).head_number() == height - 1; }));
+        REQUIRE(eventually(time_limit, [&] { return cluster.at(1).head_number() == height - 1; }));
         REQUIRE(go.figure("drops-left") == 0);
-        REQUIRE(group.leader() == 0);
+        REQUIRE(cluster.leader() == 0);
     }
-    auto theirs = go.log();
-    auto ours = group.at(1).log();
-    REQUIRE((!theirs.empty() && !ours.empty()));
+    auto go_side = go.log();
+    auto cpp_side = cluster.at(1).log();
+    REQUIRE((!go_side.empty() && !cpp_side.empty()));
     // Members retain different amounts below their snapshots.
-    const auto first = std::max(theirs.front().index, ours.front().index);
-    for (auto* log : {&theirs, &ours})
+    const auto first = std::max(go_side.front().index, cpp_side.front().index);
+    for (auto* log : {&go_side, &cpp_side})
         std::erase_if(*log, [&](const auto& line) { return line.index < first; });
-    const bool same = ours == theirs;
+    const bool same = cpp_side == go_side;
     CHECK(same);
 }
 
 /// The state and last log lines of each member.
-std::string standing(Mixed& group) {
+std::string standing(MixedCluster& cluster) {
     std::string out;
-    for (std::size_t i = 0; i < group.size(); ++i) {
-        auto& member = group.at(i);
+    for (std::size_t i = 0; i < cluster.size(); ++i) {
+        auto& member = cluster.at(i);
         out += member.id() + ": head " + std::to_string(member.head_number()) + ", term " +
                std::to_string(member.term()) + ", follows " + member.leader_id() + "\n" +
                last_lines(member.output()) + "\n";
@@ -59,40 +59,40 @@ std::string standing(Mixed& group) {
 
 /// Repeatedly kills and restarts a conductord follower. The busy Go leader must keep replicating to it.
 void die_under_load(std::chrono::milliseconds span) {
-    Mixed group{{Kind::go, Kind::ours, Kind::ours}, beside_node};
-    REQUIRE(group.form() == "");
-    auto& go = group.go(0);
+    MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, beside_node};
+    REQUIRE(cluster.form() == "");
+    auto& go = cluster.go(0);
     std::uint64_t height = 2'000'000;
     const auto until = std::chrono::steady_clock::now() + span;
     for (std::size_t round = 0; round < 3 || std::chrono::steady_clock::now() < until; ++round) {
         INFO("round " << round);
         const auto victim = 1 + round % 2;
-        std::string said;
-        std::thread load{[&] { said = go.load(small_block(height), height, 300); }};
+        std::string error;
+        std::thread load{[&] { error = go.load(small_block(height), height, 300); }};
         std::this_thread::sleep_for(20ms);
-        group.at(victim).kill();
-        const bool started = group.at(victim).start();
+        cluster.at(victim).kill();
+        const bool started = cluster.at(victim).start();
         load.join();
         REQUIRE(started);
-        INFO(standing(group));
-        REQUIRE(said == "");
+        INFO(standing(cluster));
+        REQUIRE(error == "");
         height += 300;
         for (const std::size_t i : {1U, 2U})
-            REQUIRE(eventually(time_limit, [&] { return group.at(i).head_number() == height - 1; }));
+            REQUIRE(eventually(time_limit, [&] { return cluster.at(i).head_number() == height - 1; }));
     }
     // Snapshots have cut each log at another place.
-    const auto theirs = go.log();
+    const auto go_side = go.log();
     for (const std::size_t i : {1U, 2U}) {
-        const auto ours = group.at(i).log();
-        REQUIRE_FALSE(ours.empty());
-        const auto first = std::max(ours.front().index, theirs.front().index);
+        const auto cpp_side = cluster.at(i).log();
+        REQUIRE_FALSE(cpp_side.empty());
+        const auto first = std::max(cpp_side.front().index, go_side.front().index);
         const auto from_first = [first](std::vector<LogLine> log) {
             std::erase_if(log, [first](const LogLine& line) { return line.index < first; });
             return log;
         };
-        const auto shared = from_first(ours);
+        const auto shared = from_first(cpp_side);
         CHECK(shared.size() >= 300);
-        const bool same = shared == from_first(theirs);
+        const bool same = shared == from_first(go_side);
         CHECK(same);
     }
 }
@@ -103,16 +103,16 @@ void random_rounds(const std::vector<Kind>& kinds, int rounds) {
     const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device{}();
     INFO("CONDUCTOR_INTEROP_SEED=" << seed);
     std::mt19937_64 random{seed};
-    Mixed group{kinds, beside_node};
-    REQUIRE(group.form() == "");
+    MixedCluster cluster{kinds, beside_node};
+    REQUIRE(cluster.form() == "");
     for (int round = 0; round < rounds; ++round) {
-        const auto which = static_cast<std::size_t>(random() % group.size());
-        auto& victim = group.at(which);
+        const auto which = static_cast<std::size_t>(random() % cluster.size());
+        auto& victim = cluster.at(which);
         const auto fault = random() % 3;
         INFO("round " << round << ": " << victim.id() << " fault " << fault);
         const bool cut = fault == 2 && victim.is_go();
         if (cut)
-            REQUIRE(group.go(which).command("/fault?isolate=1") == "");
+            REQUIRE(cluster.go(which).command("/fault?isolate=1") == "");
         else if (fault == 0)
             victim.kill();
         else
@@ -121,23 +121,23 @@ void random_rounds(const std::vector<Kind>& kinds, int rounds) {
         // A frozen member cannot respond.
         std::this_thread::sleep_for(std::chrono::milliseconds{random() % 1500});
         if (stopped) victim.signal(SIGCONT);
-        REQUIRE(group.commit_many(3) == "");
-        if (cut) REQUIRE(group.go(which).command("/fault?isolate=0") == "");
+        REQUIRE(cluster.commit_many(3) == "");
+        if (cut) REQUIRE(cluster.go(which).command("/fault?isolate=0") == "");
         if (!victim.runs()) REQUIRE(victim.start());
-        REQUIRE(group.commit_many(2) == "");
-        REQUIRE(group.agree(30s));
+        REQUIRE(cluster.commit_many(2) == "");
+        REQUIRE(cluster.agree(30s));
     }
-    CHECK(group.compare() == "");
+    CHECK(cluster.compare() == "");
 }
 
 void idle(std::chrono::milliseconds span) {
-    Mixed group{{Kind::ours, Kind::go, Kind::go}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(3) == "");
-    const auto term = group.go(1).term();
+    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    const auto term = cluster.go(1).term();
     std::this_thread::sleep_for(span);
-    CHECK(group.leader() == 0);
-    for (std::size_t i = 0; i < group.size(); ++i) CHECK(group.at(i).term() == term);
+    CHECK(cluster.leader() == 0);
+    for (std::size_t i = 0; i < cluster.size(); ++i) CHECK(cluster.at(i).term() == term);
 }
 
 }  // namespace
@@ -177,15 +177,16 @@ TEST_CASE("an idle conductord leader causes no election in twenty seconds", "[.]
 
 TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fault][C-57]") {
     NEEDS_GO();
-    Mixed group{{Kind::ours, Kind::go, Kind::go}};
-    REQUIRE(group.form() == "");
+    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+    REQUIRE(cluster.form() == "");
     const auto both_have_it = [&] {
-        return group.go(1).head_number() == group.newest() && group.go(2).head_number() == group.newest();
+        return cluster.go(1).head_number() == cluster.newest() &&
+               cluster.go(2).head_number() == cluster.newest();
     };
     // A busy machine is late now and then; a leader that waits for the next entry is late always.
     int soon = 0;
     for (int i = 0; i < 20; ++i) {
-        REQUIRE(group.commit() == "");
+        REQUIRE(cluster.commit() == "");
         if (eventually(150ms, both_have_it)) ++soon;
         REQUIRE(eventually(time_limit, both_have_it));
     }
@@ -194,70 +195,70 @@ TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fa
 
 TEST_CASE("a returning conductord does not depose the leader", "[integration][interop][fault][C-33][C-35]") {
     NEEDS_GO();
-    Mixed group{{Kind::go, Kind::go, Kind::ours}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(3) == "");
-    const auto term = group.at(0).term();
-    group.at(2).signal(SIGSTOP);
-    REQUIRE(group.commit_many(3) == "");
+    MixedCluster cluster{{Kind::go, Kind::go, Kind::conductord}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    const auto term = cluster.at(0).term();
+    cluster.at(2).signal(SIGSTOP);
+    REQUIRE(cluster.commit_many(3) == "");
     std::this_thread::sleep_for(4s);
-    group.at(2).signal(SIGCONT);
+    cluster.at(2).signal(SIGCONT);
     std::this_thread::sleep_for(500ms);
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.leader() == 0);
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.leader() == 0);
 
     // If the others are unreachable, its pre-votes do not raise the term.
-    for (const std::size_t i : {0U, 1U}) group.at(i).signal(SIGSTOP);
+    for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGSTOP);
     std::this_thread::sleep_for(5s);
-    CHECK(group.at(2).term() == term);
-    for (const std::size_t i : {0U, 1U}) group.at(i).signal(SIGCONT);
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.compare() == "");
+    CHECK(cluster.at(2).term() == term);
+    for (const std::size_t i : {0U, 1U}) cluster.at(i).signal(SIGCONT);
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.compare() == "");
 }
 
 TEST_CASE("a conductord leader steps down when the Go voters are frozen, or after it was frozen",
           "[integration][interop][fault][C-54][C-90]") {
     NEEDS_GO();
-    Mixed group{{Kind::ours, Kind::go, Kind::go}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(3) == "");
-    REQUIRE(group.at(0).leads());
-    for (const std::size_t i : {1U, 2U}) group.at(i).signal(SIGSTOP);
+    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    REQUIRE(cluster.at(0).leads());
+    for (const std::size_t i : {1U, 2U}) cluster.at(i).signal(SIGSTOP);
     std::this_thread::sleep_for(600ms);
-    CHECK_FALSE(group.at(0).leads());
-    for (const std::size_t i : {1U, 2U}) group.at(i).signal(SIGCONT);
-    REQUIRE(group.make_leader(0) == "");
-    REQUIRE(group.commit_many(3) == "");
+    CHECK_FALSE(cluster.at(0).leads());
+    for (const std::size_t i : {1U, 2U}) cluster.at(i).signal(SIGCONT);
+    REQUIRE(cluster.make_leader(0) == "");
+    REQUIRE(cluster.commit_many(3) == "");
 
-    group.at(0).signal(SIGSTOP);
+    cluster.at(0).signal(SIGSTOP);
     std::this_thread::sleep_for(3s);
-    group.at(0).signal(SIGCONT);
-    CHECK_FALSE(group.at(0).leads());
-    CHECK(group.leader() != 0);
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.compare() == "");
+    cluster.at(0).signal(SIGCONT);
+    CHECK_FALSE(cluster.at(0).leads());
+    CHECK(cluster.leader() != 0);
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.compare() == "");
 }
 
 TEST_CASE("random kills, stops and cuts end in the same log everywhere",
           "[integration][interop][fault][C-82]") {
     NEEDS_GO();
-    random_rounds({Kind::go, Kind::ours, Kind::go}, 4);
-    random_rounds({Kind::ours, Kind::go, Kind::ours}, 4);
+    random_rounds({Kind::go, Kind::conductord, Kind::go}, 4);
+    random_rounds({Kind::conductord, Kind::go, Kind::conductord}, 4);
 }
 
 TEST_CASE("a hundred random kills, stops and cuts end in the same log everywhere",
           "[.][slow][interop][fault][C-82]") {
     NEEDS_GO();
-    random_rounds({Kind::go, Kind::ours, Kind::go}, 100);
-    random_rounds({Kind::ours, Kind::go, Kind::ours}, 100);
+    random_rounds({Kind::go, Kind::conductord, Kind::go}, 100);
+    random_rounds({Kind::conductord, Kind::go, Kind::conductord}, 100);
 }
 
-TEST_CASE("ten thousand commands of ours arrive in order", "[.][slow][interop][C-50]") {
+TEST_CASE("ten thousand commands of a conductord leader arrive in order", "[.][slow][interop][C-50]") {
     NEEDS_GO();
-    Mixed group{{Kind::ours, Kind::go, Kind::go}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(10'000) == "");
-    REQUIRE(group.agree());
-    for (const std::size_t i : {1U, 2U}) CHECK(group.go(i).figure("applied") == 10'000);
-    CHECK(group.compare() == "");
+    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(10'000) == "");
+    REQUIRE(cluster.agree());
+    for (const std::size_t i : {1U, 2U}) CHECK(cluster.go(i).figure("applied") == 10'000);
+    CHECK(cluster.compare() == "");
 }

@@ -35,7 +35,7 @@ std::string build() {
     if (version.code != 0 || std::sscanf(version.output.c_str(), "go1.%d", &minor) != 1 || minor < 22)
         return "Go 1.22 or newer is not installed";
     const auto module = run(go + "list -deps . >/dev/null");
-    if (module.code != 0) return "the module github.com/hashicorp/raft cannot be had: " + module.output;
+    if (module.code != 0) return "the module github.com/hashicorp/raft is unavailable: " + module.output;
     const auto built = run(go + "build -o '" CONDUCTOR_GO_PEER_PROGRAM "' .");
     if (built.code != 0) throw std::runtime_error("gopeer does not build: " + built.output);
     return {};
@@ -100,8 +100,8 @@ std::string GoPeer::command(const std::string& path, std::string_view body) {
     return answer->body.empty() ? "status " + std::to_string(answer->status) : answer->body;
 }
 
-std::string GoPeer::change(const std::string& path, const Place& who) {
-    return command(path + "?id=" + who.id + "&addr=" + who.address);
+std::string GoPeer::change(const std::string& path, const ServerAddress& server) {
+    return command(path + "?id=" + server.id + "&addr=" + server.address);
 }
 
 std::string GoPeer::commit(const RecordedBlock& block) {

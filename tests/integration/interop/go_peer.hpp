@@ -36,12 +36,22 @@ public:
     [[nodiscard]] std::vector<LogLine> log() override;
 
     [[nodiscard]] std::string commit(const RecordedBlock& block) override;
-    [[nodiscard]] std::string add_voter(const Place& who) override { return change("/add-voter", who); }
-    [[nodiscard]] std::string add_nonvoter(const Place& who) override { return change("/add-nonvoter", who); }
-    [[nodiscard]] std::string demote(const std::string& who) override { return change("/demote", {who, {}}); }
-    [[nodiscard]] std::string remove(const std::string& who) override { return change("/remove", {who, {}}); }
+    [[nodiscard]] std::string add_voter(const ServerAddress& server) override {
+        return change("/add-voter", server);
+    }
+    [[nodiscard]] std::string add_nonvoter(const ServerAddress& server) override {
+        return change("/add-nonvoter", server);
+    }
+    [[nodiscard]] std::string demote(const std::string& server) override {
+        return change("/demote", {server, {}});
+    }
+    [[nodiscard]] std::string remove(const std::string& server) override {
+        return change("/remove", {server, {}});
+    }
     [[nodiscard]] std::string transfer() override { return command("/transfer"); }
-    [[nodiscard]] std::string transfer_to(const Place& who) override { return change("/transfer", who); }
+    [[nodiscard]] std::string transfer_to(const ServerAddress& server) override {
+        return change("/transfer", server);
+    }
 
     /// A field of its state (gopeer/control.go); empty without a response.
     [[nodiscard]] std::string state(const std::string& name);
@@ -59,7 +69,7 @@ public:
 
 private:
     [[nodiscard]] std::optional<HttpAnswer> ask(const std::string& path, std::string_view body = {}) const;
-    [[nodiscard]] std::string change(const std::string& path, const Place& who);
+    [[nodiscard]] std::string change(const std::string& path, const ServerAddress& server);
 
     std::filesystem::path work_;
     std::vector<std::string> flags_;

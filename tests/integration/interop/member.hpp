@@ -13,7 +13,7 @@
 
 namespace conductor::test {
 
-struct Place {
+struct ServerAddress {
     std::string id;
     std::string address;
 };
@@ -44,7 +44,7 @@ public:
     Member& operator=(const Member&) = delete;
 
     [[nodiscard]] const std::string& id() const noexcept { return id_; }
-    [[nodiscard]] Place place() const { return {id_, address()}; }
+    [[nodiscard]] ServerAddress place() const { return {id_, address()}; }
     [[nodiscard]] virtual bool is_go() const = 0;
 
     /// Starts it (again) where it was; false: it does not serve.
@@ -66,12 +66,12 @@ public:
     [[nodiscard]] virtual std::vector<LogLine> log() = 0;
 
     [[nodiscard]] virtual std::string commit(const RecordedBlock& block) = 0;
-    [[nodiscard]] virtual std::string add_voter(const Place& who) = 0;
-    [[nodiscard]] virtual std::string add_nonvoter(const Place& who) = 0;
-    [[nodiscard]] virtual std::string demote(const std::string& who) = 0;
-    [[nodiscard]] virtual std::string remove(const std::string& who) = 0;
+    [[nodiscard]] virtual std::string add_voter(const ServerAddress& server) = 0;
+    [[nodiscard]] virtual std::string add_nonvoter(const ServerAddress& server) = 0;
+    [[nodiscard]] virtual std::string demote(const std::string& server) = 0;
+    [[nodiscard]] virtual std::string remove(const std::string& server) = 0;
     [[nodiscard]] virtual std::string transfer() = 0;
-    [[nodiscard]] virtual std::string transfer_to(const Place& who) = 0;
+    [[nodiscard]] virtual std::string transfer_to(const ServerAddress& server) = 0;
 
 private:
     std::string id_;

@@ -11,8 +11,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string row(const char* suffrage, const Place& who) {
-    return suffrage + (" " + who.id) + " " + who.address + "\n";
+std::string row(const char* suffrage, const ServerAddress& server) {
+    return suffrage + (" " + server.id) + " " + server.address + "\n";
 }
 
 /// Waits until these members have this configuration.
@@ -62,9 +62,9 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     CHECK(eventually(time_limit, [&] { return subject.head_number() == number; }));
 
     auto& go = leader.is_go() ? leader : subject;
-    auto& ours = leader.is_go() ? subject : leader;
-    const auto theirs = go.log();
-    CHECK(ours.log() == theirs);
+    auto& cpp_side = leader.is_go() ? subject : leader;
+    const auto go_side = go.log();
+    CHECK(cpp_side.log() == go_side);
 }
 
 }  // namespace
@@ -75,112 +75,112 @@ TEST_CASE(
     NEEDS_GO();
     const TempDir work{"interop-membership"};
     GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
-    Ours subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
+    ConductordPeer subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
     REQUIRE(subject.id().size() == 33);
     a_member_comes_and_goes(leader, subject);
 }
 
-TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and added again by ours",
+TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and added again by conductord",
           "[integration][interop][membership][C-21][C-68][C-72][C-73]") {
     NEEDS_GO();
     const TempDir work{"interop-membership"};
-    Ours leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
+    ConductordPeer leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
     GoPeer subject{"go-of-thirty-three-bytes-in-total", work.path() / "go", {}};
     a_member_comes_and_goes(leader, subject);
 }
 
 TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][interop][membership][C-76]") {
     NEEDS_GO();
-    Mixed group{{Kind::ours, Kind::go}};
-    for (const std::size_t i : {0U, 1U}) REQUIRE(group.at(i).start());
-    REQUIRE(group.leader() == 0);
-    auto named = group.at(1).place();
+    MixedCluster cluster{{Kind::conductord, Kind::go}};
+    for (const std::size_t i : {0U, 1U}) REQUIRE(cluster.at(i).start());
+    REQUIRE(cluster.leader() == 0);
+    auto named = cluster.at(1).place();
     named.address.replace(0, named.address.find(':'), "localhost");
-    REQUIRE(group.at(0).add_voter(named) == "");
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.at(0).configuration() == row("Voter", group.at(0).place()) + row("Voter", named));
-    REQUIRE(group.at(0).transfer_to(named) == "");
-    REQUIRE(eventually(time_limit, [&] { return group.at(1).leads(); }));
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.compare() == "");
+    REQUIRE(cluster.at(0).add_voter(named) == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.at(0).configuration() == row("Voter", cluster.at(0).place()) + row("Voter", named));
+    REQUIRE(cluster.at(0).transfer_to(named) == "");
+    REQUIRE(eventually(time_limit, [&] { return cluster.at(1).leads(); }));
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.compare() == "");
 }
 
 TEST_CASE("a conductord leader refuses a change with the error text of hashicorp/raft",
           "[integration][interop][membership][C-71][C-83]") {
     NEEDS_GO();
-    Mixed group{{Kind::go, Kind::ours}};
-    REQUIRE(group.form() == "");
+    MixedCluster cluster{{Kind::go, Kind::conductord}};
+    REQUIRE(cluster.form() == "");
     const auto refusals = [&](Member& leader) {
-        const auto taken = group.at(1).address();
+        const auto taken = cluster.at(1).address();
         return std::vector{leader.add_nonvoter({"C", taken}), leader.add_nonvoter({"", taken}),
                            leader.transfer_to(leader.place())};
     };
-    auto theirs = refusals(group.at(0));
-    theirs.push_back(group.go(0).command("/remove?id=nobody&prev=999"));
-    CHECK(theirs.back().starts_with("configuration changed since 999 (latest is "));
-    REQUIRE(group.make_leader(1) == "");
-    auto ours = refusals(group.at(1));
-    ours.push_back(group.ours(1).call("conductor_removeServer", "[\"nobody\",999]"));
-    for (std::size_t i = 0; i < theirs.size(); ++i) {
-        INFO(ours.at(i));
-        CHECK_FALSE(theirs.at(i).empty());
-        CHECK(ours.at(i).find("\"message\":\"" + theirs.at(i) + "\"") != std::string::npos);
+    auto go_side = refusals(cluster.at(0));
+    go_side.push_back(cluster.go(0).command("/remove?id=nobody&prev=999"));
+    CHECK(go_side.back().starts_with("configuration changed since 999 (latest is "));
+    REQUIRE(cluster.make_leader(1) == "");
+    auto cpp_side = refusals(cluster.at(1));
+    cpp_side.push_back(cluster.conductord(1).call("conductor_removeServer", "[\"nobody\",999]"));
+    for (std::size_t i = 0; i < go_side.size(); ++i) {
+        INFO(cpp_side.at(i));
+        CHECK_FALSE(go_side.at(i).empty());
+        CHECK(cpp_side.at(i).find("\"message\":\"" + go_side.at(i) + "\"") != std::string::npos);
     }
 }
 
-TEST_CASE("the last voter stays in its group, with the error text of hashicorp/raft",
+TEST_CASE("the last voter stays in its cluster, with the error text of hashicorp/raft",
           "[integration][interop][membership][C-74]") {
     NEEDS_GO();
     const TempDir work{"interop-last-voter"};
-    GoPeer theirs{"go-1", work.path() / "go", {true, {}, {}, {}}};
-    Ours ours{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
-    for (Member* sole : std::initializer_list<Member*>{&theirs, &ours}) {
+    GoPeer go_side{"go-1", work.path() / "go", {true, {}, {}, {}}};
+    ConductordPeer cpp_side{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
+    for (Member* sole : std::initializer_list<Member*>{&go_side, &cpp_side}) {
         REQUIRE(sole->start());
         REQUIRE(eventually(time_limit, [&] { return sole->leads(); }));
     }
-    const auto refused = theirs.remove(theirs.id());
+    const auto refused = go_side.remove(go_side.id());
     CHECK(refused == "need at least one voter in configuration: {[]}");
-    CHECK(ours.remove(ours.id()).find("\"message\":\"" + refused + "\"") != std::string::npos);
-    CHECK(ours.leads());
+    CHECK(cpp_side.remove(cpp_side.id()).find("\"message\":\"" + refused + "\"") != std::string::npos);
+    CHECK(cpp_side.leads());
 }
 
 TEST_CASE("a conductord leader removes itself, answers afterwards, and is taken in again without a restart",
           "[integration][interop][membership][C-75]") {
     NEEDS_GO();
-    Mixed group{{Kind::ours, Kind::go, Kind::go}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(3) == "");
-    REQUIRE(group.at(0).remove(group.at(0).id()) == "");
-    CHECK_FALSE(group.at(0).leads());
-    const auto successor = group.leader();
+    MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    REQUIRE(cluster.at(0).remove(cluster.at(0).id()) == "");
+    CHECK_FALSE(cluster.at(0).leads());
+    const auto successor = cluster.leader();
     CHECK(successor != 0);
-    REQUIRE(group.commit_many(3) == "");
-    REQUIRE(group.at(successor).add_voter(group.at(0).place()) == "");
-    REQUIRE(group.commit_many(3) == "");
-    CHECK(group.compare() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    REQUIRE(cluster.at(successor).add_voter(cluster.at(0).place()) == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    CHECK(cluster.compare() == "");
 }
 
 TEST_CASE("a member that is added under a busy hashicorp/raft leader votes when that leader dies",
           "[integration][interop][membership][C-86]") {
     NEEDS_GO();
-    Mixed group{{Kind::go, Kind::go, Kind::ours}};
-    for (std::size_t i = 0; i < group.size(); ++i) REQUIRE(group.at(i).start());
-    REQUIRE(group.leader() == 0);
-    REQUIRE(group.at(0).add_voter(group.at(1).place()) == "");
-    REQUIRE(group.commit_many(3) == "");
+    MixedCluster cluster{{Kind::go, Kind::go, Kind::conductord}};
+    for (std::size_t i = 0; i < cluster.size(); ++i) REQUIRE(cluster.at(i).start());
+    REQUIRE(cluster.leader() == 0);
+    REQUIRE(cluster.at(0).add_voter(cluster.at(1).place()) == "");
+    REQUIRE(cluster.commit_many(3) == "");
     {
         // hashicorp/raft sends an empty append only after 50 ms without a new entry.
         const std::jthread load{[&](const std::stop_token& stop) {
             while (!stop.stop_requested()) {
-                (void)group.at(0).commit(group.next_block());
+                (void)cluster.at(0).commit(cluster.next_block());
                 std::this_thread::sleep_for(5ms);
             }
         }};
-        REQUIRE(group.at(0).add_voter(group.at(2).place()) == "");
-        CHECK(group.ours(2).daemon().process().line_with("event=vote_free", time_limit));
-        group.at(0).kill();
+        REQUIRE(cluster.at(0).add_voter(cluster.at(2).place()) == "");
+        CHECK(cluster.conductord(2).daemon().process().line_with("event=vote_free", time_limit));
+        cluster.at(0).kill();
     }
-    CHECK(group.leader() != 0);
-    CHECK(group.commit_many(3) == "");
-    CHECK(group.agree());
+    CHECK(cluster.leader() != 0);
+    CHECK(cluster.commit_many(3) == "");
+    CHECK(cluster.agree());
 }

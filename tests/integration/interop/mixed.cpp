@@ -43,8 +43,8 @@ std::int64_t unix_ns(const consensus::Stamp& stamp) {
            static_cast<std::int64_t>(nanoseconds);
 }
 
-std::string in_brackets(const Place& who, const char* last) {
-    return "[\"" + who.id + "\",\"" + who.address + "\"" + last + "]";
+std::string in_brackets(const ServerAddress& server, const char* last) {
+    return "[\"" + server.id + "\",\"" + server.address + "\"" + last + "]";
 }
 
 /// Empty where the call answered null; otherwise the whole answer.
@@ -95,14 +95,14 @@ RecordedBlock large_block(std::uint64_t number, std::size_t bytes) {
     return block;
 }
 
-Ours::Ours(std::string id, const std::filesystem::path& work, const Tuning& tuning,
-           std::map<std::string, std::string> environment)
+ConductordPeer::ConductordPeer(std::string id, const std::filesystem::path& work, const Tuning& tuning,
+                               std::map<std::string, std::string> environment)
     : Member{std::move(id)},
       daemon_{{conductord_program(), work, Member::id(), environment_of(tuning, std::move(environment)), {}}} {
     std::filesystem::create_directories(work);
 }
 
-bool Ours::start() {
+bool ConductordPeer::start() {
     daemon_.start();
     if (!daemon_.serves()) return false;
     address_ = daemon_.raft_address();
@@ -113,31 +113,31 @@ bool Ours::start() {
     return true;
 }
 
-void Ours::kill() {
+void ConductordPeer::kill() {
     runs_ = false;
     daemon_.process().kill_hard();
 }
 
-std::string Ours::call(const std::string& method, const std::string& params) {
+std::string ConductordPeer::call(const std::string& method, const std::string& params) {
     return rpc_call(*daemon_.client(20s), method, params);
 }
 
-bool Ours::leads() {
+bool ConductordPeer::leads() {
     return call("conductor_leader").find("\"result\":true") != std::string::npos;
 }
 
-std::uint64_t Ours::term() {
+std::uint64_t ConductordPeer::term() {
     std::uint64_t term = 0;
     (void)eventually(time_limit, [&] { return (term = figure("op_conductor_raft_term")) != 0; });
     return term;
 }
 
-std::string Ours::leader_id() {
+std::string ConductordPeer::leader_id() {
     const auto ids = values_of(call("conductor_leaderWithID"), "\"id\":\"");
     return ids.empty() ? std::string{} : ids.front();
 }
 
-std::string Ours::configuration() {
+std::string ConductordPeer::configuration() {
     const auto answer = call("conductor_clusterMembership");
     const auto ids = values_of(answer, "\"id\":\"");
     const auto addresses = values_of(answer, "\"addr\":\"");
@@ -148,7 +148,7 @@ std::string Ours::configuration() {
     return text;
 }
 
-std::uint64_t Ours::figure(const std::string& metric) {
+std::uint64_t ConductordPeer::figure(const std::string& metric) {
     HttpClient client{"127.0.0.1", metrics_, 10s};
     const auto answer = client.get("/metrics");
     if (!answer) return 0;
@@ -157,7 +157,7 @@ std::uint64_t Ours::figure(const std::string& metric) {
     return static_cast<std::uint64_t>(std::strtod(answer->body.c_str() + place + metric.size() + 2, nullptr));
 }
 
-std::vector<LogLine> Ours::log() {
+std::vector<LogLine> ConductordPeer::log() {
     if (runs_) kill();
     storage::PosixFiles files;
     storage::StoreOptions options;
@@ -175,31 +175,31 @@ std::vector<LogLine> Ours::log() {
     return lines;
 }
 
-std::string Ours::commit(const RecordedBlock& block) {
+std::string ConductordPeer::commit(const RecordedBlock& block) {
     Account account;
     return account.commit(*daemon_.client(20s), block);
 }
 
-std::string Ours::add_voter(const Place& who) {
-    return unless_null(call("conductor_addServerAsVoter", in_brackets(who, ",0")));
+std::string ConductordPeer::add_voter(const ServerAddress& server) {
+    return unless_null(call("conductor_addServerAsVoter", in_brackets(server, ",0")));
 }
-std::string Ours::add_nonvoter(const Place& who) {
-    return unless_null(call("conductor_addServerAsNonvoter", in_brackets(who, ",0")));
+std::string ConductordPeer::add_nonvoter(const ServerAddress& server) {
+    return unless_null(call("conductor_addServerAsNonvoter", in_brackets(server, ",0")));
 }
-std::string Ours::demote(const std::string& who) {
-    return unless_null(call("conductor_demoteVoter", "[\"" + who + "\",0]"));
+std::string ConductordPeer::demote(const std::string& server) {
+    return unless_null(call("conductor_demoteVoter", "[\"" + server + "\",0]"));
 }
-std::string Ours::remove(const std::string& who) {
-    return unless_null(call("conductor_removeServer", "[\"" + who + "\",0]"));
+std::string ConductordPeer::remove(const std::string& server) {
+    return unless_null(call("conductor_removeServer", "[\"" + server + "\",0]"));
 }
-std::string Ours::transfer() {
+std::string ConductordPeer::transfer() {
     return unless_null(call("conductor_transferLeader"));
 }
-std::string Ours::transfer_to(const Place& who) {
-    return unless_null(call("conductor_transferLeaderToServer", in_brackets(who, "")));
+std::string ConductordPeer::transfer_to(const ServerAddress& server) {
+    return unless_null(call("conductor_transferLeaderToServer", in_brackets(server, "")));
 }
 
-Mixed::Mixed(const std::vector<Kind>& kinds, const Tuning& tuning) : work_{"interop"} {
+MixedCluster::MixedCluster(const std::vector<Kind>& kinds, const Tuning& tuning) : work_{"interop"} {
     std::map<std::string, std::string> beside;
     if (tuning.beside_node) {
         node_.emplace(SimnodeSetup{conductord_program().parent_path() / "simnode", work_.path(), "node", {}});
@@ -214,11 +214,11 @@ Mixed::Mixed(const std::vector<Kind>& kinds, const Tuning& tuning) : work_{"inte
         if (kinds[i] == Kind::go)
             members_.push_back(std::make_unique<GoPeer>(id, work_.path() / id, own));
         else
-            members_.push_back(std::make_unique<Ours>(id, work_.path() / id, own, beside));
+            members_.push_back(std::make_unique<ConductordPeer>(id, work_.path() / id, own, beside));
     }
 }
 
-std::string Mixed::form() {
+std::string MixedCluster::form() {
     for (auto& member : members_)
         if (!member->start()) return member->id() + " does not start: " + last_lines(member->output());
     if (leader() != 0) return "the first does not lead";
@@ -226,12 +226,12 @@ std::string Mixed::form() {
         if (auto refusal = at(0).add_voter(at(i).place()); !refusal.empty()) return at(i).id() + ": " + refusal;
     // A new conductord holds its vote until it has the leader's log.
     for (std::size_t i = 1; i < size(); ++i)
-        if (!at(i).is_go() && !ours(i).daemon().process().line_with("event=vote_free", time_limit))
+        if (!at(i).is_go() && !conductord(i).daemon().process().line_with("event=vote_free", time_limit))
             return at(i).id() + " holds its vote";
     return {};
 }
 
-std::size_t Mixed::leader() {
+std::size_t MixedCluster::leader() {
     std::size_t found = size();
     (void)eventually(time_limit, [&] {
         for (std::size_t i = 0; i < size() && found == size(); ++i)
@@ -243,42 +243,42 @@ std::size_t Mixed::leader() {
 }
 
 // A follower that has just come back is refused as a target until it has caught up.
-std::string Mixed::make_leader(std::size_t successor) {
-    std::string said{"nothing tried"};
+std::string MixedCluster::make_leader(std::size_t successor) {
+    std::string error{"nothing tried"};
     const auto done = eventually(time_limit, [&] {
         const auto now = leader();
         if (now == successor) return true;
-        said = at(now).transfer_to(at(successor).place());
-        return said.empty() && eventually(3s, [&] { return at(successor).leads(); });
+        error = at(now).transfer_to(at(successor).place());
+        return error.empty() && eventually(3s, [&] { return at(successor).leads(); });
     });
-    return done ? std::string{} : said;
+    return done ? std::string{} : error;
 }
 
-RecordedBlock Mixed::next_block(std::size_t bytes) {
+RecordedBlock MixedCluster::next_block(std::size_t bytes) {
     ++number_;
     return bytes == 0 ? small_block(number_) : large_block(number_, bytes);
 }
 
-std::string Mixed::commit(std::size_t bytes) {
+std::string MixedCluster::commit(std::size_t bytes) {
     const auto block = next_block(bytes);
-    std::string said;
+    std::string error;
     // On a starved machine ten mebibytes can cost a leader its lease more than once.
     const auto done = eventually(60s, [&] {
-        said = at(leader()).commit(block);
-        return said.empty();
+        error = at(leader()).commit(block);
+        return error.empty();
     });
-    if (!done) return said;
+    if (!done) return error;
     acknowledged_[sha256_of(block.envelope.ssz.span())] = number_;
     return {};
 }
 
-std::string Mixed::commit_many(int count, std::size_t bytes) {
+std::string MixedCluster::commit_many(int count, std::size_t bytes) {
     for (int i = 0; i < count; ++i)
-        if (auto said = commit(bytes); !said.empty()) return said;
+        if (auto error = commit(bytes); !error.empty()) return error;
     return {};
 }
 
-bool Mixed::agree(std::chrono::milliseconds limit) {
+bool MixedCluster::agree(std::chrono::milliseconds limit) {
     return eventually(limit, [&] {
         for (const auto& member : members_)
             if (member->runs() && member->head_number() != number_) return false;
@@ -286,7 +286,7 @@ bool Mixed::agree(std::chrono::milliseconds limit) {
     });
 }
 
-std::string Mixed::compare() {
+std::string MixedCluster::compare() {
     if (!agree()) {
         std::string text{"heads differ:"};
         for (const auto& member : members_)

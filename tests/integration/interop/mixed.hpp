@@ -11,11 +11,11 @@
 
 namespace conductor::test {
 
-/// conductord without a sequencer's node, paused: a member of the group and no more.
-class Ours final : public Member {
+/// conductord without a sequencer's node, paused: a member of the cluster and no more.
+class ConductordPeer final : public Member {
 public:
-    Ours(std::string id, const std::filesystem::path& work, const Tuning& tuning,
-         std::map<std::string, std::string> environment = {});
+    ConductordPeer(std::string id, const std::filesystem::path& work, const Tuning& tuning,
+                   std::map<std::string, std::string> environment = {});
 
     [[nodiscard]] bool is_go() const override { return false; }
     [[nodiscard]] bool start() override;
@@ -36,12 +36,12 @@ public:
     [[nodiscard]] std::vector<LogLine> log() override;
 
     [[nodiscard]] std::string commit(const RecordedBlock& block) override;
-    [[nodiscard]] std::string add_voter(const Place& who) override;
-    [[nodiscard]] std::string add_nonvoter(const Place& who) override;
-    [[nodiscard]] std::string demote(const std::string& who) override;
-    [[nodiscard]] std::string remove(const std::string& who) override;
+    [[nodiscard]] std::string add_voter(const ServerAddress& server) override;
+    [[nodiscard]] std::string add_nonvoter(const ServerAddress& server) override;
+    [[nodiscard]] std::string demote(const std::string& server) override;
+    [[nodiscard]] std::string remove(const std::string& server) override;
     [[nodiscard]] std::string transfer() override;
-    [[nodiscard]] std::string transfer_to(const Place& who) override;
+    [[nodiscard]] std::string transfer_to(const ServerAddress& server) override;
 
     [[nodiscard]] std::uint64_t figure(const std::string& metric);
     /// Whole answer of a call.
@@ -55,18 +55,20 @@ private:
     bool runs_{false};
 };
 
-enum class Kind { ours, go };
+enum class Kind { conductord, go };
 
-class Mixed {
+class MixedCluster {
 public:
     /// The first member will bootstrap. None is started yet.
-    explicit Mixed(const std::vector<Kind>& kinds, const Tuning& tuning = {});
+    explicit MixedCluster(const std::vector<Kind>& kinds, const Tuning& tuning = {});
 
     /// Starts all members and adds them as voters. Returns the error text, empty on success.
     [[nodiscard]] std::string form();
 
     [[nodiscard]] Member& at(std::size_t which) { return *members_.at(which); }
-    [[nodiscard]] Ours& ours(std::size_t which) { return dynamic_cast<Ours&>(at(which)); }
+    [[nodiscard]] ConductordPeer& conductord(std::size_t which) {
+        return dynamic_cast<ConductordPeer&>(at(which));
+    }
     [[nodiscard]] GoPeer& go(std::size_t which) { return dynamic_cast<GoPeer&>(at(which)); }
     [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 

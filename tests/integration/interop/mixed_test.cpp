@@ -19,27 +19,27 @@ constexpr std::array<std::size_t, 6> payload_bytes{1 * kib,    20 * kib,       2
 
 /// Every member leads and takes payloads of 1 KB to 10 MB, hands over to every other, and is killed.
 void all_that_a_group_does(const std::vector<Kind>& kinds) {
-    Mixed group{kinds};
-    REQUIRE(group.form() == "");
+    MixedCluster cluster{kinds};
+    REQUIRE(cluster.form() == "");
 
     // Each pair in turn: 0 to 1, 1 to 2, 2 to 0, 0 to 2, 2 to 1, 1 to 0.
     for (const std::size_t successor : {1U, 2U, 0U, 2U, 1U, 0U}) {
-        REQUIRE(group.make_leader(successor) == "");
-        INFO(group.at(successor).id() << " leads");
+        REQUIRE(cluster.make_leader(successor) == "");
+        INFO(cluster.at(successor).id() << " leads");
         for (const auto bytes : payload_bytes)
-            if (bytes <= 200 * kib || successor != 0) REQUIRE(group.commit(bytes) == "");
-        REQUIRE(group.agree());
+            if (bytes <= 200 * kib || successor != 0) REQUIRE(cluster.commit(bytes) == "");
+        REQUIRE(cluster.agree());
     }
-    for (std::size_t victim = 0; victim < group.size(); ++victim) {
-        INFO(group.at(victim).id() << " is killed");
-        if (victim != 1) REQUIRE(group.make_leader(victim) == "");  // a follower dies too
-        group.at(victim).kill();
-        REQUIRE(group.commit_many(5) == "");
-        REQUIRE(group.at(victim).start());
-        REQUIRE(group.commit_many(5) == "");
-        REQUIRE(group.agree());
+    for (std::size_t victim = 0; victim < cluster.size(); ++victim) {
+        INFO(cluster.at(victim).id() << " is killed");
+        if (victim != 1) REQUIRE(cluster.make_leader(victim) == "");  // a follower dies too
+        cluster.at(victim).kill();
+        REQUIRE(cluster.commit_many(5) == "");
+        REQUIRE(cluster.at(victim).start());
+        REQUIRE(cluster.commit_many(5) == "");
+        REQUIRE(cluster.agree());
     }
-    CHECK(group.compare() == "");
+    CHECK(cluster.compare() == "");
 }
 
 }  // namespace
@@ -47,17 +47,17 @@ void all_that_a_group_does(const std::vector<Kind>& kinds) {
 TEST_CASE("two hashicorp/raft members and one conductord keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78][C-84]") {
     NEEDS_GO();
-    all_that_a_group_does({Kind::ours, Kind::go, Kind::go});
+    all_that_a_group_does({Kind::conductord, Kind::go, Kind::go});
 }
 
 TEST_CASE("one hashicorp/raft member and two conductords keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78]") {
     NEEDS_GO();
-    all_that_a_group_does({Kind::go, Kind::ours, Kind::ours});
+    all_that_a_group_does({Kind::go, Kind::conductord, Kind::conductord});
 }
 
 TEST_CASE("logs stay equal if the other kind of member bootstraps", "[.][slow][interop]") {
     NEEDS_GO();
-    all_that_a_group_does(
-        GENERATE(std::vector{Kind::go, Kind::ours, Kind::go}, std::vector{Kind::ours, Kind::go, Kind::ours}));
+    all_that_a_group_does(GENERATE(std::vector{Kind::go, Kind::conductord, Kind::go},
+                                   std::vector{Kind::conductord, Kind::go, Kind::conductord}));
 }

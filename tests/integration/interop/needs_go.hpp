@@ -1,4 +1,4 @@
-// Ends a test case that needs gopeer where it cannot be had, and says why.
+// Ends a test case that needs gopeer if gopeer is unavailable, and prints the reason.
 #pragma once
 
 #include <catch2/catch.hpp>

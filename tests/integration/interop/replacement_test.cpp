@@ -82,7 +82,7 @@ private:
         const auto work = work_.path() / (id + "-" + std::to_string(++made_));
         const auto address = index < addresses_.size() ? addresses_[index] : std::string{"127.0.0.1:0"};
         if (kind == Kind::go) return std::make_unique<GoPeer>(id, work, tuning, address);
-        return std::make_unique<Ours>(
+        return std::make_unique<ConductordPeer>(
             id, work, tuning,
             std::map<std::string, std::string>{
                 {"OP_CONDUCTOR_NODE_RPC", node_.cl_url()},
@@ -100,12 +100,12 @@ private:
 
 }  // namespace
 
-TEST_CASE("a group of op-conductors becomes one of conductords, member by member, and goes back",
+TEST_CASE("a cluster of op-conductors becomes one of conductords, member by member, and goes back",
           "[integration][interop][membership][S-54]") {
     NEEDS_GO();
-    RollingCluster group;
-    group.commit(5);
-    for (const std::size_t index : {0U, 2U, 1U}) group.replace(index, Kind::ours);
-    for (const std::size_t index : {1U, 0U, 2U}) group.replace(index, Kind::go);
-    group.compare();
+    RollingCluster cluster;
+    cluster.commit(5);
+    for (const std::size_t index : {0U, 2U, 1U}) cluster.replace(index, Kind::conductord);
+    for (const std::size_t index : {1U, 0U, 2U}) cluster.replace(index, Kind::go);
+    cluster.compare();
 }

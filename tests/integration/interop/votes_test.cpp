@@ -44,7 +44,7 @@ std::optional<wire::Reply> ask_once(const Member& member, wire::Rpc rpc, const w
 
 /// Requests a vote as after TimeoutNow, and returns whether it was granted. conductord closes the connection
 /// until its log is open.
-bool votes_for(const Member& voter, const Place& candidate, std::uint64_t term) {
+bool votes_for(const Member& voter, const ServerAddress& candidate, std::uint64_t term) {
     consensus::VoteRequest ask;
     ask.term = Term{term};
     ask.last = {Term{term - 1}, LogIndex{1'000'000}};
@@ -60,27 +60,28 @@ bool votes_for(const Member& voter, const Place& candidate, std::uint64_t term) 
 
 }  // namespace
 
-TEST_CASE("a vote of ours outlives SIGKILL right after it was given", "[integration][interop][C-28][C-29]") {
+TEST_CASE("the vote of a conductord outlives SIGKILL right after it was given",
+          "[integration][interop][C-28][C-29]") {
     NEEDS_GO();
-    Mixed group{{Kind::go, Kind::ours, Kind::go}};
-    REQUIRE(group.form() == "");
-    REQUIRE(group.commit_many(3) == "");
-    for (const std::size_t i : {0U, 2U}) group.at(i).signal(SIGSTOP);
-    auto& voter = group.at(1);
+    MixedCluster cluster{{Kind::go, Kind::conductord, Kind::go}};
+    REQUIRE(cluster.form() == "");
+    REQUIRE(cluster.commit_many(3) == "");
+    for (const std::size_t i : {0U, 2U}) cluster.at(i).signal(SIGSTOP);
+    auto& voter = cluster.at(1);
     for (std::uint64_t term = 100; term < 105; ++term) {
-        REQUIRE(votes_for(voter, group.at(0).place(), term));
+        REQUIRE(votes_for(voter, cluster.at(0).place(), term));
         voter.kill();
         REQUIRE(voter.start());
-        CHECK_FALSE(votes_for(voter, group.at(2).place(), term));
-        CHECK(votes_for(voter, group.at(0).place(), term));
-        CHECK_FALSE(votes_for(voter, group.at(0).place(), term - 1));
+        CHECK_FALSE(votes_for(voter, cluster.at(2).place(), term));
+        CHECK(votes_for(voter, cluster.at(0).place(), term));
+        CHECK_FALSE(votes_for(voter, cluster.at(0).place(), term - 1));
     }
-    for (const std::size_t i : {0U, 2U}) group.at(i).signal(SIGCONT);
-    CHECK(group.commit_many(3) == "");
-    CHECK(group.compare() == "");
+    for (const std::size_t i : {0U, 2U}) cluster.at(i).signal(SIGCONT);
+    CHECK(cluster.commit_many(3) == "");
+    CHECK(cluster.compare() == "");
 }
 
-TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on as leader",
+TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as leader",
           "[integration][interop][transfer][C-88]") {
     NEEDS_GO();
     const TempDir work{"interop-paused"};
@@ -93,13 +94,13 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
     REQUIRE(node.serves());
     (void)node.sim("sim_peerCount", "[3]");
     GoPeer leader{"go-1", work.path() / "go-1", {true, {}, {}, {}}};
-    Ours able{"cpp-2",
-              work.path() / "cpp-2",
-              {},
-              {{"OP_CONDUCTOR_PAUSED", "false"},
-               {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
-               {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
-    Ours paused{"cpp-3", work.path() / "cpp-3", {}};
+    ConductordPeer able{"cpp-2",
+                        work.path() / "cpp-2",
+                        {},
+                        {{"OP_CONDUCTOR_PAUSED", "false"},
+                         {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
+                         {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
+    ConductordPeer paused{"cpp-3", work.path() / "cpp-3", {}};
     REQUIRE(leader.start());
     REQUIRE(able.start());
     paused.daemon().set("OP_CONDUCTOR_PEERS_RPC",
@@ -119,8 +120,8 @@ TEST_CASE("a paused member of ours declines Go's hand-over once, and Go goes on 
     REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it came up empty
 
     const auto term = leader.term();
-    const auto said = leader.transfer_to(paused.place());
-    CHECK(said == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
+    const auto error = leader.transfer_to(paused.place());
+    CHECK(error == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
     CHECK(leader.commit(small_block(1)) == "");
     CHECK(leader.term() == term);
     CHECK(leader.transfer_to(paused.place()) == "");

@@ -114,7 +114,7 @@ public:
     void say(const Line& line) override { lines.push_back(line); }
     void count(const Count& count) override { counts.push_back(count); }
     void round_ended(const HealthStatus& verdict) override { rounds.push_back(verdict); }
-    [[nodiscard]] bool said(const std::string& message) const {
+    [[nodiscard]] bool logged(const std::string& message) const {
         return std::ranges::any_of(lines, [&](const Line& line) { return line.message == message; });
     }
     std::vector<Line> lines;
@@ -141,10 +141,10 @@ public:
         HealthSchedulerSettings rounds;
         ControlLoop::Dependencies around{core,
                                          node,
-                                         group,
+                                         raft,
                                          observer,
                                          {},
-                                         [this](const Eligibility& told) { eligible.push_back(told); },
+                                         [this](const Eligibility& reported) { eligible.push_back(reported); },
                                          [this] { ++asked_to_leave; }};
         around.leader_contact = [this] { return leader_contact; };
         for (auto& check : checks) {
@@ -169,7 +169,7 @@ public:
     void attempt(Term term = Term{2}) {
         answer(node, "active", ActiveIs{false});
         lead(term);
-        answer(group, "confirm", Confirmed{term, block(10), BlockNumber{1}});
+        answer(raft, "confirm", Confirmed{term, block(10), BlockNumber{1}});
         answer(node, "head", HeadIs{block(10)});
         REQUIRE(node.count("start") == 1);
     }
@@ -180,7 +180,7 @@ public:
     }
 
     HandCore core;
-    HandPort node, group;
+    HandPort node, raft;
     HandObserver observer;
     std::vector<HandCheck> checks;
     std::vector<Eligibility> eligible;

@@ -17,9 +17,9 @@ TEST_CASE("each action that is decided is performed once, with its limit", "[con
     bench.core.pass(100ms);
     CHECK(bench.node.count("head") == 1);
     CHECK(bench.node.count("start") == 1);
-    CHECK(bench.group.count("confirm") == 1);
+    CHECK(bench.raft.count("confirm") == 1);
     CHECK(std::get<StartSequencer>(bench.node.last("start").action.task).head == hash(10));
-    CHECK(bench.observer.said("started sequencer"));
+    CHECK(bench.observer.logged("started sequencer"));
     CHECK(std::ranges::count(bench.observer.counts, Counter::starts, &Count::counter) == 1);
 }
 
@@ -27,25 +27,25 @@ TEST_CASE("each call goes to its port", "[control][conductor]") {
     Bench bench;
     bench.sequence();
     for (const auto& made : bench.node.made) CHECK(target_of(made.action.task) == CallTarget::node);
-    for (const auto& made : bench.group.made) CHECK(target_of(made.action.task) == CallTarget::group);
-    CHECK_FALSE(bench.group.made.empty());
+    for (const auto& made : bench.raft.made) CHECK(target_of(made.action.task) == CallTarget::raft);
+    CHECK_FALSE(bench.raft.made.empty());
 }
 
 TEST_CASE("an event reported during a call is processed after that call has returned", "[control][conductor]") {
     Bench bench;
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.conductor->elected(Term{2});
-    CHECK(bench.group.made.empty());
+    CHECK(bench.raft.made.empty());
     bench.core.run();
-    CHECK(bench.group.count("confirm") == 1);
+    CHECK(bench.raft.count("confirm") == 1);
 }
 
 TEST_CASE("an immediate response is processed like a later one", "[control][conductor]") {
     Bench bench;
     bench.answer(bench.node, "active", ActiveIs{false});
-    bench.group.at_once = Confirmed{Term{2}, block(10), BlockNumber{1}};
+    bench.raft.at_once = Confirmed{Term{2}, block(10), BlockNumber{1}};
     bench.lead();
-    CHECK(bench.group.count("confirm") == 1);
+    CHECK(bench.raft.count("confirm") == 1);
     CHECK(bench.node.count("head") == 1);
 }
 
@@ -70,9 +70,9 @@ TEST_CASE("a call that hangs is abandoned at its limit, and tried again", "[cont
     CHECK(std::ranges::count(bench.node.abandoned, call) == 0);
     bench.core.pass(200ms);
     CHECK(std::ranges::count(bench.node.abandoned, call) == 1);
-    CHECK(bench.observer.said("failed to execute step, queueing another one to retry"));
+    CHECK(bench.observer.logged("failed to execute step, queueing another one to retry"));
     bench.core.pass(1s);
-    CHECK(bench.group.count("confirm") == 2);
+    CHECK(bench.raft.count("confirm") == 2);
 }
 
 TEST_CASE("a late response to an abandoned call is ignored", "[control][conductor]") {
@@ -181,8 +181,8 @@ TEST_CASE("a leader's shutdown tries a transfer and completes in time although n
     CHECK(bench.node.count("stop") == 1);
     bench.core.pass(5s);
     CHECK(finished);
-    CHECK(bench.group.count("rank") == 1);
-    CHECK(bench.group.count("transfer") >= 1);
+    CHECK(bench.raft.count("rank") == 1);
+    CHECK(bench.raft.count("transfer") >= 1);
     CHECK(bench.core.idle());
 }
 
@@ -207,15 +207,15 @@ TEST_CASE("the loss of leadership is processed before the response to its transf
     bench.checks[0].answer(CheckStatus::unhealthy);
     bench.core.run();
     bench.answer(bench.node, "stop", Done{});
-    bench.answer(bench.group, "rank", Ranked{});
-    REQUIRE(bench.group.count("transfer") == 1);
+    bench.answer(bench.raft, "rank", Ranked{});
+    REQUIRE(bench.raft.count("transfer") == 1);
     // In the order in which Raft reports them within one step.
     bench.conductor->stepped_down(Term{2});
-    bench.group.last("transfer").done(Done{});
+    bench.raft.last("transfer").done(Done{});
     bench.core.run();
     CHECK_FALSE(bench.conductor->policy().situation().leads);
     bench.core.pass(10s);
-    CHECK(bench.group.count("transfer") == 1);
+    CHECK(bench.raft.count("transfer") == 1);
     const auto transfers = std::ranges::count(bench.observer.counts, Counter::transfers, &Count::counter);
     CHECK(transfers == 1);
 }
@@ -263,7 +263,7 @@ TEST_CASE("a hanging check keeps its last result, and then counts as unhealthy",
 TEST_CASE("a status that changes during a round is logged once in that round and once in the next",
           "[control][conductor]") {
     Bench bench{settings(), 2};
-    const auto said = [&](const std::string& message) {
+    const auto logged = [&](const std::string& message) {
         return std::ranges::count_if(bench.observer.lines,
                                      [&](const Line& line) { return line.message == message; });
     };
@@ -273,10 +273,10 @@ TEST_CASE("a status that changes during a round is logged once in that round and
         bench.checks[1].answer(CheckStatus::healthy);
         bench.core.run();
         CHECK(bench.observer.rounds.size() == static_cast<std::size_t>(round));
-        CHECK(said("Sequencer is unhealthy") == round);
-        CHECK(said("received health update") == round);
+        CHECK(logged("Sequencer is unhealthy") == round);
+        CHECK(logged("received health update") == round);
     }
-    CHECK(said("Health state changed") == 1);
+    CHECK(logged("Health state changed") == 1);
     CHECK(bench.conductor->policy().situation().verdict.text == "sequencer is not healthy");
 }
 
@@ -296,7 +296,7 @@ TEST_CASE("a payload refused beside the head makes the leader stop and start aga
     bench.core.run();
     CHECK(bench.node.count("stop") == 1);
     bench.answer(bench.node, "stop", Done{});
-    CHECK(bench.group.count("confirm") == 2);
+    CHECK(bench.raft.count("confirm") == 2);
 }
 
 TEST_CASE("an override changes answers and starts nothing", "[control][conductor]") {
@@ -348,10 +348,10 @@ TEST_CASE("of several queued heads only the newest is processed", "[control][con
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.lead();
     // The confirmed head is older than the applied one, so it is confirmed again before the start.
-    bench.answer(bench.group, "confirm", Confirmed{Term{2}, block(4), BlockNumber{1}});
+    bench.answer(bench.raft, "confirm", Confirmed{Term{2}, block(4), BlockNumber{1}});
     bench.answer(bench.node, "head", HeadIs{block(4)});
     CHECK(bench.node.count("start") == 0);
-    CHECK(bench.group.count("confirm") == 2);
+    CHECK(bench.raft.count("confirm") == 2);
 }
 
 TEST_CASE("nothing is started or stopped before the node is ready", "[control][conductor]") {
@@ -361,11 +361,11 @@ TEST_CASE("nothing is started or stopped before the node is ready", "[control][c
     bench.answer(bench.node, "active", ActiveIs{false});
     bench.lead();
     bench.core.pass(500ms);
-    CHECK(bench.group.made.empty());
+    CHECK(bench.raft.made.empty());
     bench.conductor->node_ready();
     bench.core.run();
     bench.answer(bench.node, "active", ActiveIs{false});
-    CHECK(bench.group.count("confirm") == 1);
+    CHECK(bench.raft.count("confirm") == 1);
 }
 
 TEST_CASE("a change of eligibility is reported with its reason", "[control][conductor]") {

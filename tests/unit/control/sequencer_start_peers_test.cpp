@@ -22,7 +22,7 @@ TEST_CASE("no start while another member is overridden, voter or not", "[control
     attempt.waived = GENERATE(true, false);
     attempt.begin();
     CHECK(attempt.refusal().why == StartRefusal::peer_overridden);
-    CHECK(attempt.refusal().who == std::vector<ServerId>{peer_c});
+    CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_c});
     CHECK(attempt.refusal().hold);
 }
 
@@ -117,7 +117,7 @@ TEST_CASE("on an empty log the leader does not start while a voter is silent", "
     CHECK(attempt.refusal().why == StartRefusal::no_unsafe_head);
     CHECK(attempt.refusal().text == "no unsafe head");
     CHECK(attempt.refusal().alarm);
-    CHECK(attempt.refusal().who == std::vector<ServerId>{peer_c});
+    CHECK(attempt.refusal().blocked_by == std::vector<ServerId>{peer_c});
     attempt.waived = true;
     attempt.compare(std::nullopt, block(7));
     CHECK(attempt.start_head() == block(7).hash);

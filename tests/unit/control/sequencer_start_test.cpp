@@ -39,7 +39,7 @@ TEST_CASE("a confirmation from another term is rejected", "[control][start]") {
     CHECK(attempt.refusal().why == StartRefusal::unconfirmed);
 }
 
-TEST_CASE("a node that does not tell its head is not started", "[control][start]") {
+TEST_CASE("a node that does not report its head is not started", "[control][start]") {
     StartAttempt attempt;
     attempt.begin();
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
@@ -149,8 +149,8 @@ TEST_CASE("an op-conductor or a voter that never responded is assumed to have th
     auto go = peer(peer_b);
     go.status.protocol = peer_status::Protocol::go;
     go.status.head.reset();
-    for (const auto& who : {go, silent_peer(peer_b)}) {
-        StartAttempt attempt{{}, {who, lost_peer(peer_c)}};
+    for (const auto& headless : {go, silent_peer(peer_b)}) {
+        StartAttempt attempt{{}, {headless, lost_peer(peer_c)}};
         attempt.compare(block(1000), block(100));
         CHECK(attempt.refusal().why == StartRefusal::behind);
         attempt.now += 9s;
@@ -180,8 +180,9 @@ TEST_CASE("a repair depth of 1 applies even if no other voter has the blocks", "
     CHECK(attempt.refusal().why == StartRefusal::behind);
 }
 
-TEST_CASE("a gap beyond depth or ring is left to gossip, and after the catch-up time to another voter",
-          "[control][start]") {
+TEST_CASE(
+    "a gap beyond the repair depth or the log is left to gossip, and after the catch-up time to another voter",
+    "[control][start]") {
     const bool deep = GENERATE(true, false);
     StartAttempt attempt{{}, {ahead(peer_b, 50), silent_peer(peer_c)}};
     const auto look = [&] { attempt.compare(block(50), block(deep ? 17 : 45), BlockNumber{deep ? 1U : 47U}); };
@@ -398,7 +399,7 @@ TEST_CASE("with compat=go only a gap of exactly one is repaired, and the start f
 TEST_CASE("the kind of a start's failure decides whether its outcome is known", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(10));
-    SECTION("a node that said no has not started") {
+    SECTION("a node that returned an error has not started") {
         attempt.fail(FailureKind::remote_error, "sequencer is not the leader, aborting");
         CHECK_FALSE(attempt.refusal().outcome_unknown);
         CHECK(attempt.refusal().text == "failed to start sequencer: sequencer is not the leader, aborting");

@@ -22,10 +22,11 @@ struct StartAttempt {
         answer(Failed{kind, std::move(text)});
     }
     /// Up to the comparison of heads.
-    void compare(std::optional<Head> replicated, Head node, std::optional<BlockNumber> ring = BlockNumber{1}) {
+    void compare(std::optional<Head> replicated, Head node,
+                 std::optional<BlockNumber> postable = BlockNumber{1}) {
         begin();
         REQUIRE(asks<ConfirmLead>());
-        answer(Confirmed{term, replicated, replicated ? ring : std::nullopt});
+        answer(Confirmed{term, replicated, replicated ? postable : std::nullopt});
         REQUIRE(asks<AskHead>());
         answer(HeadIs{node});
     }

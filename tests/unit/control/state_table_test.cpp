@@ -39,7 +39,7 @@ const LoopState sequencing{true, true, true};
 
 TEST_CASE("a follower's row follows health and activity alone, in both rule sets", "[control][row]") {
     const auto rules = GENERATE(LoopRules{}, go_rules());
-    CHECK(row_of(at(false, sick(), no), rules) == LoopAction::follow_sick);
+    CHECK(row_of(at(false, sick(), no), rules) == LoopAction::follow_unhealthy);
     CHECK(row_of(at(false, well(), no), rules) == LoopAction::follow);
     CHECK(row_of(at(false, sick(), yes), rules) == LoopAction::stop);
     CHECK(row_of(at(false, well(), yes), rules) == LoopAction::stop);

@@ -176,13 +176,13 @@ public:
     }
     [[nodiscard]] const Line* line(const std::string& message) const {
         const auto found = std::find_if(lines.rbegin(), lines.rend(),
-                                        [&](const Line& said) { return said.message == message; });
+                                        [&](const Line& logged) { return logged.message == message; });
         return found == lines.rend() ? nullptr : &*found;
     }
     [[nodiscard]] std::string fact(const std::string& message, const std::string& key) const {
-        const auto* said = line(message);
-        if (!said) return "(no such line)";
-        for (const auto& pair : said->facts) {
+        const auto* logged = line(message);
+        if (!logged) return "(no such line)";
+        for (const auto& pair : logged->facts) {
             if (pair.key != key) continue;
             if (const auto* text = std::get_if<std::string>(&pair.value)) return *text;
             if (const auto* flag = std::get_if<bool>(&pair.value)) return *flag ? "true" : "false";

@@ -36,11 +36,11 @@ Contact contact(const std::string& id, std::uint16_t port) {
     return {{ServerId{id}, true, Reach::configured}, {"127.0.0.1", port, "/", {}}, {}};
 }
 
-std::vector<PeerAnswer> ask(const std::vector<Contact>& whom) {
+std::vector<PeerAnswer> ask(const std::vector<Contact>& targets) {
     boost::asio::io_context core;
     MembershipQuery call{core, asker, 2s};
     std::optional<std::vector<PeerAnswer>> heard;
-    call.ask(whom, [&](const std::vector<PeerAnswer>& answers) { heard = answers; });
+    call.ask(targets, [&](const std::vector<PeerAnswer>& answers) { heard = answers; });
     const auto end = std::chrono::steady_clock::now() + 10s;
     while (!heard && std::chrono::steady_clock::now() < end) core.run_one_for(5ms);
     boost::asio::co_spawn(core, call.stop(), [](const std::exception_ptr&) {});
@@ -64,26 +64,26 @@ TEST_CASE("a membership lists voters and non-voters", "[peers][membership]") {
 
 TEST_CASE("an empty membership means no cluster, and an unreadable one counts as silence",
           "[peers][membership]") {
-    CHECK(read_membership(R"({"servers":null,"version":0})", asker) == MembershipAnswer::no_group);
-    CHECK(read_membership(R"({"servers":[],"version":0})", asker) == MembershipAnswer::no_group);
+    CHECK(read_membership(R"({"servers":null,"version":0})", asker) == MembershipAnswer::no_cluster);
+    CHECK(read_membership(R"({"servers":[],"version":0})", asker) == MembershipAnswer::no_cluster);
     const auto* text = GENERATE("", "null", "[]", "{}", R"({"servers":7})", R"({"servers":[7]})",
                                 R"({"servers":[{"id":1}]})", R"({"servers":[{}]})", R"({"servers":[)");
     INFO(text);
     CHECK(read_membership(text, asker) == MembershipAnswer::silent);
 }
 
-TEST_CASE("every conductor is asked, and a silent one is told apart", "[peers][membership]") {
+TEST_CASE("every conductor is asked, and a silent one is reported as silent", "[peers][membership]") {
     const auto lists = conductor_with(group_of("012"));
     const auto does_not = conductor_with(group_of("02"));
     const auto in_none = conductor_with(R"({"servers":null,"version":0})");
     const auto heard = ask({contact("a", lists.port()), contact("b", does_not.port()),
                             contact("c", in_none.port()), contact("d", test::free_port())});
     REQUIRE(heard.size() == 4);
-    CHECK(heard[0].who == ServerId{"a"});
+    CHECK(heard[0].id == ServerId{"a"});
     CHECK(heard[0].membership == MembershipAnswer::listed);
     CHECK(heard[1].membership == MembershipAnswer::not_listed);
-    CHECK(heard[2].membership == MembershipAnswer::no_group);
-    CHECK(heard[3].who == ServerId{"d"});
+    CHECK(heard[2].membership == MembershipAnswer::no_cluster);
+    CHECK(heard[3].id == ServerId{"d"});
     CHECK(heard[3].membership == MembershipAnswer::silent);
 }
 
@@ -104,11 +104,11 @@ TEST_CASE("a conductor behind TLS is asked, and counts as silent if its certific
     const test::Certificate other_ca{"IP:127.0.0.1"};
     const test::TlsServer lists{certificate,
                                 test::ok(R"({"jsonrpc":"2.0","id":1,"result":)" + group_of("012") + "}")};
-    auto whom = contact("a", lists.port());
-    whom.trust = *TlsTrust::make(certificate.file());
-    CHECK(ask({whom}).front().membership == MembershipAnswer::listed);
-    whom.trust = *TlsTrust::make(other_ca.file());
-    CHECK(ask({whom}).front().membership == MembershipAnswer::silent);
+    auto targets = contact("a", lists.port());
+    targets.trust = *TlsTrust::make(certificate.file());
+    CHECK(ask({targets}).front().membership == MembershipAnswer::listed);
+    targets.trust = *TlsTrust::make(other_ca.file());
+    CHECK(ask({targets}).front().membership == MembershipAnswer::silent);
 }
 
 TEST_CASE("a hanging conductor counts as silent after the timeout", "[peers][membership]") {
@@ -129,12 +129,12 @@ TEST_CASE("a node without state asks the conductors in peers.rpc, or the host of
     CHECK(listed[0].member.id == ServerId{"seq-2"});
     CHECK(listed[0].token == "secret");
 
-    const AddressBook nobody{asker, 8545, {}};
-    CHECK(nobody.listed().empty());
-    const auto guessed = nobody.guess({ServerId{"seq-2"}, "10.0.0.2:50050"}, "10.0.0.1:50050");
+    const AddressBook unlisted{asker, 8545, {}};
+    CHECK(unlisted.listed().empty());
+    const auto guessed = unlisted.guess({ServerId{"seq-2"}, "10.0.0.2:50050"}, "10.0.0.1:50050");
     REQUIRE(guessed);
     CHECK(guessed->url.place() == "10.0.0.2:8545");
     CHECK(guessed->token.empty());
-    CHECK_FALSE(nobody.guess({ServerId{"seq-2"}, "10.0.0.1:50050"}, "10.0.0.1:50050"));  // our own listener
-    CHECK_FALSE(nobody.guess({ServerId{"seq-2"}, "nonsense"}, "10.0.0.1:50050"));
+    CHECK_FALSE(unlisted.guess({ServerId{"seq-2"}, "10.0.0.1:50050"}, "10.0.0.1:50050"));  // our own listener
+    CHECK_FALSE(unlisted.guess({ServerId{"seq-2"}, "nonsense"}, "10.0.0.1:50050"));
 }

@@ -62,11 +62,12 @@ private:
             ++asked_[method];
             last_ = request;
             const auto found = results_.find(method);
-            const auto said = found != results_.end() ? "\"result\":" + found->second
-                                                      : R"("error":{"code":-32601,"message":"the method )" +
-                                                            method + R"( does not exist/is not available"})";
-            if (!line.say(test::ok(R"({"jsonrpc":"2.0","id":)" + between(request, "\"id\":", ',') + "," + said +
-                                   "}")))
+            const auto reported = found != results_.end()
+                                      ? "\"result\":" + found->second
+                                      : R"("error":{"code":-32601,"message":"the method )" + method +
+                                            R"( does not exist/is not available"})";
+            if (!line.say(test::ok(R"({"jsonrpc":"2.0","id":)" + between(request, "\"id\":", ',') + "," +
+                                   reported + "}")))
                 return;
         }
     }

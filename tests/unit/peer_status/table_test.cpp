@@ -134,10 +134,10 @@ TEST_CASE("the response of an op-conductor counts although it has no id", "[peer
     CHECK(row.status.active == Tristate::unknown);
     CHECK_FALSE(row.status.head.has_value());
     CHECK(candidate(row));
-    CHECK_FALSE(eligible(row));  // it cannot say that it is ready
+    CHECK_FALSE(eligible(row));  // it cannot report readiness
 }
 
-TEST_CASE("a lease time-out that differs from ours is warned of once for each value", "[peers]") {
+TEST_CASE("a different lease timeout causes one warning for each value", "[peers]") {
     auto table = three();
     auto status = well(b);
     status.lease_timeout = 200ms;
@@ -164,8 +164,8 @@ TEST_CASE("a change of membership keeps the status of the remaining members", "[
 TEST_CASE("a candidate for leadership is a voter that is known to be fit and not paused", "[peers]") {
     auto table = three();
     auto status = well(b);
-    const auto row_of = [&](Status said) {
-        (void)table.answered(start, b, std::move(said));
+    const auto row_of = [&](Status reported) {
+        (void)table.answered(start, b, std::move(reported));
         return *table.view(start).find(b);
     };
     CHECK(candidate(row_of(status)));

@@ -105,7 +105,7 @@ TEST_CASE("compat: a voter is added in one entry", "[consensus][changes]") {
     CHECK(node.raft.latest_configuration() == members("abcd"));
 }
 
-TEST_CASE("compat: the second voter of a group has a lease's time to answer", "[consensus][changes]") {
+TEST_CASE("compat: the second voter of a cluster has a lease's time to answer", "[consensus][changes]") {
     auto settings = settings_of('a');
     settings.add_voter_at_once = true;
     Node node{settings, stored("a")};
@@ -411,9 +411,9 @@ TEST_CASE("a transfer waits for the target, sends one TimeoutNow, and refuses wr
           "leadership transfer in progress");
     CHECK(node.raft.holds_lease(node.now));
 
-    const auto told = node.receive('c', taken(2, 2), to(pending, 'c', false).first.exchange);
-    REQUIRE(timeouts(told).size() == 1);
-    CHECK(timeouts(told)[0].to == id_of('c'));
+    const auto output = node.receive('c', taken(2, 2), to(pending, 'c', false).first.exchange);
+    REQUIRE(timeouts(output).size() == 1);
+    CHECK(timeouts(output)[0].to == id_of('c'));
     CHECK_FALSE(node.raft.holds_lease(node.now));  // the target may win at any moment now
 
     const auto done = node.receive('c', VoteRequest{Ballot::vote, Term{3}, at(2, 3), true});

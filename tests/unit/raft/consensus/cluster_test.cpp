@@ -47,8 +47,8 @@ Totals run_seed(std::uint64_t seed) {
     Cluster cluster{seed, voters, spares, settings()};
     if (std::getenv("CONDUCTOR_TRACE") != nullptr) {
         cluster.tell(
-            [](Instant now, const ServerId& who, const consensus::Input& input, const std::string& out) {
-                std::cout << now.time_since_epoch().count() / 1000 << ' ' << who << " input " << input.index();
+            [](Instant now, const ServerId& id, const consensus::Input& input, const std::string& out) {
+                std::cout << now.time_since_epoch().count() / 1000 << ' ' << id << " input " << input.index();
                 if (const auto* received = std::get_if<consensus::Received>(&input))
                     std::cout << " from " << received->from.id << ": " << received->message;
                 std::cout << '\n' << out;

@@ -485,7 +485,7 @@ TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + L", "[
     CHECK(node.raft.leader().id.empty());
     node.after(1ms, StoreChanged{});
     CHECK(only<AppendReply>(node.receive('b', beat(2))).success);
-    node.step(VoteHoldChanged{VoteHold::held});  // the answer does not begin it anew
+    node.step(VoteHoldChanged{VoteHold::held});  // the answer does not restart it
     CHECK(only<AppendReply>(node.receive('b', beat(2))).success);
 }
 

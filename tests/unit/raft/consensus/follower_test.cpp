@@ -249,7 +249,7 @@ TEST_CASE("an unreadable entry is replaced, and later entries stay", "[consensus
 
 TEST_CASE("a node with missing entries campaigns only with give_up_unreadable",
           "[consensus][follower][corrupt]") {
-    const bool word = GENERATE(false, true);
+    const bool give_up = GENERATE(false, true);
     auto state = stored("abc", {1, 1, 1});
     SECTION("unreadable") {
         state.corrupt.push_back(LogIndex{3});
@@ -261,9 +261,9 @@ TEST_CASE("a node with missing entries campaigns only with give_up_unreadable",
         state.hard_state.acked_end = at(1, 9);
     }
     auto settings = settings_of('a');
-    settings.give_up_unreadable = word;
+    settings.give_up_unreadable = give_up;
     Node node{settings, state};
-    CHECK(sent<VoteRequest>(node.after(10s)).empty() != word);
+    CHECK(sent<VoteRequest>(node.after(10s)).empty() != give_up);
 }
 
 TEST_CASE("several unreadable entries of one request are put back, and new ones follow",
@@ -335,10 +335,10 @@ namespace {
 /// Of three members; d joined by entry 3 and e by entry 4.
 StoredState with_two_joined() {
     auto state = stored("abc", {1, 1, 1, 1});
-    for (const auto& [index, who] : {std::pair{3, "abcd"}, std::pair{4, "abcde"}}) {
+    for (const auto& [index, voter_ids] : {std::pair{3, "abcd"}, std::pair{4, "abcde"}}) {
         auto& entry = state.entries.at(static_cast<std::size_t>(index - 1));
         entry.type = EntryType::configuration;
-        entry.configuration = std::make_shared<Configuration>(members(who));
+        entry.configuration = std::make_shared<Configuration>(members(voter_ids));
     }
     return state;
 }
@@ -524,7 +524,8 @@ TEST_CASE("a snapshot of no bytes means no head, and none is taken of it", "[con
     CHECK(node.raft.commit_index() == LogIndex{9});
 }
 
-TEST_CASE("after a restart the state is the snapshot's until a leader says more", "[consensus][start]") {
+TEST_CASE("after a restart the state is the snapshot's until a leader announces a commit index",
+          "[consensus][start]") {
     auto state = stored("abc", {1, 1, 1});
     state.snapshot = SnapshotMark{at(1, 2), members("abc"), LogIndex{1}, LogIndex{1}};
     state.snapshot_has_payload = true;

@@ -63,10 +63,10 @@ TEST_CASE("a second bootstrap is refused and changes nothing", "[consensus][boot
 
 TEST_CASE("bootstrap without oneself, or with an invalid set, is refused by name", "[consensus][bootstrap]") {
     Node node{'a'};
-    const auto stranger = node.step(Bootstrap{RequestId{1}, members("bc")});
-    CHECK(client_text(stranger.refused.at(0)) == "node is not a voter");
-    const auto nobody = node.step(Bootstrap{RequestId{2}, members("")});
-    CHECK(client_text(nobody.refused.at(0)) == "need at least one voter in configuration: {[]}");
+    const auto not_listed = node.step(Bootstrap{RequestId{1}, members("bc")});
+    CHECK(client_text(not_listed.refused.at(0)) == "node is not a voter");
+    const auto no_voters = node.step(Bootstrap{RequestId{2}, members("")});
+    CHECK(client_text(no_voters.refused.at(0)) == "need at least one voter in configuration: {[]}");
     CHECK(node.step(Bootstrap{RequestId{3}, members("a")}).accepted.size() == 1);
 }
 
@@ -77,7 +77,7 @@ TEST_CASE("a bootstrap that a crash cut in two can be repeated", "[consensus][bo
     CHECK(node.step(Bootstrap{RequestId{1}, members("a")}).accepted.size() == 1);
 }
 
-TEST_CASE("a sole voter that restarts leads at once and commits its whole log anew", "[consensus][start]") {
+TEST_CASE("a sole voter that restarts leads at once and commits its whole log again", "[consensus][start]") {
     Node node{'a', stored("a", {2, 2, 2})};
     CHECK(node.raft.next_deadline() <= node.now);
     CHECK(node.raft.commit_index() == LogIndex{});
@@ -214,7 +214,7 @@ TEST_CASE("a restarted new sole voter waits for the old leader's lease", "[conse
     CHECK(node.raft.role() == Role::leader);
 }
 
-TEST_CASE("a group that shrank to one voter and went on elects at once when it starts",
+TEST_CASE("a cluster that shrank to one voter and went on elects at once when it starts",
           "[consensus][membership]") {
     auto state = stored("ab", {1});
     for (const auto& [index, names] : {std::pair{3U, "aB"}, {4U, "a"}})

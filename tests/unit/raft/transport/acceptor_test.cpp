@@ -45,7 +45,7 @@ std::uint64_t last_log_in(const std::vector<std::uint8_t>& answer) {
     return framed ? std::get<wire::AppendEntriesReply>(framed->message.body).last_log.value() : 0;
 }
 
-bool nobody(const std::string&, const std::string&) {
+bool knows_no_member(const std::string&, const std::string&) {
     return false;
 }
 bool leader_only(const std::string&, const std::string& address) {
@@ -122,9 +122,9 @@ TEST_CASE("an entry of a member that cannot be read is named in the log, once", 
         wire.send(of_tomorrow);
         CHECK(wire.closed_by_peer());
     }
-    Wire stranger{member.port()};
-    stranger.send(bytes_of("ff"));
-    CHECK(stranger.closed_by_peer());
+    Wire outsider{member.port()};
+    outsider.send(bytes_of("ff"));
+    CHECK(outsider.closed_by_peer());
     REQUIRE(capture.lines().size() == 1);
     CHECK(capture.contains("id=seq-a why=\"unknown type 6 of entry 7\" event=raft_unreadable"));
 }
@@ -150,7 +150,7 @@ TEST_CASE("crafted requests get the recorded reaction of hashicorp/raft", "[tran
 TEST_CASE("answers leave in the order of the requests, however they become ready", "[transport][C-4]") {
     std::vector<Request> held;
     transport::AcceptorOptions wide;
-    wide.max_owed_requests = 100;
+    wide.max_pending_requests = 100;
     Member member{wide, [&held](auto& acceptor, const auto& request) {
                       held.push_back(request);
                       if (held.size() < 100) return;
@@ -169,7 +169,7 @@ TEST_CASE("answers leave in the order of the requests, however they become ready
 
 TEST_CASE("reading pauses while too many responses are pending", "[transport]") {
     transport::AcceptorOptions narrow;
-    narrow.max_owed_requests = 4;
+    narrow.max_pending_requests = 4;
     Member member{narrow, [](auto&, const auto&) {}};
     Wire wire{member.port()};
     for (std::uint64_t index = 1; index <= 20; ++index) wire.send(append_at(index));
@@ -240,7 +240,7 @@ TEST_CASE("an unknown peer has one time limit per message, a member one per read
     transport::AcceptorOptions hasty;
     hasty.member_time_limit = 10s;
     hasty.unidentified_timeout = 200ms;
-    Member member{hasty, Member::agree, nobody};
+    Member member{hasty, Member::agree, knows_no_member};
     Wire slow{member.port()};
     const auto bytes = heartbeat_bytes();
     bool failed = false;
@@ -262,7 +262,7 @@ TEST_CASE("a connection may be idle between messages", "[transport][C-7]") {
     transport::AcceptorOptions hasty;
     hasty.member_time_limit = 20ms;
     hasty.unidentified_timeout = 20ms;
-    Member member{hasty, Member::agree, nobody};
+    Member member{hasty, Member::agree, knows_no_member};
     Wire wire{member.port()};
     std::this_thread::sleep_for(100ms);
     for (int i = 0; i < 2; ++i) {
@@ -431,12 +431,12 @@ TEST_CASE("on_left is called when the last connection with a server's requests c
     Member member;
     Wire first{member.port()};
     Wire second{member.port()};
-    Wire stranger{member.port()};
+    Wire outsider{member.port()};
     for (auto* wire : {&first, &second}) {
         wire->send(heartbeat_bytes());
         REQUIRE_FALSE(wire->read(1).empty());
     }
-    stranger.close();  // it never identified itself
+    outsider.close();  // it never identified itself
     first.close();
     REQUIRE(eventually([&] { return member.connections() == 1; }));
     CHECK(member.left().all().empty());

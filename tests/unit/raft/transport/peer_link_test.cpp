@@ -29,7 +29,7 @@ struct Answered {
 class Asking {
 public:
     explicit Asking(const std::string& address, transport::RpcConnectionOptions options = {},
-                    const ServerId& whom = ServerId{"seq-b"}) {
+                    const ServerId& peer_id = ServerId{"seq-b"}) {
         transport::LinkEvents events;
         events.on_reply = [this](Exchange exchange, const consensus::Message& message) {
             outcomes.add({exchange.value(), message, "", false});
@@ -39,7 +39,7 @@ public:
         };
         core_.on([&] {
             link_ = std::make_unique<transport::PeerLink>(core_.io().get_executor(), leader,
-                                                          consensus::Sender{whom, address}, options,
+                                                          consensus::Sender{peer_id, address}, options,
                                                           std::move(events));
         });
     }
@@ -172,7 +172,7 @@ TEST_CASE("four heartbeats are pipelined, and late responses are matched in orde
 TEST_CASE("sixty-four entries of four mebibytes arrive as they were sent", "[transport][C-8][C-95]") {
     Member member;
     transport::RpcConnectionOptions unhurried;
-    unhurried.answer_limit = 60s;  // sanitizers on a busy machine need more than the five of a live group
+    unhurried.answer_limit = 60s;  // sanitizers on a busy machine need more than the five of a live cluster
     Asking asking{member.address(), unhurried};
     const auto data = Bytes::adopt(std::vector<std::uint8_t>(4 << 20, 0xab));
     const auto entries = entries_from(5, 64, data);
@@ -358,7 +358,7 @@ TEST_CASE("when one connection breaks, the idle ones to that peer are closed", "
     CHECK(eventually([&] { return member.connections() == 0; }));
 }
 
-TEST_CASE("a snapshot's connection is closed behind it", "[transport][C-6]") {
+TEST_CASE("a snapshot's connection is closed after the response", "[transport][C-6]") {
     Member member;
     Asking asking{member.address()};
     asking.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(1 << 20, 7)));
@@ -423,12 +423,12 @@ TEST_CASE("an open connection survives an address change, unless another member 
     const Member::Answer refuse = [](auto& acceptor, const auto& request) {
         acceptor.reply(request.exchange, consensus::ErrorReply{"not here"});
     };
-    const auto& [answer, whom, stays] = GENERATE_COPY(table<Member::Answer, const char*, bool>(
+    const auto& [answer, peer_id, stays] = GENERATE_COPY(table<Member::Answer, const char*, bool>(
         {{Member::agree, "seq-b", true}, {refuse, "seq-b", false}, {Member::agree, "seq-c", false}}));
-    CAPTURE(whom, stays);
+    CAPTURE(peer_id, stays);
     Member first{{}, answer};
     Member second;
-    Asking asking{first.address(), {}, ServerId{whom}};
+    Asking asking{first.address(), {}, ServerId{peer_id}};
     for (std::uint64_t exchange = 1; exchange <= 2; ++exchange) {
         asking.send(exchange, empty_append(4));
         REQUIRE(asking.outcomes.wait_for(exchange));

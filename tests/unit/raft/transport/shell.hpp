@@ -84,7 +84,7 @@ struct Request {
 /// The sender of the tests' requests.
 inline const consensus::Sender leader{ServerId{"seq-a"}, "10.0.0.1:50050"};
 
-/// A member that answers as `answer` says; by default everything at once and favourably.
+/// A member that responds through `answer`. By default it accepts every request at once.
 class Member {
 public:
     using Answer = std::function<void(transport::Acceptor&, const Request&)>;

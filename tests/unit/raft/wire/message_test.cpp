@@ -170,10 +170,10 @@ TEST_CASE("our messages have the same bytes as those of a Go node", "[wire][C-18
             const auto asked = good(understand(fields));
             REQUIRE_FALSE(asked.refusal.has_value());
             CHECK(asked.from.id.text() == message.from);
-            auto ours = request_of(asked.from, asked.message, asked.snapshot_bytes);
-            if (auto* snapshot = std::get_if<InstallSnapshot>(&ours))
-                snapshot->peers = std::get<InstallSnapshot>(fields).peers;  // ours sends nil
-            REQUIRE(encoded(ours) == hex(message.bytes.span().first(framed.consumed)));
+            auto rebuilt = request_of(asked.from, asked.message, asked.snapshot_bytes);
+            if (auto* snapshot = std::get_if<InstallSnapshot>(&rebuilt))
+                snapshot->peers = std::get<InstallSnapshot>(fields).peers;  // conductord sends nil
+            REQUIRE(encoded(rebuilt) == hex(message.bytes.span().first(framed.consumed)));
             ++seen;
         }
     }

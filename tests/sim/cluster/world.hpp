@@ -34,7 +34,7 @@ struct Result {
 
 class World {
 public:
-    explicit World(Plan plan, std::ostream* tell = nullptr);
+    explicit World(Plan plan, std::ostream* trace_output = nullptr);
     World(const World&) = delete;
     World& operator=(const World&) = delete;
 
@@ -57,32 +57,32 @@ protected:  // tests/scenario drives the same cluster by a script
     void keep_producing();
     void keep_polling();
     void gossip(MemberIndex from, const Sequencer::Known& block);
-    [[nodiscard]] peer_status::View view_of(MemberIndex who, bool asked) const;
+    [[nodiscard]] peer_status::View view_of(MemberIndex member_index, bool asked) const;
     void share_blocks();
-    void stepped(MemberIndex who);
+    void stepped(MemberIndex member_index);
     [[nodiscard]] std::pair<std::size_t, std::size_t> copies(const consensus::Configuration& members,
                                                              consensus::Position position) const;
-    void start(MemberIndex who);
-    void ask_about_vote(MemberIndex who, std::uint64_t life);
+    void start(MemberIndex member_index);
+    void ask_about_vote(MemberIndex member_index, std::uint64_t life);
     [[nodiscard]] std::optional<MemberIndex> leader() const;
     [[nodiscard]] bool settled() const;
-    [[nodiscard]] Node& node(MemberIndex who) { return *nodes_[who]; }
+    [[nodiscard]] Node& node(MemberIndex member_index) { return *nodes_[member_index]; }
 
     // ---- nemesis.cpp ----
     void start_faults();
     void keep_making(Trouble trouble);
     void make(Trouble trouble, consensus::Random& draw);
     void make_at_station(Trouble trouble, consensus::Random& draw);
-    void crash(MemberIndex who, consensus::Random& draw, bool soon);
+    void crash(MemberIndex member_index, consensus::Random& draw, bool soon);
     void operate(Trouble trouble, consensus::Random& draw);
-    void obey_late(MemberIndex who, MemberIndex leader_index, Duration span);
+    void obey_late(MemberIndex member_index, MemberIndex leader_index, Duration span);
     void draw_link_faults(consensus::Random& draw);
-    void replace_disk(MemberIndex who);
+    void replace_disk(MemberIndex member_index);
     void replace_member(consensus::Random& draw);
     void wipe_removed_members(const consensus::Configuration& members, consensus::Random& draw);
-    void spoil(MemberIndex who, consensus::Random& draw);
+    void corrupt_log(MemberIndex member_index, consensus::Random& draw);
     [[nodiscard]] bool all_whole() const;
-    void freeze(MemberIndex who, Duration span);
+    void freeze(MemberIndex member_index, Duration span);
     void check_single_leader() const;
     [[nodiscard]] bool is_majority_without(const std::set<MemberIndex>& some) const;
     [[nodiscard]] bool can_spare(const std::set<MemberIndex>& some) const;

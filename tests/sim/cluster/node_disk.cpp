@@ -43,7 +43,7 @@ void Node::flushed(std::uint64_t life, std::size_t batch) {
     if (disk_faults.error || disk_faults.full) {  // the data may be on disk; the member sends nothing more
         disk_faults.error = false;
         crash(world_.random.next() % 4 == 0, false, true);
-        return on_failed_disk(who_, world_.random.between(100ms, 5s));
+        return on_failed_disk(index_, world_.random.between(100ms, 5s));
     }
     std::vector<DiskWrite> done(std::make_move_iterator(writes_.begin()),
                                 std::make_move_iterator(writes_.begin() + static_cast<std::ptrdiff_t>(batch)));
@@ -99,11 +99,11 @@ void Node::wipe() {
 }
 
 // Only between flushes: damage in data that no later record marks as durable looks like a torn write.
-bool Node::crash_and_rot(consensus::Random& draw) {
+bool Node::crash_and_corrupt(consensus::Random& draw) {
     if (!running() || at_work_ != 0 || !writes_.empty()) return false;
     disk_->settle();
     crash(false, false);
-    return disk_->rot(draw);
+    return disk_->corrupt_entry(draw);
 }
 
 void Node::end_stall() {

@@ -21,8 +21,8 @@ public:
     void note(std::uint64_t what) noexcept { hash_ = (hash_ ^ what) * 0x100000001b3ULL; }
     [[nodiscard]] std::uint64_t hash() const noexcept { return hash_; }
 
-    void tell_to(std::ostream& out) { out_ = &out; }
-    [[nodiscard]] bool told() const noexcept { return out_ != nullptr; }
+    void write_to(std::ostream& out) { out_ = &out; }
+    [[nodiscard]] bool enabled() const noexcept { return out_ != nullptr; }
     void line(Instant when, const std::string& text) {
         if (out_ == nullptr) return;
         const auto us = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();

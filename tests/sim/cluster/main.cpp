@@ -59,21 +59,21 @@ auto with_control = Control::sometimes;
     std::exit(2);
 }
 
-std::uint64_t number(std::string_view option, std::string_view said) {
-    const std::string text{said};
+std::uint64_t number(std::string_view option, std::string_view argument) {
+    const std::string text{argument};
     char* end = nullptr;
     const auto value = std::strtoull(text.c_str(), &end, 10);
     if (end == text.c_str() || *end != '\0') refuse(std::string{option} + ": not a number: " + text);
     return value;
 }
 
-unsigned members(std::string_view option, std::string_view said) {
-    const auto count = number(option, said);
-    if (count > 20) refuse(std::string{option} + ": more than 20: " + std::string{said});
+unsigned members(std::string_view option, std::string_view argument) {
+    const auto count = number(option, argument);
+    if (count > 20) refuse(std::string{option} + ": more than 20: " + std::string{argument});
     return static_cast<unsigned>(count);
 }
 
-std::vector<std::string_view> words(std::string_view list) {
+std::vector<std::string_view> split_list(std::string_view list) {
     std::vector<std::string_view> found;
     while (!list.empty()) {
         found.push_back(list.substr(0, list.find(',')));
@@ -120,13 +120,13 @@ Arguments read(int argc, char** argv) {
         } else if (option == "--span-ms") {
             arguments.cut.span = std::chrono::milliseconds{number(option, value())};
         } else if (option == "--without") {
-            for (const auto name : words(value()))
+            for (const auto name : split_list(value()))
                 arguments.cut.without.set(static_cast<std::size_t>(trouble_in(option, name)));
         } else if (option == "--skip") {
-            for (const auto word : words(value())) {
-                const auto name = word.substr(0, word.find(':'));
+            for (const auto item : split_list(value())) {
+                const auto name = item.substr(0, item.find(':'));
                 const auto which =
-                    word.size() > name.size() ? word.substr(name.size() + 1) : std::string_view{};
+                    item.size() > name.size() ? item.substr(name.size() + 1) : std::string_view{};
                 arguments.cut.skipped.insert({trouble_in(option, name), number(option, which)});
             }
         } else if (option == "--voters") {
@@ -138,7 +138,7 @@ Arguments read(int argc, char** argv) {
         } else if (option == "--planted") {
             arguments.planted = true;
         } else if (option == "--hunt") {
-            arguments.hunted = words(value());
+            arguments.hunted = split_list(value());
             for (const auto name : arguments.hunted) (void)fault_named(option, name);
         } else if (option == "--fault") {
             planted_fault = fault_named(option, value());

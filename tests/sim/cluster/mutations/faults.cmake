@@ -158,7 +158,7 @@ plant(starts_on_any_head control/sequencer_start.cpp
 plant(acts_while_paused control/policy.cpp
   [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
 plant(passes_leadership_round control/transfer_rate_limit.cpp
-  [[    if (made < free)]] [[    if (PLANTED || made < free)]])
+  [[    if (transfers < free)]] [[    if (PLANTED || transfers < free)]])
 
 # ---- the simulated node loop ----
 plant_in_shell(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock

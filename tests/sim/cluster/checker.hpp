@@ -24,31 +24,32 @@ public:
     /// leads() is called after each step of a leader. The view gives its log; empty if a snapshot covers the
     /// index.
     using LogView = std::function<std::optional<consensus::Position>(LogIndex)>;
-    void leads(MemberIndex who, Term term, const LogView& log);
+    void leads(MemberIndex member_index, Term term, const LogView& log);
     /// The member writes these entries after the position `before`.
-    void writes(MemberIndex who, consensus::Position before, const std::vector<consensus::Entry>& entries);
+    void writes(MemberIndex member_index, consensus::Position before,
+                const std::vector<consensus::Entry>& entries);
     /// The member sends a vote, or requests votes after voting for itself.
-    void votes(MemberIndex who, Term term, const std::string& candidate);
+    void votes(MemberIndex member_index, Term term, const std::string& candidate);
     /// The member follows `leader` in this term.
-    void follows(MemberIndex who, Term term, MemberIndex leader) const;
+    void follows(MemberIndex member_index, Term term, MemberIndex leader) const;
     /// The member sends a message with this term.
-    void names(MemberIndex who, Term term);
-    void boots(MemberIndex who, const consensus::HardState& hard_state);
+    void names(MemberIndex member_index, Term term);
+    void boots(MemberIndex member_index, const consensus::HardState& hard_state);
     /// A member that starts has this on disk, and can read it.
     void finds(const consensus::Entry& entry) const;
-    void wiped(MemberIndex who) { members_[who] = {}; }
+    void wiped(MemberIndex member_index) { members_[member_index] = {}; }
     /// The member's removal is committed, so its earlier votes no longer matter.
-    void parted(MemberIndex who) {
-        std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == who; });
+    void parted(MemberIndex member_index) {
+        std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == member_index; });
     }
 
     /// A client proposes the command with this digest.
     void proposes(std::uint64_t command) { proposed_.insert(command); }
     /// The member applies an entry. `head` is the digest of its state afterwards.
-    void applies(MemberIndex who, Term term, const consensus::Entry& entry, std::uint64_t head,
+    void applies(MemberIndex member_index, Term term, const consensus::Entry& entry, std::uint64_t head,
                  BlockNumber head_number);
     /// A restart or a snapshot sets the member's state to this index.
-    void restores(MemberIndex who, LogIndex index, std::uint64_t head, BlockNumber head_number);
+    void restores(MemberIndex member_index, LogIndex index, std::uint64_t head, BlockNumber head_number);
 
     struct Block {
         BlockNumber number;
@@ -56,7 +57,7 @@ public:
         BlockHash parent;
     };
     /// A commit is acknowledged, with this head behind its entry; `copies` of `voters` disks hold the entry.
-    void acknowledges(MemberIndex who, Term term, consensus::Position position, const Block& block,
+    void acknowledges(MemberIndex member_index, Term term, consensus::Position position, const Block& block,
                       const Block& head, std::size_t copies, std::size_t voters);
     /// The number of acknowledged blocks that became the head.
     [[nodiscard]] std::uint64_t acknowledged() const noexcept { return acknowledged_; }

@@ -143,9 +143,9 @@ void Station::wake_at(Instant when, std::function<void()> work) {
 }
 
 void Station::say(const control::Line& line) {
-    if (!world_.trace.told()) return;
+    if (!world_.trace.enabled()) return;
     std::ostringstream text;
-    text << node_.sender().id << " says: " << line.message;
+    text << node_.sender().id << " logs: " << line.message;
     for (const auto& fact : line.facts) {
         text << ' ' << fact.key << '=';
         std::visit([&](const auto& value) { text << value; }, fact.value);
@@ -181,7 +181,7 @@ control::Answer Station::answer_of(const control::Task& task, BlockNumber floor)
     }
     if (const auto* ask = std::get_if<control::PostPayload>(&task)) {
         const auto block = node_.payload(ask->number);
-        if (!block) return failed(FailureKind::other, "not in the ring");
+        if (!block) return failed(FailureKind::other, "not in the log");
         sequencer.take({block->first, block->second}, world_.schedule.now());
         return control::Done{};
     }
@@ -206,7 +206,7 @@ control::Answer Station::started(const BlockHash& head, BlockNumber floor) {
     return control::Done{was, head};
 }
 
-// ---- the group ----
+// ---- the cluster ----
 
 void Station::group_call(const control::Action& action, std::function<void(control::Answer)> done) {
     const auto answer = [this, done = std::move(done)](control::Answer what) {
@@ -341,16 +341,20 @@ void Station::check_start() const {
 }
 
 std::optional<std::string> Station::why_not_start(const peer_status::View& seen) const {
-    if (node_.voters() > 1 && seen.rows.empty()) return "silence is not consent: a start, and nobody was asked";
+    if (node_.voters() > 1 && seen.rows.empty())
+        return "silence is not consent: a start, and no member was polled";
     const bool empty = !node_.has_head();
     for (const auto& row : seen.rows) {
         const auto& id = row.member.id.text();
         if (row.status.overridden == peer_status::Tristate::yes)
             return "override: a start beside " + id + ", which is overridden";
         if (!empty || !row.member.voter) continue;
-        const bool said = row.known && row.status.head && row.status.active != peer_status::Tristate::unknown &&
-                          row.status.overridden != peer_status::Tristate::unknown;
-        if (!said) return "silence is not consent: a start on an empty group, and " + id + " has not said all";
+        const bool reported = row.known && row.status.head &&
+                              row.status.active != peer_status::Tristate::unknown &&
+                              row.status.overridden != peer_status::Tristate::unknown;
+        if (!reported)
+            return "silence is not consent: a start on an empty cluster, and " + id +
+                   " has not reported its full state";
     }
     return std::nullopt;
 }
@@ -376,16 +380,15 @@ void Station::pause(bool on) {
 
 peer_status::Status Station::status() const {
     peer_status::Status status;
-    const auto says = [](bool yes) { return yes ? peer_status::Tristate::yes : peer_status::Tristate::no; };
     status.id = node_.sender().id;
     status.protocol = peer_status::Protocol::ours;
     status.health = !sequencer.up || sequencer.sick                        ? peer_status::Health::unhealthy
                     : world_.schedule.now() - sequencer.moved_at > too_old ? peer_status::Health::stalled
                                                                            : peer_status::Health::healthy;
-    status.paused = says(conductor_ && conductor_->paused());
-    status.overridden = says(overridden_);
-    status.active = says(sequencer.active);
-    status.ready = says(true);
+    status.paused = peer_status::tristate(conductor_ && conductor_->paused());
+    status.overridden = peer_status::tristate(overridden_);
+    status.active = peer_status::tristate(sequencer.active);
+    status.ready = peer_status::tristate(true);
     if (sequencer.up) status.head = sequencer.head;
     return status;
 }

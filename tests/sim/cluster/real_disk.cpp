@@ -198,7 +198,7 @@ void RealDisk::settle() {
 
 // One bit of one file: of the vote, of a segment, of the index. One of the two vote slots alone, since each
 // write fills both.
-bool RealDisk::rot(consensus::Random& draw) {
+bool RealDisk::corrupt_entry(consensus::Random& draw) {
     std::vector<std::string> paths;
     for (const auto& [path, inode] : image_.names)
         if (!image_.files[inode].empty() && path.find(".lock") == std::string::npos) paths.push_back(path);
@@ -216,7 +216,7 @@ bool RealDisk::rot(consensus::Random& draw) {
     return true;
 }
 
-void RealDisk::spoil_vote(bool second) {
+void RealDisk::corrupt_vote(bool second) {
     for (const auto& [path, inode] : image_.names)
         if (path.ends_with("/vote")) image_.files[inode].at(second ? 4096 + 100 : 100) ^= 1U;
     rotten_ = true;

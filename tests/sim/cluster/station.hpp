@@ -24,12 +24,12 @@ public:
     /// The process beside the sequencer has started, or ended.
     void boot();
     void died();
-    /// One more block, if the sequencer is told to make blocks.
+    /// One more block, if the sequencer is active.
     void produce();
     void gossiped(const Sequencer::Known& block) {
         if (sequencer.up && !sequencer.deaf) sequencer.take(block, world_.schedule.now());
     }
-    /// L1 ends every branch but the group's, as far as its blocks came to this sequencer.
+    /// L1 ends every branch but the cluster's, as far as its blocks came to this sequencer.
     void derive();
     void see(peer_status::View view);
     /// Applies a membership change. Remaining members keep their status; new ones count as not yet polled.
@@ -84,7 +84,7 @@ private:
     std::uint64_t lie_salt_{0};
     peer_status::Status old_news_;
     peer_status::View told_;                ///< the last one that was handed to the control loop
-    peer_status::View seen_, seen_before_;  ///< as the control loop of this life was told
+    peer_status::View seen_, seen_before_;  ///< as reported to the control loop since the last boot
     Instant seen_at_;
     std::deque<Instant> handed_over_;  ///< successful transfers since the last published block
     BlockNumber out_then_;

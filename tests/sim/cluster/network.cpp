@@ -179,8 +179,8 @@ void Network::close(Connection& line, Duration noticed) {
     for (const auto& one : line.pending) {
         served_.erase(one.served);
         const consensus::Unanswered lost{ports_.sender(line.server).id, one.asked, "lost"};
-        schedule_.after(noticed, [this, who = line.client, life = line.client_life, lost] {
-            ports_.give(who, life, lost);
+        schedule_.after(noticed, [this, member_index = line.client, life = line.client_life, lost] {
+            ports_.give(member_index, life, lost);
         });
     }
     line.pending.clear();
@@ -197,16 +197,17 @@ void Network::watch(const Handle& line) {
     });
 }
 
-std::vector<Network::Handle> Network::open_at(MemberIndex who) const {
+std::vector<Network::Handle> Network::open_at(MemberIndex member_index) const {
     std::vector<Handle> found;
     for (const auto& line : table_)
-        if (line && line->open && (line->client == who || line->server == who)) found.push_back(line);
+        if (line && line->open && (line->client == member_index || line->server == member_index))
+            found.push_back(line);
     return found;
 }
 
-void Network::died(MemberIndex who, bool silent) {
-    for (const auto& line : open_at(who)) {
-        if (line->client == who) {
+void Network::died(MemberIndex member_index, bool silent) {
+    for (const auto& line : open_at(member_index)) {
+        if (line->client == member_index) {
             line->open = false;
         } else if (silent) {
             line->dead = true;
@@ -216,13 +217,13 @@ void Network::died(MemberIndex who, bool silent) {
     }
 }
 
-void Network::reset_one(MemberIndex who) {
-    const auto open = open_at(who);
+void Network::reset_one(MemberIndex member_index) {
+    const auto open = open_at(member_index);
     if (!open.empty()) close(*open[below(open.size())], reset_noticed);
 }
 
-void Network::half_open_one(MemberIndex who) {
-    const auto open = open_at(who);
+void Network::half_open_one(MemberIndex member_index) {
+    const auto open = open_at(member_index);
     if (!open.empty()) open[below(open.size())]->dead = true;
 }
 

@@ -33,25 +33,25 @@ enum class Trouble : std::uint8_t {
     pauses,       ///< a process is stopped for a while and goes on
     drift,        ///< clocks run at different pace
     transfers,
-    membership,   ///< operators add, demote and remove members
-    eligibility,  ///< operators pause and resume
-    rot,          ///< an entry turns unreadable while its member is down
-    wipe,         ///< once, a member comes back empty under its old name
-    gone,         ///< members learn that the leader's host refuses connections
-    control,      ///< each host runs the real control loop; the four below need it
-    sick,         ///< a sequencer is unhealthy for a while
-    down,         ///< a sequencer is restarted, and is idle then
-    slow_node,    ///< a sequencer answers late, some calls after their deadline
-    late_gossip,  ///< other sequencers get blocks late, or not before they are posted
-    real_store,   ///< every member keeps its log in the real store, on a simulated disk
-    full_disk,    ///< for a while every write fails, and the process with it, as often as it is started
-    bad_reads,    ///< for a while nothing on a disk can be opened
-    wall_jumps,   ///< the wall clock of a host jumps, up to ten seconds either way; needs control, as all below
-    lies,         ///< a member's RPC is silent, stale or wrong
-    overrides,    ///< operators override a member's leadership for a while
-    replacing,    ///< one member founded the group; members are added, taken out, wiped and added again
-    repeats,      ///< a sequencer repeats its last commit before the new leader is confirmed
-    away,         ///< a majority must recover alone first; not with control
+    membership,     ///< operators add, demote and remove members
+    eligibility,    ///< operators pause and resume
+    corrupt_entry,  ///< an entry turns unreadable while its member is down
+    wipe,           ///< once, a member comes back empty under its old name
+    gone,           ///< members learn that the leader's host refuses connections
+    control,        ///< each host runs the real control loop; the four below need it
+    sick,           ///< a sequencer is unhealthy for a while
+    down,           ///< a sequencer is restarted, and is idle then
+    slow_node,      ///< a sequencer answers late, some calls after their deadline
+    late_gossip,    ///< other sequencers get blocks late, or not before they are posted
+    real_store,     ///< every member keeps its log in the real store, on a simulated disk
+    full_disk,      ///< for a while every write fails, and the process with it, as often as it is started
+    bad_reads,      ///< for a while nothing on a disk can be opened
+    wall_jumps,  ///< the wall clock of a host jumps, up to ten seconds either way; needs control, as all below
+    lies,        ///< a member's RPC is silent, stale or wrong
+    overrides,   ///< operators override a member's leadership for a while
+    replacing,   ///< one member founded the cluster; members are added, taken out, wiped and added again
+    repeats,     ///< a sequencer repeats its last commit before the new leader is confirmed
+    away,        ///< a majority must recover alone first; not with control
     count
 };
 inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::count);

@@ -25,9 +25,10 @@ std::uint64_t content_of(const consensus::Entry& entry) {
     return digest(entry.data) + type;
 }
 
-void Checker::leads(MemberIndex who, Term term, const LogView& log) {
-    const auto [known, fresh] = leaders_.try_emplace(term, who);
-    if (known->second != who) broken("election safety", "two leaders in term " + std::to_string(term.value()));
+void Checker::leads(MemberIndex member_index, Term term, const LogView& log) {
+    const auto [known, fresh] = leaders_.try_emplace(term, member_index);
+    if (known->second != member_index)
+        broken("election safety", "two leaders in term " + std::to_string(term.value()));
     if (!fresh) return;
     newest_leader_ = std::max(newest_leader_, term);
     for (const auto& [index, what] : agreed_) {
@@ -39,7 +40,7 @@ void Checker::leads(MemberIndex who, Term term, const LogView& log) {
     }
 }
 
-void Checker::writes(MemberIndex /*who*/, consensus::Position before,
+void Checker::writes(MemberIndex /*member_index*/, consensus::Position before,
                      const std::vector<consensus::Entry>& entries) {
     for (const auto& entry : entries) {
         const auto content = content_of(entry);
@@ -55,15 +56,15 @@ void Checker::writes(MemberIndex /*who*/, consensus::Position before,
     }
 }
 
-void Checker::votes(MemberIndex who, Term term, const std::string& candidate) {
-    const auto [known, fresh] = votes_.try_emplace(std::pair{who, term}, candidate);
+void Checker::votes(MemberIndex member_index, Term term, const std::string& candidate) {
+    const auto [known, fresh] = votes_.try_emplace(std::pair{member_index, term}, candidate);
     if (known->second != candidate)
         broken("vote durability", "two votes in term " + std::to_string(term.value()) + ": for " + candidate +
                                       " and " + known->second);
 }
 
-void Checker::follows(MemberIndex who, Term term, MemberIndex leader) const {
-    if (who == leader) return;
+void Checker::follows(MemberIndex member_index, Term term, MemberIndex leader) const {
+    if (member_index == leader) return;
     const auto known = leaders_.find(term);
     if (known == leaders_.end() || known->second != leader)
         broken("leader of the term",
@@ -76,21 +77,22 @@ void Checker::finds(const consensus::Entry& entry) const {
         broken("no invention", "a disk holds at " + at(entry.position) + " an entry that was never written");
 }
 
-void Checker::names(MemberIndex who, Term term) {
-    auto& named = members_[who].named;
+void Checker::names(MemberIndex member_index, Term term) {
+    auto& named = members_[member_index].named;
     if (term < named) broken("vote durability", "a term went back to " + std::to_string(term.value()));
     named = term;
 }
 
-void Checker::boots(MemberIndex who, const consensus::HardState& hard_state) {
-    if (hard_state.term < members_[who].named)
+void Checker::boots(MemberIndex member_index, const consensus::HardState& hard_state) {
+    if (hard_state.term < members_[member_index].named)
         broken("vote durability", "after a restart the term is " + std::to_string(hard_state.term.value()) +
-                                      ", and " + std::to_string(members_[who].named.value()) + " was said");
+                                      ", and " + std::to_string(members_[member_index].named.value()) +
+                                      " was sent");
 }
 
-void Checker::applies(MemberIndex who, Term term, const consensus::Entry& entry, std::uint64_t head,
+void Checker::applies(MemberIndex member_index, Term term, const consensus::Entry& entry, std::uint64_t head,
                       BlockNumber head_number) {
-    auto& member = members_[who];
+    auto& member = members_[member_index];
     const auto index = entry.position.index;
     if (index != member.applied.next()) broken("state-machine safety", "entries are applied out of order");
     const auto content = content_of(entry);
@@ -107,21 +109,21 @@ void Checker::applies(MemberIndex who, Term term, const consensus::Entry& entry,
     member.head = head_number;
 }
 
-void Checker::restores(MemberIndex who, LogIndex index, std::uint64_t head, BlockNumber head_number) {
+void Checker::restores(MemberIndex member_index, LogIndex index, std::uint64_t head, BlockNumber head_number) {
     if (index != LogIndex{}) {
         const auto known = heads_.find(index);
         if (known == heads_.end()) broken("no invention", "a snapshot covers an unapplied entry");
         if (known->second != head)
             broken("state-machine safety", "a snapshot has another head at " + std::to_string(index.value()));
     }
-    members_[who].applied = index;
-    members_[who].head = head_number;
+    members_[member_index].applied = index;
+    members_[member_index].head = head_number;
 }
 
 // A block below the head is acknowledged but does not become the head, as in op-conductor, regardless of its
 // parent. This happens if a member leads again while it is paused or is still stopping its sequencer.
-void Checker::acknowledges(MemberIndex /*who*/, Term term, consensus::Position position, const Block& block,
-                           const Block& head, std::size_t copies, std::size_t voters) {
+void Checker::acknowledges(MemberIndex /*member_index*/, Term term, consensus::Position position,
+                           const Block& block, const Block& head, std::size_t copies, std::size_t voters) {
     if (2 * copies <= voters)
         broken("durability", "an answer rests on " + std::to_string(copies) + " of " + std::to_string(voters) +
                                  " disks at " + at(position));

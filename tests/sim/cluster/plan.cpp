@@ -16,14 +16,14 @@ struct Named {
     unsigned one_seed_in;
 };
 constexpr std::array<Named, trouble_count> troubles{{
-    {"loss", 3},       {"delay", 3},       {"duplicates", 4},  {"reordering", 5},  {"cuts", 2},
-    {"slow_links", 6}, {"large_lost", 6},  {"resets", 4},      {"half_open", 5},   {"slow_disk", 4},
-    {"stalls", 5},     {"disk_errors", 5}, {"crashes", 2},     {"crash_loops", 6}, {"lost_host", 4},
-    {"pauses", 4},     {"drift", 2},       {"transfers", 3},   {"membership", 3},  {"eligibility", 5},
-    {"rot", 5},        {"wipe", 5},        {"gone", 4},        {"control", 3},     {"sick", 3},
-    {"down", 3},       {"slow_node", 4},   {"late_gossip", 2}, {"real_store", 60}, {"full_disk", 6},
-    {"bad_reads", 8},  {"wall_jumps", 3},  {"lies", 3},        {"overrides", 5},   {"replacing", 10},
-    {"repeats", 10},   {"away", 2},
+    {"loss", 3},          {"delay", 3},       {"duplicates", 4},  {"reordering", 5},  {"cuts", 2},
+    {"slow_links", 6},    {"large_lost", 6},  {"resets", 4},      {"half_open", 5},   {"slow_disk", 4},
+    {"stalls", 5},        {"disk_errors", 5}, {"crashes", 2},     {"crash_loops", 6}, {"lost_host", 4},
+    {"pauses", 4},        {"drift", 2},       {"transfers", 3},   {"membership", 3},  {"eligibility", 5},
+    {"corrupt_entry", 5}, {"wipe", 5},        {"gone", 4},        {"control", 3},     {"sick", 3},
+    {"down", 3},          {"slow_node", 4},   {"late_gossip", 2}, {"real_store", 60}, {"full_disk", 6},
+    {"bad_reads", 8},     {"wall_jumps", 3},  {"lies", 3},        {"overrides", 5},   {"replacing", 10},
+    {"repeats", 10},      {"away", 2},
 }};
 
 }  // namespace
@@ -107,10 +107,11 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     if (cut.spares) plan.spares = *cut.spares;
     if (plan.voters < 3) plan.drop(Trouble::replacing);
     if (plan.has(Trouble::replacing))  // only the operator that removes a member may wipe it
-        for (const auto other : {Trouble::membership, Trouble::wipe, Trouble::rot}) plan.drop(other);
+        for (const auto other : {Trouble::membership, Trouble::wipe, Trouble::corrupt_entry}) plan.drop(other);
     // Two of these faults together could destroy all copies of a committed entry.
     if (plan.voters < 3 || plan.has(Trouble::membership)) plan.drop(Trouble::wipe);
-    if (plan.voters < 3 || plan.has(Trouble::membership) || plan.has(Trouble::wipe)) plan.drop(Trouble::rot);
+    if (plan.voters < 3 || plan.has(Trouble::membership) || plan.has(Trouble::wipe))
+        plan.drop(Trouble::corrupt_entry);
     if (plan.has(Trouble::control)) {
         plan.drop(Trouble::away);  // the absent member may have the only usable sequencer
     } else {

@@ -61,7 +61,7 @@ void Node::check_membership_change(const consensus::Input& input, consensus::Rol
     for (const auto& server : raft_->latest_configuration().servers) {
         const auto peer = letter_of(server.id);
         const bool fresh = consensus::is_voter(raft_->latest_configuration(), server.id) &&
-                           !consensus::is_voter(members_, server.id) && peer != who_;
+                           !consensus::is_voter(members_, server.id) && peer != index_;
         const auto heard = peer < contacts_.size() ? contacts_[peer] : Instant::min();
         if (fresh && (heard == Instant::min() || local() - heard >= world_.plan.raft.lease_timeout))
             throw Violation{"silent members get no vote: " + server.id.text() + " gets one"};
@@ -82,16 +82,16 @@ void Node::check_sent(const consensus::Message& message) {
         if (stalled_) throw Violation{"failed store is mute: a campaign with a stalled disk"};
         if (vote->ballot == consensus::Ballot::vote) {
             term = vote->term;
-            checker.votes(who_, term, sender_.address);
+            checker.votes(index_, term, sender_.address);
         }
     }
     if (const auto* vote = std::get_if<consensus::VoteReply>(&message);
         vote != nullptr && vote->ballot == consensus::Ballot::vote) {
         term = vote->term;
         if (vote->granted)
-            checker.votes(who_, term, on_disk.vote_term == term ? on_disk.vote_candidate : "nobody on disk");
+            checker.votes(index_, term, on_disk.vote_term == term ? on_disk.vote_candidate : "no vote on disk");
     }
-    if (term != Term{}) checker.names(who_, term);
+    if (term != Term{}) checker.names(index_, term);
     if (term > on_disk.term) throw Violation{"vote durability: a term is sent before it is on disk"};
 }
 
@@ -167,7 +167,7 @@ Instant Node::quorum_heard(const consensus::Configuration& members) const {
     for (const auto& server : members.servers) {
         if (server.suffrage != consensus::Suffrage::voter) continue;
         const auto peer = letter_of(server.id);
-        heard.push_back(peer == who_              ? Instant::max()
+        heard.push_back(peer == index_            ? Instant::max()
                         : peer < contacts_.size() ? contacts_[peer]
                                                   : Instant::min());
     }
@@ -203,7 +203,7 @@ void Node::check_reads(const consensus::Output& out) {
 }
 
 // Uses the current time, so a process that was frozen denies leadership before it receives any message.
-bool Node::says_that_it_leads() const {
+bool Node::claims_leadership() const {
     if (!awake()) return false;
     if (planted(Fault::answers_without_the_clock)) return raft_->role() == consensus::Role::leader;
     return leading_until_ > world_.schedule.now();

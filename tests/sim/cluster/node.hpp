@@ -63,7 +63,7 @@ struct DiskFaults {
 class Node {
 public:
     using MemberIndex = std::size_t;
-    Node(NodeHost& world, MemberIndex who, std::unique_ptr<Disk> disk, NodeClock clock);
+    Node(NodeHost& world, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock);
 
     void boot();
     /// `power`: the machine dies too, and unflushed data is lost. `failing`: a disk error causes the crash.
@@ -72,7 +72,7 @@ public:
     /// While the process is down: a new, empty disk.
     void wipe();
     /// Ends the process and damages its disk. Returns false if nothing was damaged.
-    [[nodiscard]] bool crash_and_rot(consensus::Random& draw);
+    [[nodiscard]] bool crash_and_corrupt(consensus::Random& draw);
     /// As far as the simulator knows: nothing on disk is unreadable, and nothing acknowledged is missing.
     [[nodiscard]] bool whole() const;
     void thaw();
@@ -120,7 +120,7 @@ public:
     /// The end of its lease, in global time.
     [[nodiscard]] Instant leading_until() const noexcept { return leading_until_; }
     /// The current result of `conductor_leader`.
-    [[nodiscard]] bool says_that_it_leads() const;
+    [[nodiscard]] bool claims_leadership() const;
     /// Whether it leads as the sole voter.
     [[nodiscard]] bool leads_alone() const;
     [[nodiscard]] std::string text() const;
@@ -203,7 +203,7 @@ private:
     [[nodiscard]] BlockNumber head_number() const;
 
     NodeHost& world_;
-    MemberIndex who_;
+    MemberIndex index_;
     consensus::Sender sender_;
     std::unique_ptr<Disk> disk_;
     NodeClock clock_;

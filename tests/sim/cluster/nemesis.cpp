@@ -45,10 +45,10 @@ void World::draw_link_faults(consensus::Random& dice) {
 
 void World::make(Trouble trouble, consensus::Random& draw) {
     ++troubles_made_;
-    const auto who = static_cast<MemberIndex>(draw.next() % size_);
+    const auto member_index = static_cast<MemberIndex>(draw.next() % size_);
     const auto other = static_cast<MemberIndex>(draw.next() % size_);
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
-    auto& one = node(who);
+    auto& one = node(member_index);
     switch (trouble) {
         case Trouble::loss:
         case Trouble::delay:
@@ -60,21 +60,22 @@ void World::make(Trouble trouble, consensus::Random& draw) {
         case Trouble::cuts:
             if (below(3) == 0) return network_.heal();
             if (below(2) == 0) {
-                if (who != other) network_.cut(who, other);
+                if (member_index != other) network_.cut(member_index, other);
                 break;
             }
-            for (MemberIndex far = 0; far < size_; ++far) network_.cut(who, far), network_.cut(far, who);
+            for (MemberIndex far = 0; far < size_; ++far)
+                network_.cut(member_index, far), network_.cut(far, member_index);
             break;
         case Trouble::large_lost:
             if (below(2) == 0) return network_.heal();
             for (MemberIndex far = 0; far < size_; ++far)
-                if (below(2) == 0) network_.swallow_large(who, far);
+                if (below(2) == 0) network_.swallow_large(member_index, far);
             break;
         case Trouble::resets:
-            network_.reset_one(who);
+            network_.reset_one(member_index);
             break;
         case Trouble::half_open:
-            network_.half_open_one(who);
+            network_.half_open_one(member_index);
             break;
         case Trouble::slow_disk:
             one.disk_faults.flush = below(2) == 0 ? draw.between(1ms, 500ms) : 1ms;
@@ -86,43 +87,45 @@ void World::make(Trouble trouble, consensus::Random& draw) {
             one.disk_faults.error = true;
             break;
         case Trouble::crashes:
-            crash(who, draw, false);
+            crash(member_index, draw, false);
             break;
         case Trouble::crash_loops:
-            crash(who, draw, true);
+            crash(member_index, draw, true);
             for (auto i = below(5); i > 0; --i)
-                schedule_.after(draw.between(50ms, 4s), [this, who, again = draw.next()] {
+                schedule_.after(draw.between(50ms, 4s), [this, member_index, again = draw.next()] {
                     consensus::Random more{again};
-                    if (troubled_) crash(who, more, true);
+                    if (troubled_) crash(member_index, more, true);
                 });
             break;
         case Trouble::lost_host: {
             if (!one.running()) break;
             one.crash(true, true);
-            schedule_.after(draw.between(1s, 20s), [this, who] { start(who); });
+            schedule_.after(draw.between(1s, 20s), [this, member_index] { start(member_index); });
             break;
         }
         case Trouble::pauses:
-            freeze(below(2) == 0 ? who : leader().value_or(who), draw.between(10ms, below(3) == 0 ? 12s : 2s));
+            freeze(below(2) == 0 ? member_index : leader().value_or(member_index),
+                   draw.between(10ms, below(3) == 0 ? 12s : 2s));
             break;
         case Trouble::full_disk:
             one.disk_faults.full = true;
-            schedule_.after(draw.between(500ms, 20s), [this, who] { node(who).disk_faults.full = false; });
+            schedule_.after(draw.between(500ms, 20s),
+                            [this, member_index] { node(member_index).disk_faults.full = false; });
             break;
         case Trouble::bad_reads:
             one.disk_faults.unreadable = true;
             schedule_.after(draw.between(500ms, 20s),
-                            [this, who] { node(who).disk_faults.unreadable = false; });
-            crash(who, draw, true);
+                            [this, member_index] { node(member_index).disk_faults.unreadable = false; });
+            crash(member_index, draw, true);
             break;
-        case Trouble::rot:
-            spoil(who, draw);
+        case Trouble::corrupt_entry:
+            corrupt_log(member_index, draw);
             break;
         case Trouble::wipe: {
-            if (wiped_ || !one.running() || who >= plan_.voters) break;
+            if (wiped_ || !one.running() || member_index >= plan_.voters) break;
             one.crash(true, false);
-            replace_disk(who);
-            schedule_.after(draw.between(1ms, 3s), [this, who] { start(who); });
+            replace_disk(member_index);
+            schedule_.after(draw.between(1ms, 3s), [this, member_index] { start(member_index); });
             break;
         }
         case Trouble::replacing:
@@ -160,27 +163,31 @@ void World::make(Trouble trouble, consensus::Random& draw) {
 }
 
 void World::make_at_station(Trouble trouble, consensus::Random& draw) {
-    const auto who = static_cast<MemberIndex>(draw.next() % size_);
-    auto& sequencer = stations_[who]->sequencer;
+    const auto member_index = static_cast<MemberIndex>(draw.next() % size_);
+    auto& sequencer = stations_[member_index]->sequencer;
     switch (trouble) {
         case Trouble::sick:
             sequencer.sick = true;
-            schedule_.after(draw.between(500ms, 30s), [this, who] { stations_[who]->sequencer.sick = false; });
+            schedule_.after(draw.between(500ms, 30s),
+                            [this, member_index] { stations_[member_index]->sequencer.sick = false; });
             break;
         case Trouble::down:
             sequencer.up = sequencer.active = false;
-            schedule_.after(draw.between(100ms, 20s), [this, who] { stations_[who]->sequencer.up = true; });
+            schedule_.after(draw.between(100ms, 20s),
+                            [this, member_index] { stations_[member_index]->sequencer.up = true; });
             break;
         case Trouble::wall_jumps:
-            stations_[who]->jump_wall_clock(draw.between(-10s, 10s));
+            stations_[member_index]->jump_wall_clock(draw.between(-10s, 10s));
             break;
         case Trouble::overrides:
-            stations_[who]->override_leader(true);
-            schedule_.after(draw.between(1s, 20s), [this, who] { stations_[who]->override_leader(false); });
+            stations_[member_index]->override_leader(true);
+            schedule_.after(draw.between(1s, 20s),
+                            [this, member_index] { stations_[member_index]->override_leader(false); });
             break;
         case Trouble::lies:
-            stations_[who]->lie(static_cast<Station::Lie>(draw.next() % 4), draw.next());
-            schedule_.after(draw.between(1s, 30s), [this, who] { stations_[who]->lie(Station::Lie::none, 0); });
+            stations_[member_index]->lie(static_cast<Station::Lie>(draw.next() % 4), draw.next());
+            schedule_.after(draw.between(1s, 30s),
+                            [this, member_index] { stations_[member_index]->lie(Station::Lie::none, 0); });
             break;
         default:
             sequencer.slow = draw.next() % 2 == 0 ? Duration{} : draw.between(10ms, 12s);
@@ -188,17 +195,17 @@ void World::make_at_station(Trouble trouble, consensus::Random& draw) {
     }
 }
 
-void World::crash(MemberIndex who, consensus::Random& draw, bool soon) {
-    if (!node(who).running()) return;
-    node(who).crash(draw.next() % 2 == 0, false);
+void World::crash(MemberIndex member_index, consensus::Random& draw, bool soon) {
+    if (!node(member_index).running()) return;
+    node(member_index).crash(draw.next() % 2 == 0, false);
     const auto wait = soon || draw.next() % 2 == 0 ? draw.between(1ms, 300ms) : draw.between(300ms, 20s);
-    schedule_.after(wait, [this, who] { start(who); });
+    schedule_.after(wait, [this, member_index] { start(member_index); });
 }
 
-void World::replace_disk(MemberIndex who) {
-    node(who).wipe();
-    wiped_ = who;
-    checker_.wiped(who);
+void World::replace_disk(MemberIndex member_index) {
+    node(member_index).wipe();
+    wiped_ = member_index;
+    checker_.wiped(member_index);
 }
 
 // One step of a careful operator. A missing member is added, with an empty disk if it was a member before. If
@@ -213,51 +220,53 @@ void World::replace_member(consensus::Random& draw) {
     const auto ask = [&](consensus::Change change, const ServerId& id) {
         leading.step(consensus::ConfChangeRequest{leading.next_ask(), change, id, id.text() + ":1", {}});
     };
-    for (MemberIndex who = 0; who < plan_.voters; ++who) {
-        const auto& id = node(who).sender().id;
+    for (MemberIndex member_index = 0; member_index < plan_.voters; ++member_index) {
+        const auto& id = node(member_index).sender().id;
         const auto* server = consensus::find_server(raft.latest_configuration(), id);
         if (server != nullptr && server->suffrage == consensus::Suffrage::voter) continue;
-        if (server != nullptr || removed_.count(who) == 0) return ask(consensus::Change::add_voter, id);
+        if (server != nullptr || removed_.count(member_index) == 0)
+            return ask(consensus::Change::add_voter, id);
         return wipe_removed_members(raft.latest_configuration(), draw);
     }
     if (!settled()) return;
-    const auto who =
+    const auto member_index =
         draw.next() % 2 == 0 ? MemberIndex{0} : static_cast<MemberIndex>(draw.next() % plan_.voters);
-    removed_.insert(who);
-    ask(consensus::Change::remove_server, node(who).sender().id);
+    removed_.insert(member_index);
+    ask(consensus::Change::remove_server, node(member_index).sender().id);
 }
 
 // Wipes all removed members together. Otherwise one could be elected in its old configuration with the vote of
 // a wiped one (seed 1600009891).
 void World::wipe_removed_members(const consensus::Configuration& members, consensus::Random& draw) {
-    for (MemberIndex who = 0; who < plan_.voters; ++who) {
-        if (consensus::find_server(members, node(who).sender().id) != nullptr || removed_.erase(who) == 0)
+    for (MemberIndex member_index = 0; member_index < plan_.voters; ++member_index) {
+        if (consensus::find_server(members, node(member_index).sender().id) != nullptr ||
+            removed_.erase(member_index) == 0)
             continue;
-        node(who).crash(true, false);
-        node(who).wipe();
-        checker_.wiped(who);
-        checker_.parted(who);
-        schedule_.after(draw.between(1ms, 3s), [this, who] { start(who); });
+        node(member_index).crash(true, false);
+        node(member_index).wipe();
+        checker_.wiped(member_index);
+        checker_.parted(member_index);
+        schedule_.after(draw.between(1ms, 3s), [this, member_index] { start(member_index); });
     }
 }
 
 // Damages one member of an intact cluster; damage on two could lose a committed entry. The damaged member
 // neither leads nor votes for a shorter log, so the others must be a majority in every known configuration
 // (seed 1000011038). During the repair the member, its leader or both may crash.
-void World::spoil(MemberIndex who, consensus::Random& draw) {
-    if (wiped_ || who >= plan_.voters || !all_whole() || !is_majority_without({who})) return;
-    if (!node(who).crash_and_rot(draw)) {
-        schedule_.after(1ms, [this, who] { start(who); });
+void World::corrupt_log(MemberIndex member_index, consensus::Random& draw) {
+    if (wiped_ || member_index >= plan_.voters || !all_whole() || !is_majority_without({member_index})) return;
+    if (!node(member_index).crash_and_corrupt(draw)) {
+        schedule_.after(1ms, [this, member_index] { start(member_index); });
         return;
     }
     const auto down = draw.between(1ms, 3s);
-    schedule_.after(down, [this, who] { start(who); });
+    schedule_.after(down, [this, member_index] { start(member_index); });
     const auto then = draw.next() % 4;
     if (then == 0) return;
-    schedule_.after(down + draw.between(1ms, 200ms), [this, who, then, again = draw.next()] {
+    schedule_.after(down + draw.between(1ms, 200ms), [this, member_index, then, again = draw.next()] {
         consensus::Random more{again};
         if (!troubled_) return;
-        if (then != 1) crash(who, more, true);
+        if (then != 1) crash(member_index, more, true);
         if (const auto leader_index = leader(); then != 2 && leader_index) crash(*leader_index, more, false);
     });
 }
@@ -277,25 +286,27 @@ bool World::all_whole() const {
 }
 
 // The first answer of the process after the freeze must be true.
-void World::freeze(MemberIndex who, Duration span) {
-    auto& one = node(who);
+void World::freeze(MemberIndex member_index, Duration span) {
+    auto& one = node(member_index);
     if (!one.running()) return;
     one.freeze(span);
-    schedule_.after(span, [this, who, span, life = one.life()] {
-        auto& woken = node(who);
+    schedule_.after(span, [this, member_index, span, life = one.life()] {
+        auto& woken = node(member_index);
         if (woken.life() != life || woken.frozen_until() != schedule_.now()) return;  // it went on earlier
-        if (!woken.says_that_it_leads()) return;
+        if (!woken.claims_leadership()) return;
         if (span > plan_.raft.lease_timeout + 100ms && !woken.leads_alone())
-            throw Violation{"honest leadership: a process that was stopped says that it leads"};
+            throw Violation{"honest leadership: a process that was stopped claims leadership"};
         check_single_leader();
     });
 }
 
 // Freezes the transfer target until the leader may have given up, and then cuts its link to the leader.
-void World::obey_late(MemberIndex who, MemberIndex leader_index, Duration span) {
-    freeze(who, span);
-    schedule_.after(span - 1ms, [this, who, leader_index] { network_.cut(who, leader_index); });
-    schedule_.after(span + 1s, [this, who, leader_index] { network_.restore_link(who, leader_index); });
+void World::obey_late(MemberIndex member_index, MemberIndex leader_index, Duration span) {
+    freeze(member_index, span);
+    schedule_.after(span - 1ms,
+                    [this, member_index, leader_index] { network_.cut(member_index, leader_index); });
+    schedule_.after(span + 1s,
+                    [this, member_index, leader_index] { network_.restore_link(member_index, leader_index); });
 }
 
 // Checks every member's configuration, because any member may lead next.
@@ -325,37 +336,37 @@ void World::keep_some_away() {
     const auto first = draw.next();
     std::set<MemberIndex> some;
     for (std::size_t i = 0; i < size_; ++i) {
-        const auto who = static_cast<MemberIndex>((first + i) % size_);
+        const auto member_index = static_cast<MemberIndex>((first + i) % size_);
         if (draw.next() % 5 == 0) continue;
-        some.insert(who);
-        if (!can_spare(some)) some.erase(who);
+        some.insert(member_index);
+        if (!can_spare(some)) some.erase(member_index);
     }
     away_ = std::move(some);
-    for (const auto who : away_) {
-        trace_.line(schedule_.now(), node(who).sender().id.text() + " stays away");
+    for (const auto member_index : away_) {
+        trace_.line(schedule_.now(), node(member_index).sender().id.text() + " stays away");
         if (draw.next() % 3 == 0) {
-            node(who).freeze(1h);  // until it is brought back
+            node(member_index).freeze(1h);  // until it is brought back
         } else {
             const bool host = draw.next() % 2 == 0;
-            node(who).crash(host, host);
+            node(member_index).crash(host, host);
         }
     }
 }
 
 void World::bring_back() {
-    for (const auto who : std::exchange(away_, {})) {
-        node(who).thaw();
-        start(who);
+    for (const auto member_index : std::exchange(away_, {})) {
+        node(member_index).thaw();
+        start(member_index);
     }
 }
 
 void World::operate(Trouble trouble, consensus::Random& draw) {
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
-    const auto who = static_cast<MemberIndex>(below(size_));
-    auto& one = node(who);
+    const auto member_index = static_cast<MemberIndex>(below(size_));
+    auto& one = node(member_index);
     if (trouble == Trouble::eligibility) {
         const consensus::EligibilityChanged change{below(2) == 0, below(2) == 0, "paused"};
-        if (!stations_.empty()) return stations_[who]->pause(below(2) == 0);
+        if (!stations_.empty()) return stations_[member_index]->pause(below(2) == 0);
         if (one.awake()) one.step(change);
         return;
     }
@@ -367,8 +378,8 @@ void World::operate(Trouble trouble, consensus::Random& draw) {
             schedule_.after(wait, [this] {
                 for (auto& asked : nodes_) asked->read(checker_.committed());
             });
-        const bool late = who != *leader_index && below(4) == 0;
-        if (late) obey_late(who, *leader_index, draw.between(1500ms, 4900ms));
+        const bool late = member_index != *leader_index && below(4) == 0;
+        if (late) obey_late(member_index, *leader_index, draw.between(1500ms, 4900ms));
         const bool named = late || below(2) == 0;
         return leading.step(
             consensus::TransferLeadershipRequest{leading.next_ask(), named ? one.sender().id : ServerId{}});

@@ -49,12 +49,12 @@ public:
     void lose(MemberIndex from, MemberIndex to, consensus::Exchange exchange);
 
     /// The process has ended. `silent`: its host has too, so its connections are not reset.
-    void died(MemberIndex who, bool silent);
+    void died(MemberIndex member_index, bool silent);
     void cut(MemberIndex from, MemberIndex to) { cuts_.insert({from, to}); }
     void restore_link(MemberIndex from, MemberIndex to) { cuts_.erase({from, to}); }
     void swallow_large(MemberIndex from, MemberIndex to) { holes_.insert({from, to}); }
-    void reset_one(MemberIndex who);
-    void half_open_one(MemberIndex who);
+    void reset_one(MemberIndex member_index);
+    void half_open_one(MemberIndex member_index);
     void heal() { cuts_.clear(), holes_.clear(); }
     [[nodiscard]] bool reaches(MemberIndex from, MemberIndex to) const { return cuts_.count({from, to}) == 0; }
     LinkFaults link_faults;
@@ -102,7 +102,7 @@ private:
     void come_back(const Handle& line, consensus::Exchange asked);
     void close(Connection& line, Duration noticed);
     void watch(const Handle& line);
-    [[nodiscard]] std::vector<Handle> open_at(MemberIndex who) const;
+    [[nodiscard]] std::vector<Handle> open_at(MemberIndex member_index) const;
     [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random_.next() % limit; }
 
     Schedule& schedule_;

@@ -44,7 +44,7 @@ public:
     /// Marks the last write as durable, so that later damage is not taken for a torn write.
     virtual void settle() {}
     /// Damages data while the process is down. Returns false if there is none.
-    virtual bool rot(consensus::Random& draw) = 0;
+    virtual bool corrupt_entry(consensus::Random& draw) = 0;
     /// The last position of the log, or of the snapshot if no entry follows it.
     [[nodiscard]] virtual consensus::Position last() const = 0;
     /// Whether entry and term would survive a crash now.
@@ -59,7 +59,7 @@ public:
     void write(std::span<const DiskWrite> batch) override;
     void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void wipe() override;
-    bool rot(consensus::Random& draw) override;
+    bool corrupt_entry(consensus::Random& draw) override;
     [[nodiscard]] bool holds(consensus::Position position) const override;
     [[nodiscard]] consensus::Position last() const override;
     [[nodiscard]] const consensus::HardState& hard_state() const override { return hard_state_; }

@@ -93,7 +93,7 @@ void ModelDisk::wipe() {
     *this = ModelDisk{};
 }
 
-bool ModelDisk::rot(consensus::Random& draw) {
+bool ModelDisk::corrupt_entry(consensus::Random& draw) {
     if (!rotten_.empty() || log_.empty()) return false;
     auto found = std::next(log_.begin(), static_cast<std::ptrdiff_t>(draw.next() % log_.size()));
     if (snapshot_ && found->first <= snapshot_->last.index) return false;

@@ -16,16 +16,17 @@ class RealDisk final : public Disk {
 public:
     explicit RealDisk(std::uint64_t seed) : seed_{seed} {}
 
-    /// Throws Violation if the store has lost or changed data, and Refused if it does not open after rot().
+    /// Throws Violation if the store has lost or changed data, and Refused if it does not open after
+    /// corrupt_entry().
     [[nodiscard]] Found open() override;
     void write(std::span<const DiskWrite> batch) override;
     void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void fail(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void wipe() override;
     void settle() override;
-    bool rot(consensus::Random& draw) override;
+    bool corrupt_entry(consensus::Random& draw) override;
     /// One of the two slots of the vote turns bad while no process runs.
-    void spoil_vote(bool second);
+    void corrupt_vote(bool second);
     [[nodiscard]] consensus::Position last() const override { return shadow_.last(); }
     [[nodiscard]] bool holds(consensus::Position position) const override { return shadow_.holds(position); }
     [[nodiscard]] const consensus::HardState& hard_state() const override { return shadow_.hard_state(); }

@@ -12,10 +12,10 @@ namespace conductor::sim {
 
 using namespace std::chrono_literals;
 
-Node::Node(NodeHost& world, MemberIndex who, std::unique_ptr<Disk> disk, NodeClock clock)
-    : world_{world}, who_{who}, disk_{std::move(disk)}, clock_{clock} {
-    sender_.id = ServerId{std::string(1, static_cast<char>('a' + who))};
-    sender_.address = "10.0.0." + std::to_string(who + 1) + ":50050";
+Node::Node(NodeHost& world, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock)
+    : world_{world}, index_{member_index}, disk_{std::move(disk)}, clock_{clock} {
+    sender_.id = ServerId{std::string(1, static_cast<char>('a' + member_index))};
+    sender_.address = "10.0.0." + std::to_string(member_index + 1) + ":50050";
 }
 
 // ---- start and crash ----
@@ -49,14 +49,14 @@ void Node::boot() {
     members_index_ = {};
     staged_payload_ = found.snapshot_payload;
 
-    world_.checker.boots(who_, found.state.hard_state);
+    world_.checker.boots(index_, found.state.hard_state);
     if (found.state.snapshot) {
         staged_snapshot_ = found.state.snapshot->last;
         commit_ = applied_ = staged_snapshot_.index;
         if (!found.snapshot_payload.empty() && !head_.restore(found.snapshot_payload))
             throw Violation{"durability: a stored snapshot does not decode"};
     }
-    world_.checker.restores(who_, applied_, head_digest(), head_number());
+    world_.checker.restores(index_, applied_, head_digest(), head_number());
     for (const auto& entry : found.entries) world_.checker.finds(entry);
     remember(found.state);
     hide_damage(found.state);
@@ -69,10 +69,10 @@ void Node::boot() {
     settings.self = sender_;
     settings.seed = world_.random.next();
     raft_ = std::make_unique<consensus::Raft>(std::move(settings), std::move(found.state), local());
-    if ((world_.plan.fast_failover >> who_ & 1U) != 0) {
+    if ((world_.plan.fast_failover >> index_ & 1U) != 0) {
         std::set<ServerId> peers;
         for (MemberIndex other = 0; other < world_.plan.voters + world_.plan.spares; ++other)
-            if (other != who_) peers.emplace(std::string(1, static_cast<char>('a' + other)));
+            if (other != index_) peers.emplace(std::string(1, static_cast<char>('a' + other)));
         raft_->set_fast_failover_peers(std::move(peers));
     }
     world_.trace.line(world_.schedule.now(), sender_.id.text() + " starts");
@@ -96,7 +96,7 @@ void Node::crash(bool power, bool silent, bool failing) {
     ++life_;
     on_death();
     leading_until_ = Instant::min();
-    world_.network.died(who_, silent);
+    world_.network.died(index_, silent);
     world_.trace.line(world_.schedule.now(), sender_.id.text() + " ends");
 }
 
@@ -144,10 +144,10 @@ void Node::step(const consensus::Input& input) {
     if (raft_->latest_configuration_index() > raft_->last().index)
         throw Violation{"membership: a configuration counts that is not in the log"};
     auto& trace = world_.trace;
-    trace.note(who_ * 31 + input.index());
+    trace.note(index_ * 31 + input.index());
     trace.note(raft_->term().value() << 32U ^ raft_->last().index.value());
     trace.note(static_cast<std::uint64_t>(world_.schedule.now().time_since_epoch().count()));
-    if (trace.told()) {
+    if (trace.enabled()) {
         std::ostringstream text;
         text << sender_.id << " input " << input.index();
         if (const auto* received = std::get_if<consensus::Received>(&input))
@@ -162,7 +162,7 @@ void Node::step(const consensus::Input& input) {
     if (lost && !planted(Fault::waits_by_index_alone))
         throw Violation{"answers: the leader stepped down without failing its proposals"};
     publish();
-    on_step(who_);
+    on_step(index_);
     arm();
 }
 
@@ -191,7 +191,7 @@ void Node::perform(consensus::Output&& out) {
         stage(*out.write, *staged);
         staged->what = std::move(*out.write);
     }
-    for (const auto& peer : out.reconnect) world_.network.reopen_bulk(who_, letter_of(peer));
+    for (const auto& peer : out.reconnect) world_.network.reopen_bulk(index_, letter_of(peer));
     for (auto& envelope : out.send_now)
         is_request(envelope.message) ? post(std::move(envelope)) : reply(std::move(envelope));
     for (const auto exchange : out.close_connection) world_.network.close_connection(exchange);
@@ -231,7 +231,7 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
             commit_ = std::max(commit_, write.snapshot->last.index);
             applied_ = write.snapshot->last.index;
             path_.clear();
-            world_.checker.restores(who_, applied_, head_digest(), head_number());
+            world_.checker.restores(index_, applied_, head_digest(), head_number());
         }
         staged.snapshot_payload = staged_payload_ = head_.snapshot();
         staged_snapshot_ = write.snapshot->last;
@@ -252,7 +252,7 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
     auto before = consensus::Position{Term{}, LogIndex{write.entries.front().position.index.value() - 1}};
     if (const auto known = memory_.find(before.index); known != memory_.end()) before = known->second.position;
     if (staged_snapshot_.index == before.index) before = staged_snapshot_;
-    world_.checker.writes(who_, before, write.entries);
+    world_.checker.writes(index_, before, write.entries);
     for (const auto& entry : write.entries) memory_.insert_or_assign(entry.position.index, entry);
 }
 
@@ -267,24 +267,24 @@ void Node::post(consensus::OutgoingMessage&& envelope) {
         for (auto index = append->first; append->entries.size() < append->count; index = index.next()) {
             const auto found = memory_.find(index);
             if (found == memory_.end() && damaged(index))
-                return world_.network.lose(who_, to, envelope.exchange);
+                return world_.network.lose(index_, to, envelope.exchange);
             if (found == memory_.end()) throw Violation{"an append refers to a missing entry"};
             append->entries.push_back(found->second);
             bytes += found->second.data.size() * world_.plan.bytes_declared;
         }
     }
     if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&envelope.message)) {
-        if (snapshot->last != staged_snapshot_) return world_.network.lose(who_, to, envelope.exchange);
+        if (snapshot->last != staged_snapshot_) return world_.network.lose(index_, to, envelope.exchange);
         snapshot->payload = staged_payload_;
         bytes += staged_payload_.size() * world_.plan.bytes_declared;
         ++snapshots_sent_;
     }
-    world_.network.ask(who_, to, std::move(envelope), bytes);
+    world_.network.ask(index_, to, std::move(envelope), bytes);
 }
 
 void Node::reply(consensus::OutgoingMessage&& envelope) {
     check_sent(envelope.message);
-    world_.network.answer(who_, std::move(envelope));
+    world_.network.answer(index_, std::move(envelope));
 }
 
 void Node::publish() {
@@ -314,7 +314,7 @@ void Node::apply_up_to(LogIndex commit) {
             path_[head_number()] = applied_;
             on_head({head_number(), head_.head()->hash});
         }
-        world_.checker.applies(who_, raft_->term(), entry, head_digest(), head_number());
+        world_.checker.applies(index_, raft_->term(), entry, head_digest(), head_number());
         while (!waiting_.empty() && waiting_.begin()->first.first <= applied_) {
             const auto [place, commit_of] = std::move(*waiting_.begin());
             waiting_.erase(waiting_.begin());
@@ -328,7 +328,7 @@ void Node::apply_up_to(LogIndex commit) {
             if (2 * held <= voters)
                 std::tie(held, voters) = copies(raft_->latest_configuration(), entry.position);
             const auto& head = *head_.head();
-            world_.checker.acknowledges(who_, raft_->term(), entry.position, commit_of.block,
+            world_.checker.acknowledges(index_, raft_->term(), entry.position, commit_of.block,
                                         {head.number, head.hash, head.parent}, held, voters);
             commit_of.done(true);
         }

@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "tests/sim/group/world.hpp"
+#include "tests/sim/cluster/world.hpp"
 
 namespace conductor::scenario {
 
@@ -23,63 +23,63 @@ struct ClusterSetup {
     std::optional<std::uint64_t> compact;  ///< a snapshot after so many entries
 };
 
-class Stage : private sim::World {
+class ScriptedCluster : private sim::World {
 public:
     using MemberIndex = std::size_t;
-    explicit Stage(const ClusterSetup& cast);
+    explicit ScriptedCluster(const ClusterSetup& setup);
 
-    /// Advances time until `so` is true, at most by `limit`. Returns `so`.
-    bool until(Duration limit, const std::function<bool()>& so);
+    /// Advances time until `holds` is true, at most by `limit`. Returns `holds`.
+    bool until(Duration limit, const std::function<bool()>& holds);
     void pass(Duration span) { run_for(span); }
 
     // ---- actions ----
-    void elect(MemberIndex who);
+    void elect(MemberIndex member);
     /// Named blocks, each committed before the next is made.
-    void commit(MemberIndex who, unsigned blocks);
-    void propose(MemberIndex who, const std::string& name);  ///< on that member's head
-    void propose_beside(MemberIndex who, const std::string& name, const std::string& other);
-    void propose_on(MemberIndex who, const std::string& name, const std::string& parent);
+    void commit(MemberIndex member, unsigned blocks);
+    void propose(MemberIndex member, const std::string& name);  ///< on that member's head
+    void propose_beside(MemberIndex member, const std::string& name, const std::string& other);
+    void propose_on(MemberIndex member, const std::string& name, const std::string& parent);
     void cut(MemberIndex from, MemberIndex to) { network_.cut(from, to); }
     void swallow_large(MemberIndex from, MemberIndex to) { network_.swallow_large(from, to); }
-    void isolate(MemberIndex who);
+    void isolate(MemberIndex member);
     void heal() { network_.heal(); }
-    void stop(MemberIndex who, bool power);
-    void start(MemberIndex who) { World::start(who); }
-    void restart_empty(MemberIndex who);
+    void stop(MemberIndex member, bool power);
+    void start(MemberIndex member) { World::start(member); }
+    void restart_empty(MemberIndex member);
     /// Expects that the member's disk prevents its start.
-    void fail_to_start(MemberIndex who);
+    void fail_to_start(MemberIndex member);
     enum class Slot : std::uint8_t { first, second };
-    void spoil_vote(MemberIndex who, Slot slot);
-    void freeze(MemberIndex who, Duration span) { node(who).freeze(span); }
-    sim::DiskFaults& disk(MemberIndex who) { return node(who).disk_faults; }
-    void ask(MemberIndex who, consensus::Change change, MemberIndex whom);
-    void hand_over(MemberIndex who, const ServerId& target);
-    void tell(MemberIndex who, const consensus::Input& input) { node(who).step(input); }
-    void pause(MemberIndex who, bool on);
-    void override_leader(MemberIndex who, bool on) { station(who).override_leader(on); }
+    void corrupt_vote(MemberIndex member, Slot slot);
+    void freeze(MemberIndex member, Duration span) { node(member).freeze(span); }
+    sim::DiskFaults& disk(MemberIndex member) { return node(member).disk_faults; }
+    void ask(MemberIndex member, consensus::Change change, MemberIndex subject);
+    void hand_over(MemberIndex member, const ServerId& target);
+    void inject(MemberIndex member, const consensus::Input& input) { node(member).step(input); }
+    void pause(MemberIndex member, bool on);
+    void override_leader(MemberIndex member, bool on) { station(member).override_leader(on); }
     /// The sequencer builds a block under an override, without commit or gossip.
-    void make_alone(MemberIndex who, const std::string& name);
-    void deafen(MemberIndex who, bool on) { station(who).sequencer.deaf = on; }
+    void make_alone(MemberIndex member, const std::string& name);
+    void deafen(MemberIndex member, bool on) { station(member).sequencer.deaf = on; }
 
     // ---- observations ----
     [[nodiscard]] std::size_t size() const { return size_; }
-    [[nodiscard]] bool running(MemberIndex who) { return node(who).running(); }
-    [[nodiscard]] const consensus::Raft& raft(MemberIndex who);
-    [[nodiscard]] bool leads(MemberIndex who);
-    [[nodiscard]] bool produces(MemberIndex who);
-    [[nodiscard]] std::uint64_t blocks(MemberIndex who);
-    [[nodiscard]] bool has(MemberIndex who, const std::string& name);
+    [[nodiscard]] bool running(MemberIndex member) { return node(member).running(); }
+    [[nodiscard]] const consensus::Raft& raft(MemberIndex member);
+    [[nodiscard]] bool leads(MemberIndex member);
+    [[nodiscard]] bool produces(MemberIndex member);
+    [[nodiscard]] std::uint64_t blocks(MemberIndex member);
+    [[nodiscard]] bool has(MemberIndex member, const std::string& name);
     /// Nothing: no answer yet.
     [[nodiscard]] std::optional<bool> answer(const std::string& name) const;
     [[nodiscard]] std::optional<bool> hand_over_worked() const { return handed_over_; }
     [[nodiscard]] std::string text();
 
 private:
-    void propose(MemberIndex who, const std::string& name, BlockNumber number, const BlockHash& parent);
+    void propose(MemberIndex member, const std::string& name, BlockNumber number, const BlockHash& parent);
     [[nodiscard]] sim::Sequencer::Known make(const std::string& name, BlockNumber number,
                                              const BlockHash& parent);
     [[nodiscard]] const sim::Checker::Block& block(const std::string& name) const;
-    [[nodiscard]] sim::Station& station(MemberIndex who);
+    [[nodiscard]] sim::Station& station(MemberIndex member);
 
     std::map<std::string, sim::Checker::Block> blocks_;
     std::map<std::string, bool> answers_;

@@ -21,11 +21,12 @@ constexpr int catch_up_rounds = 30;         // until every member has them
 
 // At most one member may report leadership at a time.
 void World::check_single_leader() const {
-    const auto says = std::ranges::count_if(nodes_, [](const auto& one) { return one->says_that_it_leads(); });
-    if (says > 1) throw Violation{"honest leadership: two members say that they lead"};
+    const auto leaders =
+        std::ranges::count_if(nodes_, [](const auto& one) { return one->claims_leadership(); });
+    if (leaders > 1) throw Violation{"honest leadership: two members claim leadership"};
 }
 
-World::World(Plan plan, std::ostream* tell)
+World::World(Plan plan, std::ostream* trace_output)
     : plan_{std::move(plan)},
       random_{plan_.seed ^ 0x5eedULL},
       size_{plan_.voters + plan_.spares},
@@ -33,17 +34,19 @@ World::World(Plan plan, std::ostream* tell)
       network_{schedule_,
                size_,
                plan_.seed ^ 0x2e7ULL,
-               {[this](MemberIndex who) -> std::optional<std::uint64_t> {
-                    if (!nodes_[who]->running()) return std::nullopt;
-                    return nodes_[who]->life();
+               {[this](MemberIndex member_index) -> std::optional<std::uint64_t> {
+                    if (!nodes_[member_index]->running()) return std::nullopt;
+                    return nodes_[member_index]->life();
                 },
-                [this](MemberIndex who) -> const consensus::Sender& { return nodes_[who]->sender(); },
-                [this](MemberIndex who, std::uint64_t life, const consensus::Input& input) {
-                    nodes_[who]->give(life, input);
+                [this](MemberIndex member_index) -> const consensus::Sender& {
+                    return nodes_[member_index]->sender();
+                },
+                [this](MemberIndex member_index, std::uint64_t life, const consensus::Input& input) {
+                    nodes_[member_index]->give(life, input);
                 }}},
       around_{plan_, schedule_, network_, checker_, trace_, random_} {
-    if (tell != nullptr) trace_.tell_to(*tell);
-    for (MemberIndex who = 0; who < size_; ++who) {
+    if (trace_output != nullptr) trace_.write_to(*trace_output);
+    for (MemberIndex member_index = 0; member_index < size_; ++member_index) {
         const bool drifts = plan_.has(Trouble::drift);
         const auto ppm = drifts ? static_cast<std::int64_t>(random_.next() % 2001) - 1000 : 0;
         const NodeClock clock{schedule_.now(), drifts ? random_.between(0s, 1000s) : 0s, ppm};
@@ -53,7 +56,7 @@ World::World(Plan plan, std::ostream* tell)
         } else {
             disk = std::make_unique<ModelDisk>();
         }
-        nodes_.push_back(std::make_unique<Node>(around_, who, std::move(disk), clock));
+        nodes_.push_back(std::make_unique<Node>(around_, member_index, std::move(disk), clock));
         auto& made = *nodes_.back();
         made.on_step = [this](MemberIndex stepping) { stepped(stepping); };
         made.copies = [this](const consensus::Configuration& members, consensus::Position position) {
@@ -63,11 +66,13 @@ World::World(Plan plan, std::ostream* tell)
             schedule_.after(wait, [this, failed] { start(failed); });
         };
     }
-    for (MemberIndex who = 0; plan_.has(Trouble::control) && who < size_; ++who) {
-        node(who).controlled = true;
-        stations_.push_back(std::make_unique<Station>(around_, node(who)));
-        stations_[who]->on_block = [this, who](const Sequencer::Known& block) { gossip(who, block); };
-        node(who).on_death = [this, who] { stations_[who]->died(); };
+    for (MemberIndex member_index = 0; plan_.has(Trouble::control) && member_index < size_; ++member_index) {
+        node(member_index).controlled = true;
+        stations_.push_back(std::make_unique<Station>(around_, node(member_index)));
+        stations_[member_index]->on_block = [this, member_index](const Sequencer::Known& block) {
+            gossip(member_index, block);
+        };
+        node(member_index).on_death = [this, member_index] { stations_[member_index]->died(); };
     }
     began_ = schedule_.now();
     for (std::size_t i = 0; i < trouble_count; ++i) dice_.emplace_back(plan_.seed * 1000003 + i);
@@ -112,66 +117,68 @@ void World::found_group() {
     first.type = consensus::EntryType::configuration;
     auto members = std::make_shared<consensus::Configuration>();
     const MemberIndex founders = plan_.has(Trouble::replacing) ? 1 : plan_.voters;
-    for (MemberIndex who = 0; who < founders; ++who)
-        members->servers.push_back({node(who).sender().id, node(who).sender().id.text() + ":1", {}});
+    for (MemberIndex member_index = 0; member_index < founders; ++member_index)
+        members->servers.push_back(
+            {node(member_index).sender().id, node(member_index).sender().id.text() + ":1", {}});
     first.configuration = members;
     DiskWrite write;
     write.what.hard_state = consensus::HardState{Term{1}, {}, {}};
     write.what.entries = {first};
     checker_.writes(0, {}, write.what.entries);
-    for (MemberIndex who = 0; who < founders; ++who) {
-        (void)node(who).disk().open();
-        node(who).disk().write({&write, 1});
+    for (MemberIndex member_index = 0; member_index < founders; ++member_index) {
+        (void)node(member_index).disk().open();
+        node(member_index).disk().write({&write, 1});
     }
-    for (MemberIndex who = 0; who < size_; ++who) start(who);
+    for (MemberIndex member_index = 0; member_index < size_; ++member_index) start(member_index);
 }
 
-void World::start(MemberIndex who) {
-    if (node(who).running() || away_.count(who) != 0) return;
-    if (node(who).disk_faults.unreadable) {
-        schedule_.after(1s, [this, who] { start(who); });
+void World::start(MemberIndex member_index) {
+    if (node(member_index).running() || away_.count(member_index) != 0) return;
+    if (node(member_index).disk_faults.unreadable) {
+        schedule_.after(1s, [this, member_index] { start(member_index); });
         return;
     }
     try {
-        node(who).boot();
+        node(member_index).boot();
     } catch (const RealDisk::Refused& refused) {
         // The store refuses to open, so the operator replaces the disk.
         trace_.line(schedule_.now(), "a store does not open: " + refused.why);
-        replace_disk(who);
-        node(who).boot();
+        replace_disk(member_index);
+        node(member_index).boot();
     }
     if (!stations_.empty()) {
-        stations_[who]->boot();
-        stations_[who]->see(view_of(who, false));
+        stations_[member_index]->boot();
+        stations_[member_index]->see(view_of(member_index, false));
     }
     // The operator sets `raft.join=new` for a member that is new, or was removed before its disk was wiped.
-    const bool asks = node(who).empty_at_boot && wiped_ == who;
-    if (asks) node(who).step(consensus::VoteHoldChanged{consensus::VoteHold::asking});
-    if (node(who).raft().vote_hold() != consensus::VoteHold::asking) return;
-    ask_about_vote(who, node(who).life());
+    const bool asks = node(member_index).empty_at_boot && wiped_ == member_index;
+    if (asks) node(member_index).step(consensus::VoteHoldChanged{consensus::VoteHold::asking});
+    if (node(member_index).raft().vote_hold() != consensus::VoteHold::asking) return;
+    ask_about_vote(member_index, node(member_index).life());
 }
 
 // The query of docs/design/rejoin-after-disk-loss.md#transitions. Unlike the daemon, it always retries if no
 // member responds. A listed nonvoter is held too: a leader may have demoted it without a quorum.
-void World::ask_about_vote(MemberIndex who, std::uint64_t life) {
-    schedule_.after(random_.between(50ms, 300ms), [this, who, life] {
-        if (!node(who).running() || node(who).life() != life) return;
+void World::ask_about_vote(MemberIndex member_index, std::uint64_t life) {
+    schedule_.after(random_.between(50ms, 300ms), [this, member_index, life] {
+        if (!node(member_index).running() || node(member_index).life() != life) return;
         bool answered = size_ == 1;
         bool listed = false;
         for (MemberIndex other = 0; other < size_; ++other) {
-            if (other == who || !node(other).awake()) continue;
-            if (!network_.reaches(who, other) || !network_.reaches(other, who)) continue;
+            if (other == member_index || !node(other).awake()) continue;
+            if (!network_.reaches(member_index, other) || !network_.reaches(other, member_index)) continue;
             const auto& members = node(other).raft().latest_configuration();
             if (members.servers.empty()) continue;
             answered = true;
-            listed = listed || consensus::find_server(members, node(who).sender().id) != nullptr;
+            listed = listed || consensus::find_server(members, node(member_index).sender().id) != nullptr;
         }
         if (!answered) {
-            node(who).give(life, consensus::VoteHoldChanged{consensus::VoteHold::asking});
-            return ask_about_vote(who, life);
+            node(member_index).give(life, consensus::VoteHoldChanged{consensus::VoteHold::asking});
+            return ask_about_vote(member_index, life);
         }
-        node(who).give(
-            life, consensus::VoteHoldChanged{listed ? consensus::VoteHold::held : consensus::VoteHold::none});
+        node(member_index)
+            .give(life,
+                  consensus::VoteHoldChanged{listed ? consensus::VoteHold::held : consensus::VoteHold::none});
     });
 }
 
@@ -184,7 +191,7 @@ void World::run_for(Duration span) {
             moment = schedule_.now();
             busy = 0;
         }
-        if (++busy > busiest) throw Violation{"bounded work: the group is busy without end at one moment"};
+        if (++busy > busiest) throw Violation{"bounded work: the cluster is busy without end at one moment"};
     }
 }
 
@@ -225,21 +232,21 @@ void World::share_blocks() {
 
 // The peers' RPC: each host asks the others once a second.
 void World::keep_polling() {
-    for (MemberIndex who = 0; who < size_; ++who)
-        if (node(who).awake()) stations_[who]->see(view_of(who, true));
+    for (MemberIndex member_index = 0; member_index < size_; ++member_index)
+        if (node(member_index).awake()) stations_[member_index]->see(view_of(member_index, true));
     schedule_.after(1s, [this] { keep_polling(); });
 }
 
-peer_status::View World::view_of(MemberIndex who, bool asked) const {
+peer_status::View World::view_of(MemberIndex member_index, bool asked) const {
     peer_status::View view;
-    for (const auto& server : nodes_[who]->raft().latest_configuration().servers) {
+    for (const auto& server : nodes_[member_index]->raft().latest_configuration().servers) {
         const auto other = letter_of(server.id);
-        if (other == who) continue;
+        if (other == member_index) continue;
         auto& row = view.rows.emplace_back();
         row.member = {server.id, server.suffrage == consensus::Suffrage::voter, peer_status::Reach::configured};
         row.asked = asked;
-        row.known =
-            asked && nodes_[other]->awake() && network_.reaches(who, other) && network_.reaches(other, who);
+        row.known = asked && nodes_[other]->awake() && network_.reaches(member_index, other) &&
+                    network_.reaches(other, member_index);
         if (!row.known) continue;
         row.age = Duration{};
         stations_[other]->answer(row);
@@ -249,9 +256,10 @@ peer_status::View World::view_of(MemberIndex who, bool asked) const {
 
 std::optional<std::size_t> World::leader() const {
     std::optional<MemberIndex> best;
-    for (MemberIndex who = 0; who < size_; ++who) {
-        if (!nodes_[who]->running() || nodes_[who]->raft().role() != consensus::Role::leader) continue;
-        if (!best || nodes_[who]->raft().term() > nodes_[*best]->raft().term()) best = who;
+    for (MemberIndex member_index = 0; member_index < size_; ++member_index) {
+        if (!nodes_[member_index]->running() || nodes_[member_index]->raft().role() != consensus::Role::leader)
+            continue;
+        if (!best || nodes_[member_index]->raft().term() > nodes_[*best]->raft().term()) best = member_index;
     }
     return best;
 }
@@ -269,22 +277,22 @@ std::pair<std::size_t, std::size_t> World::copies(const consensus::Configuration
     return {held, voters};
 }
 
-void World::stepped(MemberIndex who) {
-    auto& one = node(who);
+void World::stepped(MemberIndex member_index) {
+    auto& one = node(member_index);
     const auto& raft = one.raft();
     if (const auto& obeyed = raft.leader().id; !obeyed.empty())
-        checker_.follows(who, raft.term(), letter_of(obeyed));
+        checker_.follows(member_index, raft.term(), letter_of(obeyed));
     // Immediately, as in the daemon: a new voter may lead before the next poll.
-    if (!stations_.empty() && met_[who] != raft.latest_configuration().servers) {
-        met_[who] = raft.latest_configuration().servers;
-        stations_[who]->meet(view_of(who, false));
+    if (!stations_.empty() && met_[member_index] != raft.latest_configuration().servers) {
+        met_[member_index] = raft.latest_configuration().servers;
+        stations_[member_index]->meet(view_of(member_index, false));
     }
     if (raft.role() != consensus::Role::leader) return;
-    checker_.leads(who, raft.term(), [&](LogIndex index) { return one.log_at(index); });
+    checker_.leads(member_index, raft.term(), [&](LogIndex index) { return one.log_at(index); });
     if (one.leading_until() <= schedule_.now()) return;
     for (MemberIndex other = 0; other < size_; ++other)
-        if (other != who && node(other).running() && node(other).leading_until() > schedule_.now())
-            throw Violation{"honest leadership: two members say that they lead"};
+        if (other != member_index && node(other).running() && node(other).leading_until() > schedule_.now())
+            throw Violation{"honest leadership: two members claim leadership"};
 }
 
 // ---- calm ----
@@ -307,21 +315,21 @@ void World::calm() {
     troubled_ = false;
     network_.heal();
     network_.link_faults = {};
-    for (MemberIndex who = 0; who < size_; ++who) {
-        node(who).thaw();
-        node(who).end_stall();
-        start(who);
+    for (MemberIndex member_index = 0; member_index < size_; ++member_index) {
+        node(member_index).thaw();
+        node(member_index).end_stall();
+        start(member_index);
         if (stations_.empty()) {
-            node(who).give(node(who).life(), consensus::EligibilityChanged{});
+            node(member_index).give(node(member_index).life(), consensus::EligibilityChanged{});
             continue;
         }
-        auto& sequencer = stations_[who]->sequencer;
+        auto& sequencer = stations_[member_index]->sequencer;
         sequencer.up = true;
         sequencer.sick = false;
         sequencer.slow = {};
-        stations_[who]->pause(false);
-        stations_[who]->override_leader(false);
-        stations_[who]->lie(Station::Lie::none, 0);
+        stations_[member_index]->pause(false);
+        stations_[member_index]->override_leader(false);
+        stations_[member_index]->lie(Station::Lie::none, 0);
     }
     share_blocks();
     if (plan_.has(Trouble::away)) {

@@ -1,4 +1,4 @@
-# sim runs whole groups from seeds (tests/sim/README.md). It links its own build of consensus, storage and
+# sim runs whole clusters from seeds (tests/sim/README.md). It links its own build of consensus, storage and
 # control, into which faults are planted that a run may choose; no other program holds them.
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
 set(CMAKE_POSITION_INDEPENDENT_CODE OFF)  # no shared library holds any of it: what is called may be inlined
@@ -7,12 +7,12 @@ include(mutations/faults.cmake)
 planted_library(sim_planted MODULES raft/consensus raft/storage control
   LINK conductor_base conductor_wire conductor_peer_status ${CONDUCTOR_LEVELDB} Threads::Threads)
 
-# The group itself, which tests/scenario leads by scripts.
-add_library(sim_group STATIC block.cpp checker.cpp model_disk.cpp nemesis.cpp network.cpp node.cpp node_control.cpp node_disk.cpp
+# The cluster itself, which tests/scenario leads by scripts.
+add_library(sim_cluster STATIC block.cpp checker.cpp model_disk.cpp nemesis.cpp network.cpp node.cpp node_control.cpp node_disk.cpp
   node_rules.cpp plan.cpp real_disk.cpp shrink.cpp station.cpp world.cpp ../../support/crash_files.cpp
   ../../support/faulty_files.cpp)
-conductor_unity(sim_group 8)
-target_link_libraries(sim_group PUBLIC sim_planted conductor_payload conductor_flags)
+conductor_unity(sim_cluster 8)
+target_link_libraries(sim_cluster PUBLIC sim_planted conductor_payload conductor_flags)
 
 add_executable(sim main.cpp mutations/hunt.cpp)
 conductor_unity(sim 0)
@@ -20,7 +20,7 @@ if(NOT CONDUCTOR_SANITIZE)
   target_sources(sim PRIVATE memory.cpp)
   set_source_files_properties(memory.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 endif()
-target_link_libraries(sim PRIVATE sim_group)
+target_link_libraries(sim PRIVATE sim_cluster)
 
 add_test(NAME sim COMMAND sim --seeds 500)
 add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
