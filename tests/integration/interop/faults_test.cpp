@@ -45,18 +45,6 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
     CHECK(same);
 }
 
-/// The state and last log lines of each member.
-std::string standing(MixedCluster& cluster) {
-    std::string out;
-    for (std::size_t i = 0; i < cluster.size(); ++i) {
-        auto& member = cluster.at(i);
-        out += member.id() + ": head " + std::to_string(member.head_number()) + ", term " +
-               std::to_string(member.term()) + ", follows " + member.leader_id() + "\n" +
-               last_lines(member.output()) + "\n";
-    }
-    return out;
-}
-
 /// Repeatedly kills and restarts a conductord follower. The busy Go leader must keep replicating to it.
 void die_under_load(std::chrono::milliseconds span) {
     MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, beside_node};
@@ -74,7 +62,7 @@ void die_under_load(std::chrono::milliseconds span) {
         const bool started = cluster.at(victim).start();
         load.join();
         REQUIRE(started);
-        INFO(standing(cluster));
+        INFO(cluster.states_and_logs());
         REQUIRE(error == "");
         height += 300;
         for (const std::size_t i : {1U, 2U})

@@ -231,6 +231,18 @@ std::string MixedCluster::form() {
     return {};
 }
 
+std::string MixedCluster::states_and_logs() {
+    std::string text;
+    for (const auto& member : members_) {
+        text += member->id();
+        if (member->runs())
+            text += ": head " + std::to_string(member->head_number()) + ", term " +
+                    std::to_string(member->term()) + ", follows " + member->leader_id();
+        text += "\n" + last_lines(member->output()) + "\n";
+    }
+    return text;
+}
+
 std::size_t MixedCluster::leader() {
     std::size_t found = size();
     (void)eventually(time_limit, [&] {
@@ -238,7 +250,7 @@ std::size_t MixedCluster::leader() {
             if (at(i).runs() && at(i).leads()) found = i;
         return found < size();
     });
-    if (found == size()) throw std::runtime_error("no member leads");
+    if (found == size()) throw std::runtime_error("no member leads\n" + states_and_logs());
     return found;
 }
 
@@ -267,7 +279,7 @@ std::string MixedCluster::commit(std::size_t bytes) {
         error = at(leader()).commit(block);
         return error.empty();
     });
-    if (!done) return error;
+    if (!done) return error + "\n" + states_and_logs();
     acknowledged_[sha256_of(block.envelope.ssz.span())] = number_;
     return {};
 }

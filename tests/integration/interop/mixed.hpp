@@ -72,7 +72,9 @@ public:
     [[nodiscard]] GoPeer& go(std::size_t which) { return dynamic_cast<GoPeer&>(at(which)); }
     [[nodiscard]] std::size_t size() const noexcept { return members_.size(); }
 
-    /// Waits for a leader. Throws after ten seconds.
+    /// The state and the last log lines of each member, for the message of a failure.
+    [[nodiscard]] std::string states_and_logs();
+    /// Waits for a leader. After `time_limit` it throws, with states_and_logs() in the message.
     [[nodiscard]] std::size_t leader();
     /// Hands over until `successor` leads; empty, or the last answer.
     [[nodiscard]] std::string make_leader(std::size_t successor);
