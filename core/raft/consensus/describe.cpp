@@ -2,6 +2,22 @@
 
 namespace conductor::consensus {
 
+namespace {
+
+const char* go_name(Suffrage suffrage) {
+    switch (suffrage) {
+        case Suffrage::voter:
+            return "Voter";
+        case Suffrage::nonvoter:
+            return "Nonvoter";
+        case Suffrage::staging:
+            return "Staging";
+    }
+    return "ServerSuffrage";
+}
+
+}  // namespace
+
 std::string client_text(RejectReason why, const std::string& detail) {
     switch (why) {
         case RejectReason::not_leader:
@@ -41,9 +57,7 @@ std::string client_text(RejectReason why, const std::string& detail) {
 }
 
 std::string go_text(const Server& server) {
-    const std::string suffrages[] = {"Voter", "Nonvoter", "Staging"};
-    return "{" + suffrages[static_cast<std::size_t>(server.suffrage)] + " " + server.id.text() + " " +
-           server.address + "}";
+    return std::string{"{"} + go_name(server.suffrage) + " " + server.id.text() + " " + server.address + "}";
 }
 
 std::string go_text(const Configuration& configuration) {
@@ -54,9 +68,25 @@ std::string go_text(const Configuration& configuration) {
 }
 
 const char* name_of(VoteDecision decision) noexcept {
-    constexpr const char* names[] = {"granted",    "held",        "unknown_member", "leader_alive",
-                                     "stale_term", "not_a_voter", "already_voted",  "log_behind"};
-    return names[static_cast<std::size_t>(decision)];
+    switch (decision) {
+        case VoteDecision::granted:
+            return "granted";
+        case VoteDecision::held:
+            return "held";
+        case VoteDecision::unknown_member:
+            return "unknown_member";
+        case VoteDecision::leader_alive:
+            return "leader_alive";
+        case VoteDecision::stale_term:
+            return "stale_term";
+        case VoteDecision::not_a_voter:
+            return "not_a_voter";
+        case VoteDecision::already_voted:
+            return "already_voted";
+        case VoteDecision::log_behind:
+            return "log_behind";
+    }
+    return "?";
 }
 
 }  // namespace conductor::consensus

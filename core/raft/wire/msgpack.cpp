@@ -69,10 +69,32 @@ std::uint64_t children_of(const Head& head) {
     return head.kind == Kind::map ? 2 * head.value : 0;
 }
 
+std::string_view name_of(Kind kind) {
+    switch (kind) {
+        case Kind::nil:
+            return "nil";
+        case Kind::boolean:
+            return "a boolean";
+        case Kind::number:
+            return "a number";
+        case Kind::real:
+            return "a float";
+        case Kind::raw:
+            return "a string";
+        case Kind::ext:
+            return "an extension";
+        case Kind::array:
+            return "an array";
+        case Kind::map:
+            return "a map";
+        case Kind::invalid:
+            break;
+    }
+    return "no msgpack";
+}
+
 std::string wrong_kind(std::string_view expected, Kind found) {
-    constexpr const char* names[] = {"nil",          "a boolean", "a number", "a float",   "a string",
-                                     "an extension", "an array",  "a map",    "no msgpack"};
-    return "expected " + std::string{expected} + ", found " + names[static_cast<std::size_t>(found)];
+    return "expected " + std::string{expected} + ", found " + std::string{name_of(found)};
 }
 
 }  // namespace
