@@ -27,6 +27,7 @@ public:
     void signal(int number) override { process_->signal(number); }
     [[nodiscard]] std::string address() const override { return address_; }
     [[nodiscard]] std::string output() override { return process_->output(); }
+    [[nodiscard]] std::string state_and_log() override { return process_->state_and_log(); }
 
     [[nodiscard]] bool leads() override { return state("role") == "Leader"; }
     [[nodiscard]] std::uint64_t term() override { return figure("term"); }

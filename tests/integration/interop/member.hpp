@@ -54,6 +54,8 @@ public:
     virtual void signal(int number) = 0;
     [[nodiscard]] virtual std::string address() const = 0;
     [[nodiscard]] virtual std::string output() = 0;
+    /// Whether the process still runs, or else its exit status, and its last log lines.
+    [[nodiscard]] virtual std::string state_and_log() = 0;
 
     [[nodiscard]] virtual bool leads() = 0;
     [[nodiscard]] virtual std::uint64_t term() = 0;

@@ -234,11 +234,10 @@ std::string MixedCluster::form() {
 std::string MixedCluster::states_and_logs() {
     std::string text;
     for (const auto& member : members_) {
-        text += member->id();
-        if (member->runs())
-            text += ": head " + std::to_string(member->head_number()) + ", term " +
-                    std::to_string(member->term()) + ", follows " + member->leader_id();
-        text += "\n" + last_lines(member->output()) + "\n";
+        if (!member->runs()) continue;  // not started, or killed by the test
+        text += member->id() + ": head " + std::to_string(member->head_number()) + ", term " +
+                std::to_string(member->term()) + ", follows '" + member->leader_id() + "', " +
+                member->state_and_log() + "\n";
     }
     return text;
 }

@@ -24,6 +24,7 @@ public:
     void signal(int number) override { daemon_.process().signal(number); }
     [[nodiscard]] std::string address() const override { return address_; }
     [[nodiscard]] std::string output() override { return daemon_.process().output(); }
+    [[nodiscard]] std::string state_and_log() override { return daemon_.process().state_and_log(); }
 
     [[nodiscard]] bool leads() override;
     // Both come from metrics, which are updated once a second.
