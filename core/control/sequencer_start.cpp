@@ -75,7 +75,8 @@ StartAction SequencerStart::next_step(Instant now, const Answer& answer, const S
         case Phase::idle:
             break;
     }
-    check_failed("a call is in flight", __FILE__, __LINE__);
+    CONDUCTOR_CHECK(phase_ != Phase::idle);  // every response belongs to an attempt
+    return {};
 }
 
 StartStep SequencerStart::waited() const {
