@@ -14,11 +14,11 @@ enum class Level : std::uint8_t { trace, debug, info, warn, error, crit };
 enum class Format : std::uint8_t { text, terminal, logfmt, logfmtms, json, jsonms };
 
 /// A line that will be logged later.
-struct HeldLine {
+struct DeferredLine {
     Level level{Level::info};
     std::string message;
     std::vector<std::pair<std::string, std::string>> fields;
-    friend bool operator==(const HeldLine&, const HeldLine&) = default;
+    friend bool operator==(const DeferredLine&, const DeferredLine&) = default;
 };
 
 }  // namespace conductor::logging

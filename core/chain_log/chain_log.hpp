@@ -1,6 +1,6 @@
 // The Raft node of a conductor: the generic node loop with the unsafe head as its state machine. It commits
 // payloads, rejects a second block at the same height, and reads payloads back for a lagging sequencer. The
-// methods of Committer and GroupView are thread-safe. All others run on the core thread.
+// methods of Committer and RaftView are thread-safe. All others run on the core thread.
 #pragma once
 
 #include <functional>
@@ -26,15 +26,15 @@ struct Events : raft_node::NodeEvents {
 /// The replicated head at a moment when a quorum confirmed this node as leader.
 struct ConfirmedHead {
     Term term;
-    std::optional<PayloadPosition> head;   ///< empty if no payload was ever committed
-    std::optional<BlockNumber> ring_from;  ///< payload_json() can return every block from here to `head`
+    std::optional<PayloadPosition> head;       ///< empty if no payload was ever committed
+    std::optional<BlockNumber> postable_from;  ///< payload_json() can return every block from here to `head`
 };
 
 // HeadState is the first base because it must outlive the loop's disk thread.
 class ChainLog final : private HeadState,
                        public raft_node::NodeLoop,
                        public control::Committer,
-                       public control::GroupView {
+                       public control::RaftView {
 public:
     ChainLog(boost::asio::io_context& core, const Options& options, std::unique_ptr<storage::LogStore> store,
              raft_node::Links& links, const Events& events);

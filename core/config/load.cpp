@@ -15,10 +15,10 @@
 namespace conductor::config {
 namespace {
 
-using logging::HeldLine;
+using logging::DeferredLine;
 using logging::Level;
 
-HeldLine application_failed(const std::string& message) {
+DeferredLine application_failed(const std::string& message) {
     return {Level::crit, "Application failed", {{"message", message}}};
 }
 
@@ -88,7 +88,7 @@ private:
         return std::move(out_);
     }
 
-    void warn(std::string message, decltype(HeldLine::fields) fields) {
+    void warn(std::string message, decltype(DeferredLine::fields) fields) {
         out_.lines.push_back({Level::warn, std::move(message), std::move(fields)});
     }
 

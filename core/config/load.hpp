@@ -49,12 +49,12 @@ struct Dependencies {
 struct Exit {
     int code{0};
     std::string output;
-    std::optional<logging::HeldLine> crit;
+    std::optional<logging::DeferredLine> crit;
 };
 
 struct Loaded {
-    LogSettings log;                       ///< how everything below is to be logged
-    std::vector<logging::HeldLine> lines;  ///< log these first, for either outcome
+    LogSettings log;                           ///< how everything below is to be logged
+    std::vector<logging::DeferredLine> lines;  ///< log these first, for either outcome
     std::variant<Settings, Exit> outcome;
     std::optional<Settings> checked;    ///< set if `--check-config` has found no problem so far
     std::vector<std::string> problems;  ///< the problems in `outcome`, one by one

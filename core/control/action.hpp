@@ -113,9 +113,9 @@ struct HeadIs {
     Head head;
 };
 struct Confirmed {
-    Term term;                             ///< in which leadership was confirmed
-    std::optional<Head> head;              ///< the replicated payload; empty: no payload was ever committed
-    std::optional<BlockNumber> ring_from;  ///< payloads from here up to `head` can be posted; empty: none
+    Term term;                                 ///< in which leadership was confirmed
+    std::optional<Head> head;                  ///< the replicated payload; empty: no payload was ever committed
+    std::optional<BlockNumber> postable_from;  ///< payloads from here up to `head` can be posted; empty: none
 };
 /// Further fields for the log lines of op-conductor's round-robin transfer.
 struct RoundRobin {

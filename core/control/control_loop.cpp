@@ -95,9 +95,10 @@ void ControlLoop::override_leader(LeaderOverride order, OperatorDone done) {
         const Fact by{"by", order.by};
         const Fact lasts{"lasts", order.lasts ? go_duration(*order.lasts) : "until cleared"};
         if (order.on)
-            deps_.observer.say({Level::warn, "leadership is overridden", "override_set", {by, lasts}});
+            deps_.observer.write_log({Level::warn, "leadership is overridden", "override_set", {by, lasts}});
         else
-            deps_.observer.say({Level::warn, "override of leadership is cleared", "override_cleared", {by}});
+            deps_.observer.write_log(
+                {Level::warn, "override of leadership is cleared", "override_cleared", {by}});
         done({});
     });
 }
@@ -169,7 +170,7 @@ void ControlLoop::carry_out(const Decision& decision) {
         asked.mapped()(reply.error);
     }
     for (const auto& action : decision.actions) perform(action);
-    for (const auto& line : decision.lines) deps_.observer.say(line);
+    for (const auto& line : decision.lines) deps_.observer.write_log(line);
     for (const auto& count : decision.counts) deps_.observer.count(count);
     if (!decision.finished || std::exchange(finished_, true)) return;
     for (auto& finished : std::exchange(on_finished_, {})) later(std::move(finished));
@@ -186,7 +187,7 @@ void ControlLoop::perform(const Action& action) {
 
 void ControlLoop::follow(const SchedulerOutput& step) {
     if (step.wall_jumped)
-        deps_.observer.say(
+        deps_.observer.write_log(
             {Level::warn, "the wall clock has jumped, skipping one round of health checks", "wall_jumped", {}});
     if (step.verdict) {
         if (step.ended) deps_.observer.round_ended(*step.verdict);

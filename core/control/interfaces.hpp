@@ -47,9 +47,9 @@ struct MembershipView {
 };
 
 /// This member's view of the cluster. Any thread; never blocks.
-class GroupView {
+class RaftView {
 public:
-    virtual ~GroupView() = default;
+    virtual ~RaftView() = default;
     /// This member leads, and its lease is valid at the time of the call.
     virtual bool holds_lease() const = 0;
     virtual LeaderView leader() const = 0;
@@ -109,9 +109,9 @@ struct ChangeRequest {
 
 /// Operators' requests to the cluster. Any thread. Each `done` runs exactly once on the core thread, unless
 /// Raft has been stopped. Errors have op-conductor's texts.
-class GroupOperator {
+class ClusterOperator {
 public:
-    virtual ~GroupOperator() = default;
+    virtual ~ClusterOperator() = default;
     /// A new member must accept a test connection first. Succeeds once the change is committed.
     virtual void change(ChangeRequest request, OperatorDone done) = 0;
     /// Without a `target` Raft chooses; an empty id matches no member. Limited by `raft.transfer-timeout`.

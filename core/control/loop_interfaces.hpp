@@ -62,7 +62,7 @@ struct Eligibility {
 class ControlObserver {
 public:
     virtual ~ControlObserver() = default;
-    virtual void say(const Line& line) = 0;
+    virtual void write_log(const Line& line) = 0;
     virtual void count(const Count& count) = 0;
     /// A round of health checks has ended with this status (healthchecks_count).
     virtual void round_ended(const HealthStatus& verdict) = 0;

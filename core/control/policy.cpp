@@ -8,7 +8,7 @@
 
 namespace conductor::control {
 
-void turn_to_go(PolicySettings& settings) {
+void apply_go_compat(PolicySettings& settings) {
     settings.yield_when_idle = false;
     settings.rules.hold_partial = false;
     // op-conductor transfers leadership whenever it is unhealthy. Elections are faster here, so without a small

@@ -50,7 +50,7 @@ struct PolicySettings {
     Duration target_memory{std::chrono::seconds{30}};  ///< a failed transfer target is avoided this long
 };
 /// Applies `compat=go`: turns off the rules that op-conductor lacks, except those that protect data.
-void turn_to_go(PolicySettings& settings);
+void apply_go_compat(PolicySettings& settings);
 
 // ---- events ------------------------------------------------------------------------------------------------
 

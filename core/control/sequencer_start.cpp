@@ -107,7 +107,7 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
     if (confirmed.term != inputs.term)
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
-    postable_from_ = confirmed.ring_from;
+    postable_from_ = confirmed.postable_from;
     if (!replicated_ && !settings_.empty_rule)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;

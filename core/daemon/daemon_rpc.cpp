@@ -42,7 +42,7 @@ bool Daemon::start_rpc() {
     rpc::add_read_methods(methods_, gate_, loop);
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
-    rpc::add_group_methods(methods_, control_->cluster_admin(), settings_.compat_go);
+    rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
     rpc::add_peer_methods(methods_, *control_);
     add_conductorctl_methods();
     if (settings_.values.flag("rpc.enable-admin")) {

@@ -10,13 +10,13 @@ constexpr std::size_t longest_name = 64;
 constexpr std::size_t longest_params = 512;
 
 // Commits are routine, and proxied calls change the node rather than the conductor, so neither is audited.
-bool by_an_operator(const rpc::CallFacts& facts) {
+bool by_an_operator(const rpc::CallRecord& facts) {
     return facts.changes && facts.method.starts_with("conductor_") &&
            facts.method != "conductor_commitUnsafePayload";
 }
 
 // The same lines as in op-conductor. Batchers call this method constantly, so only a lost call is a warning.
-void proxied(const rpc::CallFacts& facts) {
+void proxied(const rpc::CallRecord& facts) {
     if (!facts.error_code) {
         logging::debug("successfully proxied miner_setMaxDASize call");
     } else if (facts.error.starts_with("Post \"")) {
@@ -28,7 +28,7 @@ void proxied(const rpc::CallFacts& facts) {
 
 }  // namespace
 
-void RpcLog::call_answered(const rpc::CallFacts& facts) {
+void RpcLog::call_answered(const rpc::CallRecord& facts) {
     const bool failed = facts.error_code.has_value();
     if (by_an_operator(facts))
         logging::info("operator's call", {{"method", facts.method},
@@ -54,7 +54,7 @@ void RpcLog::commit_begins(BlockNumber number, const BlockHash& hash) {
     logging::debug("committing unsafe payload", {{"number", number}, {"hash", hash}});
 }
 
-void RpcLog::commit_answered(const rpc::CommitFacts& facts) {
+void RpcLog::commit_answered(const rpc::CommitRecord& facts) {
     const bool binary = facts.via == rpc::CommitVia::binary;
     if (facts.error.empty()) {
         logging::debug("unsafe payload committed", {{"number", facts.number},

@@ -129,7 +129,7 @@ void Metrics::builder_connection_tried(const std::string& source, bool success) 
     builder_connections.add({{"success", bool_label(success)}, {"source", source}});
 }
 
-void Metrics::show(const RaftFigures& raft) {
+void Metrics::show(const RaftGauges& raft) {
     term.set(raft.term);
     commit_index.set(raft.commit_index);
     applied_index.set(raft.applied_index);
@@ -146,7 +146,7 @@ void Metrics::show(const RaftFigures& raft) {
     next_index.replace(std::move(indices));
 }
 
-void Metrics::show(const ChainFigures& chain) {
+void Metrics::show(const ChainGauges& chain) {
     head.set({{"source", "fsm"}}, chain.fsm_head);
     head.set({{"source", "el"}}, chain.el_head);
     head.set({{"source", "cl"}}, chain.cl_head);

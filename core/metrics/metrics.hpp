@@ -12,7 +12,7 @@
 #include <vector>
 
 #include "core/metrics/catalogue.hpp"
-#include "core/metrics/figures.hpp"
+#include "core/metrics/gauge_values.hpp"
 
 namespace conductor::metrics {
 
@@ -50,8 +50,8 @@ public:
     void builder_connection_tried(const std::string& source, bool success);
 
     // ---- gauges: an unknown value has no series
-    void show(const RaftFigures& raft);
-    void show(const ChainFigures& chain);
+    void show(const RaftGauges& raft);
+    void show(const ChainGauges& chain);
     void show(const std::vector<PeerRpc>& peers);
 
     // ---- plugins: `op_conductor_plugin_NAME{plugin="INSTANCE",…}`

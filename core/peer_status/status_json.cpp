@@ -98,7 +98,7 @@ std::optional<Status> read_status(std::string_view text) {
     };
     Status status;
     status.id = ServerId{field("id", &json::View::string).value_or("")};
-    status.protocol = Protocol::ours;
+    status.protocol = Protocol::conductord;
     status.version = field("version", &json::View::string).value_or("");
     status.lease_timeout = field("leaseTimeoutMs", read_lease);
     status.health = health_of(field("health", &json::View::string).value_or(""));

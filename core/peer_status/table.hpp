@@ -32,7 +32,7 @@ enum class Tristate : std::uint8_t { unknown, no, yes };
     return value ? Tristate::yes : Tristate::no;
 }
 
-enum class Protocol : std::uint8_t { unknown, go, ours };
+enum class Protocol : std::uint8_t { unknown, go, conductord };
 
 /// Identifies a block.
 struct Head {

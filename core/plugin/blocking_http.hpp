@@ -22,7 +22,7 @@ struct HttpEndpoint {
 };
 using HttpEndpoints = std::map<std::string, HttpEndpoint, std::less<>>;
 
-class BlockingHttp final : public HttpPost {
+class BlockingHttp final : public PluginHttp {
 public:
     static constexpr std::size_t max_under_way = 64;
 

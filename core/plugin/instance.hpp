@@ -32,7 +32,7 @@ struct CallError {
 
 struct InstanceSpec {
     std::string name;
-    Admitted plugin;
+    LoadedPlugin plugin;
     OptionValues options;
 };
 
@@ -74,7 +74,7 @@ public:
     /// The state that is shared with the worker thread.
     struct State {
         std::unique_ptr<HostServices> services;
-        Admitted plugin;
+        LoadedPlugin plugin;
         const conductor_plugin* instance{nullptr};  ///< null before create and after destroy
         const void* table{nullptr};                 ///< function table of the plugin's kind
         ~State();

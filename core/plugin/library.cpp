@@ -64,8 +64,8 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
 
 }  // namespace
 
-Result<const Library*, ErrorText> map_library(const std::filesystem::path& file, const std::vector<Note>& notes,
-                                              std::string_view id) try {
+Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
+                                               const std::vector<Note>& notes, std::string_view id) try {
     // Leaked on purpose: exit() must not unmap code that another thread may be in. A rejected library also
     // stays loaded, because its constructors have already run.
     static auto& all = *new std::list<Mapped>;

@@ -26,8 +26,8 @@ struct Library {
 ///
 /// Fails on a linker error, a missing `conductor_plugin_v1`, a wrong magic number, ABI or size, and a
 /// descriptor that is malformed or differs from `notes`. The error begins with the path.
-[[nodiscard]] Result<const Library*, ErrorText> map_library(const std::filesystem::path& file,
-                                                            const std::vector<Note>& notes,
-                                                            std::string_view id = {});
+[[nodiscard]] Result<const Library*, ErrorText> load_library(const std::filesystem::path& file,
+                                                             const std::vector<Note>& notes,
+                                                             std::string_view id = {});
 
 }  // namespace conductor::plugin

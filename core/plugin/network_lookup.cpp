@@ -30,7 +30,7 @@ constexpr auto close_limit = 500ms;
 /// Blocking calls to a provider. The calling thread acts as the core thread while it waits.
 class Provider {
 public:
-    Provider(const Admitted& loaded, OptionValues options)
+    Provider(const LoadedPlugin& loaded, OptionValues options)
         : instance_{{"network", loaded, std::move(options)},
                     Ports{},  // logging, metrics and endpoints do not exist yet
                     std::make_shared<TimerThread>(),

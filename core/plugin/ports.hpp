@@ -79,13 +79,13 @@ struct HttpError {
 };
 
 /// Each function sends one request and blocks the calling thread until the response arrives.
-class HttpPost {
+class PluginHttp {
 public:
-    virtual ~HttpPost() = default;
+    virtual ~PluginHttp() = default;
     virtual Result<HttpReply, HttpError> post(const HttpCall&) {
         return HttpError{HttpError::Kind::no_endpoint, "there are no endpoints yet"};
     }
-    virtual Result<HttpReply, HttpError> get(const HttpCall& call) { return HttpPost::post(call); }
+    virtual Result<HttpReply, HttpError> get(const HttpCall& call) { return PluginHttp::post(call); }
 };
 
 /// The defaults discard log lines and metrics, and have no endpoints.
@@ -93,7 +93,7 @@ struct Ports {
     std::shared_ptr<PluginLog> log{std::make_shared<PluginLog>()};
     std::shared_ptr<PluginMetrics> metrics{std::make_shared<PluginMetrics>()};
     std::shared_ptr<SystemClock> clock{std::make_shared<SystemClock>()};
-    std::shared_ptr<HttpPost> http{std::make_shared<HttpPost>()};
+    std::shared_ptr<PluginHttp> http{std::make_shared<PluginHttp>()};
 };
 
 }  // namespace conductor::plugin

@@ -83,7 +83,7 @@ std::vector<Installed> Registry::installed(std::vector<std::string>* skipped) co
     return all;
 }
 
-Result<Admitted, ErrorText> Registry::find_and_load(const LibraryRequest& request) const {
+Result<LoadedPlugin, ErrorText> Registry::find_and_load(const LibraryRequest& request) const {
     const auto found = find(request);
     if (!found) return found.error();
     return load(request, *found);
@@ -127,15 +127,15 @@ Result<void, ErrorText> Registry::check_installed(const LibraryRequest& request,
     return {};
 }
 
-Result<Admitted, ErrorText> Registry::load(const LibraryRequest& request, const Installed& found) {
+Result<LoadedPlugin, ErrorText> Registry::load(const LibraryRequest& request, const Installed& found) {
     const auto notes = read_notes(found.file);
     if (!notes) return ErrorText{to_prefix(request.place) + notes.error().text};
-    const auto library = map_library(found.file, *notes, found.note.id);
+    const auto library = load_library(found.file, *notes, found.note.id);
     if (!library) return refused(request, "cannot be loaded: " + library.error().text);
     const auto& plugins = (*library)->plugins;
     const auto descriptor = std::ranges::find(plugins, found.note.id, &Descriptor::id);
     if (descriptor == plugins.end()) return refused(request, "has a note but no descriptor");
-    return Admitted{*library, &*descriptor, found.bundled};
+    return LoadedPlugin{*library, &*descriptor, found.bundled};
 }
 
 bool Registry::allowed(std::string_view id) const {

@@ -43,7 +43,7 @@ struct LibraryRequest {
 };
 
 /// A loaded library and the requested plugin in it. Valid until the process ends.
-struct Admitted {
+struct LoadedPlugin {
     const Library* library{nullptr};
     const Descriptor* descriptor{nullptr};
     bool bundled{false};
@@ -64,15 +64,15 @@ public:
     [[nodiscard]] std::vector<Installed> installed(std::vector<std::string>* skipped = nullptr) const;
 
     /// find() followed by load(). An error begins with the position of the request in the configuration.
-    [[nodiscard]] Result<Admitted, ErrorText> find_and_load(const LibraryRequest& request) const;
+    [[nodiscard]] Result<LoadedPlugin, ErrorText> find_and_load(const LibraryRequest& request) const;
     /// Finds the library and runs all checks that do not require loading it.
     [[nodiscard]] Result<Installed, ErrorText> find(const LibraryRequest& request) const;
     /// The checks of find(). The error is a sentence without its subject, such as `is not in plugins.allow`.
     [[nodiscard]] Result<void, ErrorText> check_installed(const LibraryRequest& request,
                                                           const Installed& found) const;
     /// Loads a library that find() has accepted.
-    [[nodiscard]] static Result<Admitted, ErrorText> load(const LibraryRequest& request,
-                                                          const Installed& found);
+    [[nodiscard]] static Result<LoadedPlugin, ErrorText> load(const LibraryRequest& request,
+                                                              const Installed& found);
 
 private:
     struct Directory {

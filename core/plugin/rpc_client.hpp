@@ -28,7 +28,7 @@ struct RpcReply {
 
 class RpcClient {
 public:
-    explicit RpcClient(HttpPost& http) : http_{http} {}
+    explicit RpcClient(PluginHttp& http) : http_{http} {}
 
     /// If `params` is empty or `[]`, the request has no `params`.
     RpcReply json(HttpCall target, std::string_view method, std::string_view params);
@@ -43,7 +43,7 @@ private:
     /// The body of a 2xx response, or an error object.
     RpcReply exchange(HttpCall target, std::string_view body);
 
-    HttpPost& http_;
+    PluginHttp& http_;
     std::atomic<std::uint64_t> next_id_{1};
 };
 

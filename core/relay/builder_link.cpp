@@ -22,7 +22,7 @@ constexpr Duration connect_limit = 5s;  ///< each for the name, the TCP connecti
 constexpr std::size_t chunk_size = std::size_t{128} << 10U;
 
 /// A builder's name that hangs must not use up the lookups for nodes and members.
-Lookups builder_lookups{4};
+LookupBudget builder_lookups{4};
 
 /// Without user, path and query, which may contain a key.
 std::string shown_url(const http::Endpoint& builder) {
@@ -30,7 +30,7 @@ std::string shown_url(const http::Endpoint& builder) {
 }
 
 asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
-    found = co_await resolve_among(builder_lookups, url.host, url.port);
+    found = co_await resolve_with_budget(builder_lookups, url.host, url.port);
 }
 
 }  // namespace

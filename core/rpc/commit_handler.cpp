@@ -34,7 +34,7 @@ asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, Commit
         if (!checked) co_return invalid_argument(0, checked.error().text);
     }
     const auto started = now();
-    CommitFacts facts{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
+    CommitRecord facts{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
     observer_.commit_begins(facts.number, facts.hash);
     const Pending<Result<void, control::CommitError>> pending{co_await asio::this_coro::executor};
     auto done = [pending](Result<void, control::CommitError> result) { pending.give(std::move(result)); };

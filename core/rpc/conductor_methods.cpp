@@ -22,7 +22,7 @@ json::Object membership_json(const control::MembershipView& view) {
 
 }  // namespace
 
-void add_read_methods(MethodTable& table, const control::GroupView& cluster,
+void add_read_methods(MethodTable& table, const control::RaftView& cluster,
                       const control::ControlView& control) {
     const auto add = [&table](const char* name, auto value) {
         table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });

@@ -12,7 +12,7 @@ namespace conductor::rpc {
 
 /// All arguments must outlive the table. Call add_server_methods() last, because it records the namespaces that
 /// `rpc_modules` returns.
-void add_read_methods(MethodTable& table, const control::GroupView& cluster,
+void add_read_methods(MethodTable& table, const control::RaftView& cluster,
                       const control::ControlView& control);
 void add_commit_method(MethodTable& table, CommitHandler& commits);
 void add_server_methods(MethodTable& table, std::string version);

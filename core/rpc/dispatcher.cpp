@@ -52,7 +52,7 @@ Dispatcher::Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchL
 
 // Also fills in the fields of `facts` that depend on the method.
 asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const Caller& caller,
-                                                 CallFacts& facts) const {
+                                                 CallRecord& facts) const {
     if (!message.is_call() && !message.is_notification()) co_return Answer{invalid_request()};
     facts.method = "unknown";
     const auto* const method = methods_.find(message.method);
@@ -65,9 +65,9 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     co_return co_await within(caller.answer_by - now(), std::move(running));
 }
 
-asio::awaitable<RpcAnswer> Dispatcher::handle(const Message& message, const Caller& caller) const {
+asio::awaitable<RpcResponse> Dispatcher::handle(const Message& message, const Caller& caller) const {
     const auto started = now();
-    CallFacts facts;
+    CallRecord facts;
     facts.id = message.response_id();
     facts.asked = message.method;
     facts.peer = caller.peer;
@@ -78,8 +78,8 @@ asio::awaitable<RpcAnswer> Dispatcher::handle(const Message& message, const Call
     co_return respond(facts, answer, started);
 }
 
-RpcAnswer Dispatcher::respond(CallFacts facts, const Result<Answer>& answer, Instant started) const {
-    RpcAnswer response{{}, !answer};
+RpcResponse Dispatcher::respond(CallRecord facts, const Result<Answer>& answer, Instant started) const {
+    RpcResponse response{{}, !answer};
     RpcError error;
     if (answer && *answer) {
         facts.result_bytes = (*answer)->size();
@@ -95,10 +95,10 @@ RpcAnswer Dispatcher::respond(CallFacts facts, const Result<Answer>& answer, Ins
     return response;
 }
 
-asio::awaitable<RpcAnswer> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
+asio::awaitable<RpcResponse> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
     if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller);
     const auto message = read_message(frame);
-    if (message.is_answer()) co_return RpcAnswer{};
+    if (message.is_answer()) co_return RpcResponse{};
     auto answer = co_await handle(message, caller);
     answer.end_line();
     co_return answer;
@@ -106,21 +106,21 @@ asio::awaitable<RpcAnswer> Dispatcher::dispatch(json::RawValue frame, Caller cal
 
 // op-conductor does not limit batches. A response can be 40 times as large as its request, so without limits
 // one client could exhaust the host's memory.
-asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller) const {
+asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller caller) const {
     // Count first, so that no call of a refused batch runs.
     std::size_t items = 0;
     for (json::ElementCursor elements{frame}; elements.next();)
         if (++items > limits_.items) co_return transport_error(code::invalid_request, "batch too large");
     if (items == 0) co_return transport_error(code::invalid_request, "empty batch");
 
-    RpcAnswer answer;
+    RpcResponse answer;
     bool full = false;
     const RpcError too_large{code::too_large, "response too large", {}};
     for (json::ElementCursor elements{frame}; const auto element = elements.next();) {
         const auto message = read_message(*element);
         if (message.is_answer()) continue;
         // As in Go, once a limit of time or size is reached, each remaining call gets an error and is not run.
-        RpcAnswer item;
+        RpcResponse item;
         if (!full && !answer.from_transport) {
             item = co_await handle(message, caller);
             answer.from_transport = item.from_transport;
@@ -136,7 +136,7 @@ asio::awaitable<RpcAnswer> Dispatcher::batch(json::RawValue frame, Caller caller
     co_return answer;
 }
 
-RpcAnswer transport_error(int error_code, std::string message) {
+RpcResponse transport_error(int error_code, std::string message) {
     return {error_text("null", {error_code, std::move(message), {}}), true};
 }
 

@@ -27,7 +27,7 @@ struct Caller {
     std::string_view peer;  ///< `host:port`; outlives the call
 };
 
-struct RpcAnswer {
+struct RpcResponse {
     std::string body;
     /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.
     bool from_transport{false};
@@ -43,16 +43,16 @@ public:
     Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits);
 
     /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
-    boost::asio::awaitable<RpcAnswer> dispatch(json::RawValue frame, Caller caller) const;
+    boost::asio::awaitable<RpcResponse> dispatch(json::RawValue frame, Caller caller) const;
     /// Reports a finished call to the observer and returns its response object. `answer` fails if the deadline
     /// passed.
-    [[nodiscard]] RpcAnswer respond(CallFacts facts, const Result<Answer>& answer, Instant started) const;
+    [[nodiscard]] RpcResponse respond(CallRecord facts, const Result<Answer>& answer, Instant started) const;
 
 private:
-    boost::asio::awaitable<RpcAnswer> handle(const Message& message, const Caller& caller) const;
+    boost::asio::awaitable<RpcResponse> handle(const Message& message, const Caller& caller) const;
     boost::asio::awaitable<Result<Answer>> call(const Message& message, const Caller& caller,
-                                                CallFacts& facts) const;
-    boost::asio::awaitable<RpcAnswer> batch(json::RawValue frame, Caller caller) const;
+                                                CallRecord& facts) const;
+    boost::asio::awaitable<RpcResponse> batch(json::RawValue frame, Caller caller) const;
 
     const MethodTable& methods_;
     RpcObserver& observer_;
@@ -60,6 +60,6 @@ private:
 };
 
 /// An error response with the id `null`, for example for a body that is not JSON or did not arrive.
-[[nodiscard]] RpcAnswer transport_error(int error_code, std::string message);
+[[nodiscard]] RpcResponse transport_error(int error_code, std::string message);
 
 }  // namespace conductor::rpc

@@ -25,7 +25,7 @@ void MetricsObserver::create_series(const std::vector<std::string>& methods) {
     }
 }
 
-void MetricsObserver::call_answered(const CallFacts& facts) {
+void MetricsObserver::call_answered(const CallRecord& facts) {
     const auto labels = method_labels(facts.method);
     if (facts.notification) {
         metrics_.rpc_notifications.add(labels);  // and nothing else, as in Go
@@ -44,7 +44,7 @@ void MetricsObserver::payload_transcoded(Duration took) {
     next_.payload_transcoded(took);
 }
 
-void MetricsObserver::commit_answered(const CommitFacts& facts) {
+void MetricsObserver::commit_answered(const CommitRecord& facts) {
     const bool stored = facts.error.empty();
     const bool binary = facts.via == CommitVia::binary;
     metrics_.commits.add({{"result", stored ? "success" : "failure"}});

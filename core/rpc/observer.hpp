@@ -15,7 +15,7 @@ namespace conductor::rpc {
 /// A completed call. `method` is a registered name, `unknown`, or empty for an invalid request. That bounds the
 /// number of metric labels; op-conductor uses any name that a client sends. The views are valid only during the
 /// observer's call.
-struct CallFacts {
+struct CallRecord {
     std::string_view method;
     std::string_view asked;   ///< the method as it was sent, of any length
     std::string_view id;      ///< JSON as it was sent
@@ -33,7 +33,7 @@ struct CallFacts {
 enum class CommitVia : std::uint8_t { json, binary };
 
 /// A payload that was passed to Raft.
-struct CommitFacts {
+struct CommitRecord {
     CommitVia via{CommitVia::json};
     BlockNumber number;
     BlockHash hash;  ///< as its sender claims it
@@ -44,11 +44,11 @@ struct CommitFacts {
 
 class RpcObserver : public http::ServerObserver {
 public:
-    virtual void call_answered(const CallFacts&) {}
+    virtual void call_answered(const CallRecord&) {}
     /// The time that the conversion of a payload to SSZ took; zero if it arrived as SSZ.
     virtual void payload_transcoded(Duration) {}
     virtual void commit_begins(BlockNumber, const BlockHash&) {}
-    virtual void commit_answered(const CommitFacts&) {}
+    virtual void commit_answered(const CommitRecord&) {}
 };
 
 }  // namespace conductor::rpc

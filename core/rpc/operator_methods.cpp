@@ -12,8 +12,8 @@
 namespace conductor::rpc {
 
 namespace asio = boost::asio;
+using control::ClusterOperator;
 using control::ControlOperator;
-using control::GroupOperator;
 using control::LeaderOverride;
 using control::MemberChange;
 using control::OperatorDone;
@@ -65,7 +65,7 @@ asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::stri
     co_return co_await outcome_of(std::move(begin));
 }
 
-asio::awaitable<Answer> reset_head(GroupOperator& cluster, std::string text) {
+asio::awaitable<Answer> reset_head(ClusterOperator& cluster, std::string text) {
     const auto bytes = from_hex(text);
     BlockHash hash;
     if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
@@ -86,14 +86,14 @@ Answer reload_answer(const control::ReloadReport& report) {
         .text();
 }
 
-asio::awaitable<Answer> change(GroupOperator& cluster, MemberChange kind, std::string id, std::string address,
+asio::awaitable<Answer> change(ClusterOperator& cluster, MemberChange kind, std::string id, std::string address,
                                Version version, bool may_warn) {
     control::ChangeRequest request{kind, ServerId{std::move(id)}, std::move(address),
                                    LogIndex{version.value_or(0)}};
     // The core thread writes the warning before it reports success, and it is read only after success.
     const auto warning = std::make_shared<std::string>();
     if (may_warn) request.warn = [warning](std::string text) { *warning = std::move(text); };
-    Begin begin = std::bind_front(&GroupOperator::change, &cluster, std::move(request));
+    Begin begin = std::bind_front(&ClusterOperator::change, &cluster, std::move(request));
     auto answer = co_await outcome_of(std::move(begin));
     if (answer && !warning->empty()) co_return with_warning(*answer, *warning);
     co_return answer;
@@ -127,12 +127,12 @@ void add_config_method(MethodTable& table, std::string effective) {
                 [effective = std::move(effective)]() -> Answer { return effective; });
 }
 
-void add_reset_method(MethodTable& table, GroupOperator& cluster) {
+void add_reset_method(MethodTable& table, ClusterOperator& cluster) {
     table.add<std::string>("conductor_resetUnsafeHead", Access::write,
                            std::bind_front(&reset_head, std::ref(cluster)));
 }
 
-void add_group_methods(MethodTable& table, GroupOperator& cluster, bool compat_go) {
+void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool compat_go) {
     using Text = std::string;
     const auto write = Access::write;
     for (const auto& [name, kind] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
@@ -154,7 +154,7 @@ void add_group_methods(MethodTable& table, GroupOperator& cluster, bool compat_g
     table.add<Text, Text, std::optional<json::RawValue>>(
         "conductor_transferLeaderToServer", write,
         [&cluster](Text id, Text address, const std::optional<json::RawValue>&) {
-            return outcome_of(std::bind_front(&GroupOperator::transfer, &cluster, ServerId{std::move(id)},
+            return outcome_of(std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::move(id)},
                                               std::move(address)));
         });
 }

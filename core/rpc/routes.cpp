@@ -194,7 +194,7 @@ asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) cons
     co_return response;
 }
 
-asio::awaitable<RpcAnswer> Routes::answer_rpc(http::HttpRequest& request) {
+asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
     const auto started = now();
     const bool trusted = http::may_write(request.head, options_.cors_origins);
     if (trusted && request.body_end == http::BodyEnd::complete) {
@@ -212,13 +212,13 @@ asio::awaitable<RpcAnswer> Routes::answer_rpc(http::HttpRequest& request) {
     if (request.body_end == http::BodyEnd::timed_out)
         co_return transport_error(code::parse_error, "read timeout");
     if (frame.error().code == json::ScanErrc::empty && request.body_end == http::BodyEnd::complete)
-        co_return RpcAnswer{};
+        co_return RpcResponse{};
     co_return transport_error(code::parse_error, "parse error");
 }
 
-asio::awaitable<RpcAnswer> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
-                                                      http::HttpRequest& request, Instant started) {
-    CallFacts facts;
+asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
+                                                        http::HttpRequest& request, Instant started) {
+    CallRecord facts;
     facts.method = facts.asked = "conductor_commitUnsafePayload";
     facts.id = id;
     facts.peer = request.peer;

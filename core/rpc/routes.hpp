@@ -30,7 +30,7 @@ public:
     struct Parts {
         const MethodTable& methods;
         CommitHandler& commits;
-        const control::GroupView& cluster;
+        const control::RaftView& cluster;
         const control::ControlView& control;
         RpcObserver& observer;
     };
@@ -43,9 +43,9 @@ private:
     [[nodiscard]] http::Admission admit_rpc(const http::RequestHead& head);
     [[nodiscard]] http::Admission admit_binary(const http::RequestHead& head);
     [[nodiscard]] http::HttpResponse probe(const http::RequestHead& head) const;
-    boost::asio::awaitable<RpcAnswer> answer_rpc(http::HttpRequest& request);
-    boost::asio::awaitable<RpcAnswer> answer_fast_commit(std::string id, payload::Envelope envelope,
-                                                         http::HttpRequest& request, Instant started);
+    boost::asio::awaitable<RpcResponse> answer_rpc(http::HttpRequest& request);
+    boost::asio::awaitable<RpcResponse> answer_fast_commit(std::string id, payload::Envelope envelope,
+                                                           http::HttpRequest& request, Instant started);
     boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
     boost::asio::awaitable<http::HttpResponse> answer_status(Instant deadline) const;
     [[nodiscard]] bool leads() const;

@@ -94,7 +94,7 @@ void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     if (text_.capacity() > kept_capacity) std::string{}.swap(text_);
 }
 
-void Logger::log(const HeldLine& line) {
+void Logger::log(const DeferredLine& line) {
     std::vector<Field> fields;
     fields.reserve(line.fields.size());
     for (const auto& [key, value] : line.fields) fields.push_back({key, Value{value}});

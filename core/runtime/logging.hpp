@@ -48,7 +48,7 @@ public:
     void log(Level level, std::string_view message, std::initializer_list<Field> fields = {}) {
         log(level, message, FieldSpan{fields.begin(), fields.size()});
     }
-    void log(const HeldLine& line);
+    void log(const DeferredLine& line);
 
     void set_level(Level level) noexcept { level_.store(level, std::memory_order_relaxed); }
 

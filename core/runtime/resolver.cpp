@@ -23,7 +23,7 @@ using boost::system::error_code;
 
 namespace {
 
-constinit Lookups common{16};
+constinit LookupBudget common{16};
 
 // Shared by the caller and the lookup thread. The mutex prevents the thread from using the caller's executor
 // after the caller has returned.
@@ -71,7 +71,7 @@ std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t 
     return {endpoints.empty() ? error_code{asio::error::host_not_found} : error_code{}, endpoints};
 }
 
-void work(Lookups& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
+void work(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
           std::uint16_t port) {
     auto [error, endpoints] = look_up(host, port);
     lookups.running.fetch_sub(1);
@@ -81,7 +81,8 @@ void work(Lookups& lookups, const std::shared_ptr<Lookup>& lookup, const std::st
 
 }  // namespace
 
-asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string host, std::uint16_t port) {
+asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups, std::string host,
+                                                       std::uint16_t port) {
     error_code not_literal;
     const auto address = asio::ip::make_address(host, not_literal);
     if (!not_literal) co_return Endpoints(1, asio::ip::tcp::endpoint{address, port});
@@ -104,7 +105,7 @@ asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string h
 }
 
 asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port) {
-    return resolve_among(common, std::move(host), port);
+    return resolve_with_budget(common, std::move(host), port);
 }
 
 }  // namespace conductor

@@ -16,15 +16,16 @@ using Endpoints = std::vector<boost::asio::ip::tcp::endpoint>;
 
 /// A budget of concurrent lookups. Callers whose names may hang together share one, so that they cannot starve
 /// other callers. It must be static, because abandoned threads use it at any later time.
-struct Lookups {
+struct LookupBudget {
     std::size_t limit;
     std::atomic<std::size_t> running{0};
 };
 
 /// Resumes on the caller's executor, which must outlive the call. Fails with the error of getaddrinfo, or
 /// immediately with `try_again` if the budget is used up.
-[[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve_among(Lookups& lookups, std::string host,
-                                                                      std::uint16_t port);
+[[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups,
+                                                                            std::string host,
+                                                                            std::uint16_t port);
 /// Uses the common budget of 16 lookups.
 [[nodiscard]] boost::asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port);
 

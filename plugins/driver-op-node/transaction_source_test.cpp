@@ -49,7 +49,7 @@ private:
         for (auto request = connection.read_request(); request.ends_with('}');
              request = connection.read_request()) {
             const auto body = request.substr(request.find("\r\n\r\n"));
-            connection.say(conductor::test::ok(respond(json::View::parse(body))));
+            connection.send(conductor::test::ok(respond(json::View::parse(body))));
         }
     }
     std::string respond(const json::View& request) {

@@ -87,17 +87,17 @@ struct NoMetrics final : plugin::PluginMetrics {
     void gauge(const plugin::MetricSeries&, double) override {}
     void count(const plugin::MetricSeries&, std::uint64_t) override {}
 };
-struct NoHttp final : plugin::HttpPost {
+struct NoHttp final : plugin::PluginHttp {
     Result<plugin::HttpReply, plugin::HttpError> post(const plugin::HttpCall&) override { return none(); }
     Result<plugin::HttpReply, plugin::HttpError> get(const plugin::HttpCall&) override { return none(); }
     static plugin::HttpError none() { return {plugin::HttpError::Kind::no_endpoint, "none"}; }
 };
 
-plugin::Admitted second_sample() {
+plugin::LoadedPlugin second_sample() {
     const auto file = std::filesystem::path{CONDUCTOR_TEST_PLUGINS} / "sample.so";
     const auto notes = plugin::read_notes(file);
     if (!notes) fail(notes.error().text);
-    const auto mapped = plugin::map_library(file, *notes);
+    const auto mapped = plugin::load_library(file, *notes);
     if (!mapped) fail(mapped.error().text);
     for (const auto& one : (*mapped)->plugins)
         if (one.id == "org.example.second") return {*mapped, &one, false};

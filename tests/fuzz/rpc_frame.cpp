@@ -30,7 +30,7 @@ void check_reply(Rpc asked, const Reply& reply) {
     const auto again = decoder.advance(asked, once);
     fuzz::require(again.has_value() && again->has_value(), "own answer does not decode");
     fuzz::require(encode((*again)->message) == once, "own answer changes when encoded again");
-    static_cast<void>(understand(asked, reply));
+    static_cast<void>(to_consensus(asked, reply));
 }
 
 // The end of a message must not depend on how its bytes were cut.
@@ -51,7 +51,7 @@ void read_requests(Bytes bytes) {
         if (!framed || !*framed) return;
         const auto consumed = (*framed)->consumed;
         {
-            const auto asked = understand(std::move((*framed)->message));
+            const auto asked = to_consensus(std::move((*framed)->message));
             static_cast<void>(asked.has_value());
         }
         bytes = bytes.slice(consumed, bytes.size() - consumed);

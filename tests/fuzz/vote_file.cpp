@@ -14,7 +14,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     image.names["/store/vote"] = 1;
     conductor::test::CrashFiles files{image};
 
-    auto found = VoteFile::look(files, "/store");
+    auto found = VoteFile::read(files, "/store");
     CONDUCTOR_CHECK(files.disk() == image);
     if (!found) {
         CONDUCTOR_CHECK(!found.error().text.empty());
@@ -24,7 +24,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto state = (*found)->state;
     const auto segment = (*found)->segment;
     CONDUCTOR_CHECK(VoteFile::open(files, "/store", std::move(*found)).has_value());
-    const auto again = VoteFile::look(files, "/store");
+    const auto again = VoteFile::read(files, "/store");
     CONDUCTOR_CHECK(again.has_value());
     CONDUCTOR_CHECK((*again)->state == state);
     CONDUCTOR_CHECK((*again)->segment == segment);

@@ -407,8 +407,8 @@ TEST_CASE("an empty node asks its peers for the membership before it can be adde
         if (id == std::string::npos) return;
         if (request.find("conductor_clusterMembership") != std::string::npos && ++asked == 1)
             could_be_added = accepts_connections(raft);
-        (void)line.say(ok(R"({"jsonrpc":"2.0",)" + request.substr(id, request.find_first_of(",}", id) - id) +
-                          R"(,"result":{"servers":[{"id":"seq-2"}],"version":0}})"));
+        (void)line.send(ok(R"({"jsonrpc":"2.0",)" + request.substr(id, request.find_first_of(",}", id) - id) +
+                           R"(,"result":{"servers":[{"id":"seq-2"}],"version":0}})"));
     })};
     ConductorDaemon daemon{
         {conductord_program(),

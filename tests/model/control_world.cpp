@@ -39,7 +39,7 @@ PolicySettings settings(const Origin& origin) {
     made.wedged_after = 2s;
     made.target_memory = 2s;
     if (origin.go) {
-        turn_to_go(made);
+        apply_go_compat(made);
         made.transfer_rate.first = made.transfer_rate.most = 1s;
     }
     switch (origin.planted) {

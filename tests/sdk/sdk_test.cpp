@@ -73,7 +73,7 @@ TEST_CASE("the examples build outside the tree with every compiler, and the host
             const auto file = examples(pair) / (name + ".so");
             const auto notes = read_notes(file);
             if (!notes) FAIL(notes.error().text);
-            const auto mapped = map_library(file, *notes);
+            const auto mapped = load_library(file, *notes);
             if (!mapped) FAIL(mapped.error().text);
             CHECK((*mapped)->plugins.size() == 1);
         }

@@ -88,7 +88,7 @@ void Cluster::trouble() {
             if (!faults_.stalls || !awake) break;
             member.stalled = !member.stalled;
             step(member_index, raft::StoreChanged{member.stalled ? raft::StoreCondition::stalled
-                                                                 : raft::StoreCondition::well});
+                                                                 : raft::StoreCondition::working});
             schedule_flush(member_index);
             break;
         case 8:
@@ -121,7 +121,7 @@ void Cluster::settle(Duration limit) {
         members_[i].alarm = Instant::max();
         if (members_[i].stalled) {
             members_[i].stalled = false;
-            step(i, raft::StoreChanged{raft::StoreCondition::well});
+            step(i, raft::StoreChanged{raft::StoreCondition::working});
             schedule_flush(i);
         }
         step(i, raft::EligibilityChanged{});

@@ -70,7 +70,7 @@ Table metrics_of(const plugin::Descriptor& descriptor) {
 std::string declared(const ChosenLibrary& chosen, Format format) {
     const auto notes = plugin::read_notes(chosen.file);
     if (!notes) return {};
-    const auto library = plugin::map_library(chosen.file, *notes);
+    const auto library = plugin::load_library(chosen.file, *notes);
     if (!library)
         return format == Format::json ? json::Object{}.add("error", library.error().text).text()
                                       : "error: " + library.error().text + "\n";

@@ -85,7 +85,7 @@ void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& 
     };
     begins("it can be mapped");
     const auto notes = plugin::read_notes(chosen.file);
-    const auto library = notes ? plugin::map_library(chosen.file, *notes)
+    const auto library = notes ? plugin::load_library(chosen.file, *notes)
                                : Result<const plugin::Library*, ErrorText>{notes.error()};
     ended({"it can be mapped", library ? "" : library.error().text, {}});
     if (library) {

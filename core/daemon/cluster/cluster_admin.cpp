@@ -187,7 +187,7 @@ std::string ClusterAdmin::reason_not_to_reset() const {
     for (const auto& server : raft_node_->membership().servers) {
         const auto* row = view.find(server.id);
         const bool conductord =
-            row != nullptr && row->known && row->status.protocol == peer_status::Protocol::ours;
+            row != nullptr && row->known && row->status.protocol == peer_status::Protocol::conductord;
         if (server.id != self_ && !conductord) others.push_back(server.id.text());
     }
     return others.empty() ? ""

@@ -15,7 +15,7 @@
 
 namespace conductor::daemon {
 
-class ClusterAdmin final : public control::GroupOperator {
+class ClusterAdmin final : public control::ClusterOperator {
 public:
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
     /// Access to the other conductors and to the sequencer node. Called on the core thread.

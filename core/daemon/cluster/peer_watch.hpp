@@ -10,7 +10,7 @@
 #include "core/config/settings.hpp"
 #include "core/control/interfaces.hpp"
 #include "core/daemon/cluster/allow_check.hpp"
-#include "core/metrics/figures.hpp"
+#include "core/metrics/gauge_values.hpp"
 #include "core/peer_status/poller.hpp"
 
 namespace conductor::daemon {

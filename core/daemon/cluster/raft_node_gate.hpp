@@ -9,7 +9,7 @@
 
 namespace conductor::daemon {
 
-class RaftNodeGate final : public control::Committer, public control::GroupView {
+class RaftNodeGate final : public control::Committer, public control::RaftView {
 public:
     /// `raft_node` outlives every later call.
     void open(chain_log::ChainLog& raft_node) { raft_node_.store(&raft_node); }

@@ -12,10 +12,10 @@
 
 namespace conductor::daemon {
 
-class Readiness final : public control::GroupView {
+class Readiness final : public control::RaftView {
 public:
     /// `cluster` outlives this object.
-    Readiness(const control::GroupView& cluster, ServerId self) : cluster_{cluster}, self_{std::move(self)} {}
+    Readiness(const control::RaftView& cluster, ServerId self) : cluster_{cluster}, self_{std::move(self)} {}
 
     /// Sets the advertised Raft address, as configured and as resolved.
     void advertise(std::string address, std::string resolved);
@@ -35,7 +35,7 @@ public:
     [[nodiscard]] std::string not_ready() const override;
 
 private:
-    const control::GroupView& cluster_;
+    const control::RaftView& cluster_;
     const ServerId self_;
     std::atomic<bool> reached_{false};
     mutable std::mutex mutex_;  // guards the two addresses

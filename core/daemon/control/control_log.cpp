@@ -31,7 +31,7 @@ void ControlLog::count(const control::Count& counted) {
     }
 }
 
-void ControlLog::say(const control::Line& line) {
+void ControlLog::write_log(const control::Line& line) {
     if (listener_) listener_(line);
     auto& logger = logging::global();
     if (!logger.enabled(line.level)) return;

@@ -20,7 +20,7 @@ public:
     /// `listener` receives every line, regardless of the log level.
     void on_line(std::function<void(const control::Line&)> listener) { listener_ = std::move(listener); }
 
-    void say(const control::Line& line) override;
+    void write_log(const control::Line& line) override;
     void count(const control::Count& counted) override;
     void round_ended(const control::HealthStatus& verdict) override;
     void check_ended(std::size_t check, Duration took, const control::Finding& found) override;

@@ -105,7 +105,7 @@ peer_status::Status ControlRuntime::status_with(const std::optional<peer_status:
     const auto& situation = control_loop_.policy().situation();
     peer_status::Status out;
     out.id = self_;
-    out.protocol = peer_status::Protocol::ours;
+    out.protocol = peer_status::Protocol::conductord;
     out.version = deps_.version;
     out.lease_timeout = settings_.raft.lease_timeout;
     // The loop assumes health until the first check has ended. Other members must see "unknown" instead.

@@ -123,7 +123,7 @@ void ControlRuntime::restore_started_by_hand() {
 void ControlRuntime::shut_down(std::function<void()> finished) {
     if (const auto line = control::Reminders::at_shutdown(control_loop_.policy().situation(),
                                                           settings_.values.flag("paused")))
-        log_.say(*line);
+        log_.write_log(*line);
     check_reminders();
     control_loop_.shut_down(std::move(finished));
 }
@@ -154,7 +154,7 @@ void ControlRuntime::check_reminders() {
     const auto& situation = control_loop_.policy().situation();
     const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
                                        stored_head(), readiness_.address_mismatch()};
-    for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.say(line);
+    for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.write_log(line);
 
     const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
                          situation.started_by == control::StartedBy::other &&
@@ -209,7 +209,7 @@ void ControlRuntime::update_gauges() {
     if (!raft_runs()) return;
 
     const auto& raft = raft_node_->raft();
-    metrics::RaftFigures cluster;
+    metrics::RaftGauges cluster;
     cluster.term = raft.term().value();
     cluster.commit_index = raft.commit_index().value();
     cluster.applied_index = raft_node_->applied_index().value();
@@ -227,7 +227,7 @@ void ControlRuntime::update_gauges() {
 }
 
 void ControlRuntime::update_chain_gauges() {
-    metrics::ChainFigures chain;
+    metrics::ChainGauges chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
     if (el_head_) chain.el_head = el_head_->number.value();
     deps_.plugins.gauges().show(loop_.now(), chain);

@@ -13,7 +13,7 @@
 #include "core/control/reminders.hpp"
 #include "core/control/status_provider.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
-#include "core/daemon/cluster/group_port.hpp"
+#include "core/daemon/cluster/cluster_port.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/readiness.hpp"
@@ -36,7 +36,7 @@ public:
         boost::asio::io_context& core;
         PluginManager& plugins;
         metrics::Metrics& metrics;
-        const control::GroupView& cluster;
+        const control::RaftView& cluster;
         peer_status::AddressBook peers;
         ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
@@ -112,7 +112,7 @@ private:
     ControlLog log_;
     FetchedPayload fetched_payload_;
     NodePort node_;
-    GroupPort cluster_port_;
+    ClusterPort cluster_port_;
     ClusterAdmin cluster_admin_;
     control::ControlLoop control_loop_;
     PeerWatch peers_;

@@ -13,7 +13,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
                                         const ChainFacts& chain) {
     control::PolicySettings out;
     // Apply op-conductor's rules first, so that the options below override them.
-    if (settings.compat_go) control::turn_to_go(out);
+    if (settings.compat_go) control::apply_go_compat(out);
     const auto& values = settings.values;
     const auto or_auto = [&](std::string_view name, Duration automatic) {
         return values.is_auto(name) ? automatic : values.duration(name);

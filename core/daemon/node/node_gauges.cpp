@@ -37,7 +37,7 @@ std::optional<double> NodeGauges::level(Instant now, const char* id, const char*
     return found->second.value;
 }
 
-void NodeGauges::show(Instant now, metrics::ChainFigures& chain) const {
+void NodeGauges::show(Instant now, metrics::ChainGauges& chain) const {
     const std::lock_guard lock{mutex_};
     chain.cl_head = natural(level(now, node_sync, "unsafe_head_number"));
     chain.unsafe_age = span(level(now, node_sync, "unsafe_head_age_seconds"));

@@ -28,7 +28,7 @@ public:
     }
 
     /// Sets the fields of `chain` to the values that are current at `now`.
-    void show(Instant now, metrics::ChainFigures& chain) const;
+    void show(Instant now, metrics::ChainGauges& chain) const;
 
 private:
     struct Level {

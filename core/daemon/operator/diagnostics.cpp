@@ -63,8 +63,7 @@ std::string probe_json(const ProbeResult& result) {
     return has_finished(result) ? result.get() : R"({"error":"no result within 6s"})";
 }
 
-boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state,
-                                                    const control::GroupView& cluster) {
+boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state, const control::RaftView& cluster) {
     try {
         const auto targets = state.targets;
         const auto servers = cluster.membership().servers;
@@ -83,7 +82,7 @@ boost::asio::awaitable<rpc::Answer> run_diagnostics(DiagnosticsState& state,
 
 }  // namespace
 
-void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& cluster, ProbeTargets targets) {
+void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cluster, ProbeTargets targets) {
     const auto state = std::make_shared<DiagnosticsState>(std::move(targets));
     table.add<>("conductor_diagnostics", rpc::Access::read,
                 [state, &cluster] { return run_diagnostics(*state, cluster); });

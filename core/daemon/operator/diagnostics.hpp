@@ -11,6 +11,6 @@
 namespace conductor::daemon {
 
 /// `cluster` outlives the RPC server.
-void add_diagnostics_method(rpc::MethodTable& table, const control::GroupView& cluster, ProbeTargets targets);
+void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cluster, ProbeTargets targets);
 
 }  // namespace conductor::daemon

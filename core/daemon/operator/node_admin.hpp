@@ -15,7 +15,7 @@ namespace conductor::daemon {
 /// All references outlive the method table.
 struct NodeAdmin {
     rpc::Upstream& node;
-    const control::GroupView& cluster;
+    const control::RaftView& cluster;
     const control::ControlView& control;
     bool admin_enabled;  ///< `rpc.enable-admin`
 };

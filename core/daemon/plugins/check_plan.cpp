@@ -22,7 +22,7 @@ std::uint32_t times(std::uint64_t count) {
 
 }  // namespace
 
-control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& loaded,
+control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::LoadedPlugin& loaded,
                            const config::Resolved& values) {
     control::CheckPlan plan;
     plan.interval =

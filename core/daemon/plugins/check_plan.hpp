@@ -9,7 +9,7 @@ namespace conductor::daemon {
 
 /// A value from the file takes precedence over the plugin's default, which takes precedence over `values`. A
 /// bundled check reports op-conductor's error texts without a reason, so that existing alerts still match.
-[[nodiscard]] control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin::Admitted& loaded,
-                                         const config::Resolved& values);
+[[nodiscard]] control::CheckPlan plan_of(const config::PluginInstance& instance,
+                                         const plugin::LoadedPlugin& loaded, const config::Resolved& values);
 
 }  // namespace conductor::daemon

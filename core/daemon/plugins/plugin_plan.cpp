@@ -80,7 +80,7 @@ private:
         add_loaded(request, *loaded);
     }
 
-    void add_loaded(const PluginRequest& request, const plugin::Admitted& loaded) {
+    void add_loaded(const PluginRequest& request, const plugin::LoadedPlugin& loaded) {
         auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
                                              request.instance.options.entries, endpoints_);
         if (options) return out_.plugins.push_back({request, loaded, std::move(*options)});
@@ -98,8 +98,8 @@ private:
 
     // Constructors and describe() may hang, so they run on a separate thread. A hanging library holds the
     // loader's lock, and no other library can be loaded afterwards.
-    Result<plugin::Admitted, ErrorText> load(const plugin::LibraryRequest& request,
-                                             const plugin::Installed& found) {
+    Result<plugin::LoadedPlugin, ErrorText> load(const plugin::LibraryRequest& request,
+                                                 const plugin::Installed& found) {
         std::packaged_task work{&plugin::Registry::load};
         auto loaded = work.get_future();
         std::thread thread{std::move(work), request, found};

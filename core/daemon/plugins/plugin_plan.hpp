@@ -15,7 +15,7 @@ namespace conductor::daemon {
 
 struct ResolvedPlugin {
     PluginRequest request;
-    plugin::Admitted loaded;       ///< empty if the library is accepted but not loaded until a restart
+    plugin::LoadedPlugin loaded;   ///< empty if the library is accepted but not loaded until a restart
     plugin::OptionValues options;  ///< empty if the library is not loaded
 
     [[nodiscard]] const std::string& name() const { return request.instance.name; }

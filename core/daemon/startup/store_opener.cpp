@@ -63,7 +63,7 @@ StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
 
 // True if the store is blank, or holds only the bootstrap of a cluster without blocks and other members.
 bool StoreOpener::is_unused() const {
-    const auto vote = storage::VoteFile::look(files_, options_.directory);
+    const auto vote = storage::VoteFile::read(files_, options_.directory);
     if (!vote) return false;
     if (!*vote || (*vote)->state.term == Term{}) return true;
     const auto store = storage::LogStore::open(files_, options_);
@@ -80,7 +80,7 @@ bool StoreOpener::is_unused() const {
 void StoreOpener::remove_unused_directory() {
     if (created_.empty() || !is_unused()) return;
     // This process may still hold the lock, through a store that was opened and never used.
-    const auto lock = storage::take_directory(files_, options_.directory);
+    const auto lock = storage::lock_directory(files_, options_.directory);
     if (!lock && lock.error().code == storage::StoreErrc::locked &&
         !lock.error().text.ends_with("(pid " + std::to_string(files_.owner()) + ")"))
         return;

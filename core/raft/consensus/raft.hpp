@@ -100,7 +100,7 @@ struct Applied {  ///< all entries up to `index` are applied, so a snapshot may 
     /// the retention settings.
     LogIndex compact_below{};
 };
-enum class StoreCondition : std::uint8_t { well, stalled };
+enum class StoreCondition : std::uint8_t { working, stalled };
 struct StoreChanged {  ///< a write hangs, or the probe after a stall succeeded
     StoreCondition condition{};
 };

@@ -119,7 +119,7 @@ void NodeLoop::probe_disk() {
                 stalled_ = false;
                 store_unavailable_.store(false);
                 events_.stalled(false);
-                return step(consensus::StoreChanged{consensus::StoreCondition::well});
+                return step(consensus::StoreChanged{consensus::StoreCondition::working});
             }
             schedule(disk_timer_, probe_pause, [this] { probe_disk(); });
         };

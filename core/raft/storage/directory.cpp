@@ -82,7 +82,7 @@ Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& di
     return {};
 }
 
-Result<std::unique_ptr<File>, StoreError> take_directory(FileSystem& files, const std::string& directory) {
+Result<std::unique_ptr<File>, StoreError> lock_directory(FileSystem& files, const std::string& directory) {
     if (const auto created = files.make_directory(directory); !created) return store_error(created.error());
     const auto path = directory + "/lock";
     auto lock = files.open(path, OpenMode::create);

@@ -15,7 +15,7 @@ namespace conductor::storage {
 
 /// Creates the directory and locks it for the lifetime of the returned file. The error `locked` names the
 /// process that holds the lock.
-[[nodiscard]] Result<std::unique_ptr<File>, StoreError> take_directory(FileSystem& files,
+[[nodiscard]] Result<std::unique_ptr<File>, StoreError> lock_directory(FileSystem& files,
                                                                        const std::string& directory);
 
 /// Writes the process id into the lock file, for the error message of a second process.

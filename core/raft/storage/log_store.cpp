@@ -66,9 +66,9 @@ Result<std::unique_ptr<LogStore>, StoreError> LogStore::open(FileSystem& files, 
 
     // Check before writing: a foreign or newer directory must stay unchanged.
     if (const auto checked = refuse_foreign(files, directory); !checked) return checked.error();
-    auto lock = take_directory(files, directory);
+    auto lock = lock_directory(files, directory);
     if (!lock) return lock.error();
-    auto vote_found = VoteFile::look(files, directory);
+    auto vote_found = VoteFile::read(files, directory);
     if (!vote_found) return vote_found.error();
     const auto inventory = list_segments(files, segments);
     if (!inventory) return inventory.error();

@@ -68,7 +68,7 @@ std::optional<VoteFile::Contents> decode_slot(ByteSpan slot) {
 
 }  // namespace
 
-Result<std::optional<VoteFile::Contents>, StoreError> VoteFile::look(FileSystem& files,
+Result<std::optional<VoteFile::Contents>, StoreError> VoteFile::read(FileSystem& files,
                                                                      const std::string& directory) {
     const auto path = directory + "/vote";
     const auto file = files.open(path, OpenMode::read);

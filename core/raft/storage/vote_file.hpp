@@ -22,7 +22,7 @@ public:
     };
     /// Reads the file without changing it; empty if it does not exist. Fails with `vote_lost` if both slots are
     /// damaged.
-    [[nodiscard]] static Result<std::optional<Contents>, StoreError> look(FileSystem& files,
+    [[nodiscard]] static Result<std::optional<Contents>, StoreError> read(FileSystem& files,
                                                                           const std::string& directory);
 
     /// Repairs the stale slot of `found`, or creates the file atomically.

@@ -130,7 +130,7 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
             break;
         }
         const auto rpc = wire::rpc_of(*request);
-        auto asked = wire::understand(std::move(*request));
+        auto asked = wire::to_consensus(std::move(*request));
         if (!asked) {
             undecodable(peer, asked.error().text);
             break;

@@ -14,10 +14,10 @@ namespace {
 
 // Links dial every few seconds and a lookup can hang for 30 s, so a member with a silent name server occupies
 // about 20 lookups. A separate, larger budget keeps the names of other members and of the node resolvable.
-constinit Lookups lookups{64};
+constinit LookupBudget lookups{64};
 
 asio::awaitable<void> look_up(HostPort place, Result<Endpoints>& found) {
-    found = co_await resolve_among(lookups, place.host, place.port);
+    found = co_await resolve_with_budget(lookups, place.host, place.port);
 }
 
 }  // namespace

@@ -186,7 +186,7 @@ bool is_heartbeat(const AppendEntries& message) {
            message.prev_term == Term{} && message.entries.empty() && message.commit == LogIndex{};
 }
 
-Result<DecodedRequest, ErrorText> understand(Request request) {
+Result<DecodedRequest, ErrorText> to_consensus(Request request) {
     DecodedRequest asked;
     asked.from = std::visit([](const auto& message) { return sender_of(message); }, request);
     asked.refusal = header_check(request);
@@ -208,7 +208,7 @@ Result<DecodedRequest, ErrorText> understand(Request request) {
     return asked;
 }
 
-Message understand(Rpc asked, const Reply& reply) {
+Message to_consensus(Rpc asked, const Reply& reply) {
     CONDUCTOR_CHECK(std::holds_alternative<std::monostate>(reply.body) ||
                     reply.body.index() == static_cast<std::size_t>(asked) + 1);
     if (!reply.error.empty()) return consensus::ErrorReply{reply.error};

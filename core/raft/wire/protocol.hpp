@@ -26,10 +26,10 @@ struct DecodedRequest {
 
 /// Converts a request; entries keep sharing the receive buffer. The connection must be closed on an error: a
 /// gap before or between the entries, an undecodable configuration, or a negative size.
-[[nodiscard]] Result<DecodedRequest, ErrorText> understand(Request request);
+[[nodiscard]] Result<DecodedRequest, ErrorText> to_consensus(Request request);
 
 /// Converts a response. An error string or a nil body becomes ErrorReply.
-[[nodiscard]] consensus::Message understand(Rpc asked, const Reply& reply);
+[[nodiscard]] consensus::Message to_consensus(Rpc asked, const Reply& reply);
 
 /// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
 [[nodiscard]] std::string_view responder_id(const Reply& reply);

@@ -66,10 +66,10 @@ control::Confirmed Node::standing() const {
     const auto& head = head_.head();
     if (!head) return now;
     now.head = control::Head{head->number, head->hash};
-    now.ring_from = head->number;
+    now.postable_from = head->number;
     for (auto parent = payload(BlockNumber{head->number.value() - 1}); parent;
-         parent = payload(BlockNumber{now.ring_from->value() - 1}))
-        now.ring_from = parent->first.number;
+         parent = payload(BlockNumber{now.postable_from->value() - 1}))
+        now.postable_from = parent->first.number;
     return now;
 }
 

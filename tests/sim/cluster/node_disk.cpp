@@ -88,7 +88,7 @@ void Node::probe_disk(std::uint64_t life) {
         return;
     }
     stalled_ = false;
-    step(consensus::StoreChanged{consensus::StoreCondition::well});
+    step(consensus::StoreChanged{consensus::StoreCondition::working});
 }
 
 void Node::wipe() {

@@ -142,7 +142,7 @@ void Station::wake_at(Instant when, std::function<void()> work) {
     });
 }
 
-void Station::say(const control::Line& line) {
+void Station::write_log(const control::Line& line) {
     if (!world_.trace.enabled()) return;
     std::ostringstream text;
     text << node_.sender().id << " logs: " << line.message;
@@ -381,7 +381,7 @@ void Station::pause(bool on) {
 peer_status::Status Station::status() const {
     peer_status::Status status;
     status.id = node_.sender().id;
-    status.protocol = peer_status::Protocol::ours;
+    status.protocol = peer_status::Protocol::conductord;
     status.health = !sequencer.up || sequencer.sick                        ? peer_status::Health::unhealthy
                     : world_.schedule.now() - sequencer.moved_at > too_old ? peer_status::Health::stalled
                                                                            : peer_status::Health::healthy;

@@ -68,7 +68,7 @@ private:
     void wake_at(Instant when, std::function<void()> work) override;
     void cancel_alarm() override { ++alarm_; }
     // Observer
-    void say(const control::Line& line) override;
+    void write_log(const control::Line& line) override;
     void count(const control::Count&) override {}
     void round_ended(const control::HealthStatus&) override {}
     // HealthCheck

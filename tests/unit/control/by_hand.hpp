@@ -111,7 +111,7 @@ public:
 
 class HandObserver final : public ControlObserver {
 public:
-    void say(const Line& line) override { lines.push_back(line); }
+    void write_log(const Line& line) override { lines.push_back(line); }
     void count(const Count& count) override { counts.push_back(count); }
     void round_ended(const HealthStatus& verdict) override { rounds.push_back(verdict); }
     [[nodiscard]] bool logged(const std::string& message) const {

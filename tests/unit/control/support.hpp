@@ -47,7 +47,7 @@ inline peer_status::PeerEntry peer(const ServerId& id,
     row.known = row.asked = true;
     row.age = 100ms;
     row.status.id = id;
-    row.status.protocol = peer_status::Protocol::ours;
+    row.status.protocol = peer_status::Protocol::conductord;
     row.status.health = health;
     row.status.paused = row.status.overridden = row.status.active = peer_status::Tristate::no;
     row.status.ready = peer_status::Tristate::yes;
@@ -77,7 +77,7 @@ inline PolicySettings settings() {
 }
 inline PolicySettings go_settings() {
     auto made = settings();
-    turn_to_go(made);
+    apply_go_compat(made);
     return made;
 }
 
@@ -151,8 +151,8 @@ public:
         if (is_flying("active")) answer("active", ActiveIs{active});
     }
 
-    Decision confirm(std::optional<Head> head, std::optional<BlockNumber> ring_from = BlockNumber{1}) {
-        return answer("confirm", Confirmed{term, head, head ? ring_from : std::nullopt});
+    Decision confirm(std::optional<Head> head, std::optional<BlockNumber> postable_from = BlockNumber{1}) {
+        return answer("confirm", Confirmed{term, head, head ? postable_from : std::nullopt});
     }
     /// Answers with equal heads until the start is called.
     void answer_until_start() {

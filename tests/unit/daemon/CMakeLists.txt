@@ -1,7 +1,7 @@
 # The parts that join the control loop to plugins and Raft node: with real bundled plugins over recorded answers, and a
 # real Raft node over a disk in memory.
 conductor_test(daemon
-  SOURCES cluster/allow_check_test.cpp cluster/cluster_admin_test.cpp cluster/group_port_test.cpp
+  SOURCES cluster/allow_check_test.cpp cluster/cluster_admin_test.cpp cluster/cluster_port_test.cpp
     cluster/hash_check_test.cpp cluster/outage_watch_test.cpp cluster/rejoin_check_test.cpp control/control_log_test.cpp
     control/control_settings_test.cpp node/chain_facts_test.cpp node/node_gauges_test.cpp node/node_port_test.cpp
     node/node_probe_test.cpp node/own_nodes_test.cpp operator/persistent_overrides_test.cpp

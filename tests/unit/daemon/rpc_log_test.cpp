@@ -10,8 +10,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-rpc::CallFacts call_of(std::string_view method, bool changes) {
-    rpc::CallFacts facts;
+rpc::CallRecord call_of(std::string_view method, bool changes) {
+    rpc::CallRecord facts;
     facts.method = facts.asked = method;
     facts.id = "7";
     facts.peer = "10.0.0.9:4711";

@@ -31,7 +31,7 @@ struct World {
 };
 
 void answer_all(Line& line) {
-    while (!line.read_request().empty()) line.say(ok("{}"));
+    while (!line.read_request().empty()) line.send(ok("{}"));
 }
 
 }  // namespace
@@ -41,7 +41,7 @@ TEST_CASE("a request carries its length, host and type, and asks for no compress
     {
         Peer peer{{[&](Line& line) {
             request = line.read_request();
-            line.say(ok("yes"));
+            line.send(ok("yes"));
         }}};
         World world;
         const auto answer = world.ask(call_to(peer.port()));
@@ -112,8 +112,8 @@ TEST_CASE("a call to a silent server times out", "[runtime][http]") {
 TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
-        line.say("HTTP/1.1 200 OK\r\n");
-        for (int i = 0; i < 1000 && line.say("X: y\r\n"); ++i) std::this_thread::sleep_for(5ms);
+        line.send("HTTP/1.1 200 OK\r\n");
+        for (int i = 0; i < 1000 && line.send("X: y\r\n"); ++i) std::this_thread::sleep_for(5ms);
     }}};
     World world;
     const auto begun = std::chrono::steady_clock::now();
@@ -136,7 +136,7 @@ TEST_CASE("the client is usable after a cancelled call", "[runtime][http]") {
 TEST_CASE("a truncated response is an error", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
-        line.say("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
+        line.send("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
     }}};
     World world;
     auto call = call_to(peer.port());
@@ -171,7 +171,7 @@ TEST_CASE("a reset connection names both ends and the cause", "[runtime][http]")
 TEST_CASE("a response above the limit is rejected and its connection closed", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
-        line.say(ok(std::string(101, 'x')));
+        line.send(ok(std::string(101, 'x')));
         line.wait_for_close();
     }}};
     World world;
@@ -186,7 +186,7 @@ TEST_CASE("a response above the limit is rejected and its connection closed", "[
 
 TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") {
     Peer peer{{[](Line& line) {
-        line.say("SSH-2.0-OpenSSH\r\n");
+        line.send("SSH-2.0-OpenSSH\r\n");
         line.wait_for_close();  // or unread bytes would turn the end into a reset
     }}};
     World world;
@@ -197,7 +197,7 @@ TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") 
 
 TEST_CASE("a response that arrives before the request was read is returned", "[runtime][http]") {
     Peer peer{{[](Line& line) {
-        line.say("HTTP/1.1 413 Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig");
+        line.send("HTTP/1.1 413 Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig");
         line.wait_for_close();
     }}};
     World world;
@@ -210,7 +210,7 @@ TEST_CASE("a response that arrives before the request was read is returned", "[r
 TEST_CASE("after the peer restarted the next call opens a fresh connection", "[runtime][http]") {
     const auto one_answer = [](Line& line) {
         line.read_request();
-        line.say(ok("{}"));
+        line.send(ok("{}"));
     };
     World world;
     std::uint16_t port = 0;
@@ -228,7 +228,7 @@ TEST_CASE("after the peer restarted the next call opens a fresh connection", "[r
 TEST_CASE("a request on a dying connection is retried only with Repeat::once", "[runtime][http]") {
     const auto one_answer_then_close = [](Line& line) {
         line.read_request();
-        line.say(ok("{}"));
+        line.send(ok("{}"));
         line.read_request();  // read, and never answered
     };
     const auto repeat = GENERATE(Repeat::never, Repeat::once);
@@ -248,13 +248,13 @@ TEST_CASE("a request that was not sent completely is always retried", "[runtime]
     {
         Peer peer{{[](Line& line) {
                        line.read_request();
-                       line.say(ok("{}"));
+                       line.send(ok("{}"));
                        line.wait_for_bytes();
                        line.reset();
                    },
                    [&](Line& line) {
                        arrived = line.read_request().size();
-                       line.say(ok("{}"));
+                       line.send(ok("{}"));
                    }}};
         World world;
         REQUIRE(world.ask(call_to(peer.port())).has_value());
@@ -268,7 +268,7 @@ TEST_CASE("a request that was not sent completely is always retried", "[runtime]
 TEST_CASE("a redirect is not followed", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
-        line.say("HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
+        line.send("HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
         line.wait_for_close();
     }}};
     World world;
@@ -284,7 +284,7 @@ TEST_CASE("credentials of the URL are sent unless the call brings its own", "[ru
     {
         Peer peer{{[&](Line& line) {
             request = line.read_request();
-            line.say(ok("{}"));
+            line.send(ok("{}"));
         }}};
         World world;
         Call call{*read_url("http://a:b@127.0.0.1:" + std::to_string(peer.port()))};
@@ -373,7 +373,7 @@ TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[ru
     const std::string body = GENERATE("invalid host specified\n", "wrong token\n");
     Peer peer{{[&](Line& line) {
         line.read_request();
-        line.say("HTTP/1.1 403 Forbidden\r\n\r\n" + body);
+        line.send("HTTP/1.1 403 Forbidden\r\n\r\n" + body);
     }}};
     World world;
     JsonRpcClient client{world.client};
@@ -389,9 +389,9 @@ TEST_CASE("a JSON-RPC call returns a result, an HTTP status or a transport error
     std::string bare;
     test::Peer peer{{[&](test::Line& line) {
         request = line.read_request();
-        line.say(test::ok(R"({"jsonrpc":"2.0","id":1,"result":true})"));
+        line.send(test::ok(R"({"jsonrpc":"2.0","id":1,"result":true})"));
         bare = line.read_request();
-        line.say("HTTP/1.1 503 Busy\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbusy");
+        line.send("HTTP/1.1 503 Busy\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbusy");
     }}};
     boost::asio::io_context context;
     Client http;

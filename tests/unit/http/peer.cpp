@@ -76,7 +76,7 @@ std::string Line::read_request() {
     }
 }
 
-bool Line::say(std::string_view bytes) const {
+bool Line::send(std::string_view bytes) const {
     while (!bytes.empty()) {
         const auto sent = send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;

@@ -23,7 +23,7 @@ public:
     /// The next request, head and body by its Content-Length; empty when the client closed.
     std::string read_request();
     /// Sends the bytes. Returns false if the client has closed.
-    bool say(std::string_view bytes) const;
+    bool send(std::string_view bytes) const;
     /// Waits for the start of another request without reading it.
     void wait_for_bytes() const;
     /// Waits until the client closes.

@@ -42,9 +42,9 @@ TEST_CASE("a blocking post gives the answer and sends the endpoint's credentials
     std::string request;
     Peer peer{{[&](Line& line) {
         request = line.read_request();
-        line.say(test::ok("yes"));
+        line.send(test::ok("yes"));
         line.read_request();
-        line.say("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+        line.send("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
     }}};
     const auto http = to_port(peer.port());
     const auto posted = http->post(call_to("node"));
@@ -125,7 +125,7 @@ TEST_CASE("requests above the concurrency limit fail immediately until others co
 TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]") {
     Peer peer{{[](Line& line) {
         line.read_request();
-        line.say(test::ok(std::string(2000, 'x')));
+        line.send(test::ok(std::string(2000, 'x')));
     }}};
     const auto http = to_port(peer.port());
     const auto large = http->post(call_to("node"));
@@ -172,9 +172,9 @@ TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin]
     std::vector<std::string> requests;
     const auto note = [&](Line& line) {
         requests.push_back(line.read_request());
-        line.say(test::ok("yes"));
+        line.send(test::ok("yes"));
         requests.push_back(line.read_request());
-        line.say(test::ok("yes"));
+        line.send(test::ok("yes"));
     };
     Peer peer{{note}};
     HttpEndpoint node;

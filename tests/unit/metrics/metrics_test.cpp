@@ -77,13 +77,13 @@ TEST_CASE("counters are at zero before their first event", "[metrics]") {
 
 TEST_CASE("gauges show the last value, and unknown values have no series", "[metrics]") {
     Metrics metrics{"v1"};
-    RaftFigures raft;
+    RaftGauges raft;
     raft.term = 7;
     raft.commit_index = 90;
     raft.voters = 3;
     raft.peers = {{"b", 150ms, 91}, {"c", std::nullopt, 12}};
     metrics.show(raft);
-    ChainFigures chain;
+    ChainGauges chain;
     chain.el_head = 41;
     chain.unsafe_age = 1500ms;
     metrics.show(chain);
@@ -109,7 +109,7 @@ TEST_CASE("gauges show the last value, and unknown values have no series", "[met
 
     raft.peers = {{"c", 2s, std::nullopt}};
     metrics.show(raft);
-    metrics.show(ChainFigures{});
+    metrics.show(ChainGauges{});
     metrics.show(std::vector<PeerRpc>{});
     scrape = scrape_of(metrics);
     CHECK(scrape[prefix + "raft_last_contact_seconds"].value({{"peer", "c"}}) == 2);
@@ -153,7 +153,7 @@ TEST_CASE("each event counts in its family", "[metrics]") {
 
 TEST_CASE("the unsafe head also has the labels of newer op-conductor", "[metrics]") {
     Metrics metrics{"v1"};
-    ChainFigures chain;
+    ChainGauges chain;
     chain.fsm_head = 52;
     chain.el_head = 105;
     chain.cl_head = 106;
@@ -227,9 +227,9 @@ TEST_CASE("events from many threads are all counted while others scrape", "[metr
         threads.emplace_back([&metrics, t] {
             rpc::RpcObserver silent;
             rpc::MetricsObserver observer{metrics, silent};
-            rpc::CallFacts call;
+            rpc::CallRecord call;
             call.method = "conductor_leader";
-            RaftFigures raft;
+            RaftGauges raft;
             for (int i = 0; i < 200; ++i) {
                 observer.call_answered(call);
                 metrics.health_checked("error " + std::to_string(i % 7));
@@ -313,17 +313,17 @@ TEST_CASE("the scrape is compressed for a client that prefers gzip", "[metrics][
 TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]") {
     struct Next final : rpc::RpcObserver {
         int events{0};
-        void call_answered(const rpc::CallFacts&) override { ++events; }
+        void call_answered(const rpc::CallRecord&) override { ++events; }
         void payload_transcoded(Duration) override { ++events; }
         void commit_begins(BlockNumber, const BlockHash&) override { ++events; }
-        void commit_answered(const rpc::CommitFacts&) override { ++events; }
+        void commit_answered(const rpc::CommitRecord&) override { ++events; }
         void body_refused(std::uint64_t, std::uint64_t) override { ++events; }
         void connection_refused() override { ++events; }
     };
     Metrics metrics{"v1"};
     Next next;
     rpc::MetricsObserver observer{metrics, next};
-    rpc::CallFacts facts;
+    rpc::CallRecord facts;
     facts.method = "conductor_leader";
     facts.error_code = -32000;
     facts.params_bytes = 2;

@@ -118,7 +118,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         const auto durations = observations(family_of(scrape, "rpc_server_request_duration_seconds"), labels);
         auto duration = durations.begin();
         const auto method = as_served(labels.at("method"));
-        rpc::CallFacts call;
+        rpc::CallRecord call;
         call.method = method;
         call.params_bytes =
             static_cast<std::size_t>(family_of(scrape, "rpc_server_params_size_total").value(labels));
@@ -140,7 +140,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         CHECK(duration == durations.end());
     }
     for (const auto& sample : family_of(scrape, "rpc_client_notifications_received_total").samples) {
-        rpc::CallFacts call;
+        rpc::CallRecord call;
         const auto method = as_served(sample.labels.at("method"));
         call.method = method;
         call.notification = true;

@@ -27,8 +27,8 @@ std::string group_of(const std::string& ids) {
 test::Peer conductor_with(const std::string& membership) {
     return test::Peer{{[membership](test::Line& line) {
         const auto request = line.read_request();
-        (void)line.say(test::ok(R"({"jsonrpc":"2.0","id":)" + request.substr(request.find("\"id\":") + 5, 1) +
-                                R"(,"result":)" + membership + "}"));
+        (void)line.send(test::ok(R"({"jsonrpc":"2.0","id":)" + request.substr(request.find("\"id\":") + 5, 1) +
+                                 R"(,"result":)" + membership + "}"));
     }}};
 }
 

@@ -66,8 +66,8 @@ private:
                                       ? "\"result\":" + found->second
                                       : R"("error":{"code":-32601,"message":"the method )" + method +
                                             R"( does not exist/is not available"})";
-            if (!line.say(test::ok(R"({"jsonrpc":"2.0","id":)" + between(request, "\"id\":", ',') + "," +
-                                   reported + "}")))
+            if (!line.send(test::ok(R"({"jsonrpc":"2.0","id":)" + between(request, "\"id\":", ',') + "," +
+                                    reported + "}")))
                 return;
         }
     }
@@ -177,7 +177,7 @@ TEST_CASE("an upgrade from op-conductor to conductord is recognized", "[peers][p
     auto both = as_go;  // conductord has both sets of methods, so no poll fails
     both.insert(as_ours.begin(), as_ours.end());
     member.answer(both);
-    CHECK(watch.until([&] { return watch.row().status.protocol == Protocol::ours; }));
+    CHECK(watch.until([&] { return watch.row().status.protocol == Protocol::conductord; }));
 }
 
 TEST_CASE("a method that an older op-conductor lacks leaves only that fact unknown", "[peers][poller][S-63]") {
@@ -370,7 +370,7 @@ TEST_CASE("a status is read as it was written, with null for unknown values", "[
     CHECK(status_json(*status) == ours_text);
     Status bare;
     bare.id = other;
-    bare.protocol = Protocol::ours;
+    bare.protocol = Protocol::conductord;
     const auto text = status_json(bare);
     CHECK(
         text ==

@@ -26,7 +26,7 @@ Table three() {
 Status well(const ServerId& id) {
     Status status;
     status.id = id;
-    status.protocol = Protocol::ours;
+    status.protocol = Protocol::conductord;
     status.lease_timeout = 500ms;
     status.health = Health::healthy;
     status.paused = status.overridden = status.active = Tristate::no;

@@ -76,7 +76,7 @@ TEST_CASE("a crash in a library's constructor names the library", "[plugin][cras
         (void)install_crash_handler(mark);
         ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);
         const auto notes = read_notes(library("crash-in-constructor"));
-        (void)map_library(library("crash-in-constructor"), *notes);
+        (void)load_library(library("crash-in-constructor"), *notes);
     });
     const auto path = library("crash-in-constructor").string();
     CHECK(ended.signal == SIGABRT);
@@ -201,7 +201,7 @@ TEST_CASE("damage to the process is also detected while a library is loaded", "[
             ::signal(SIGTERM, SIG_DFL);
             arm_process_guard([](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); });
             const auto notes = read_notes(library(name));
-            const bool mapped = map_library(library(name), *notes).has_value();
+            const bool mapped = load_library(library(name), *notes).has_value();
             if (mapped) ::raise(SIGTERM);
         });
     };

@@ -128,7 +128,7 @@ struct FakeClock final : SystemClock {
     std::atomic<std::uint64_t> monotonic{1'000'000'000};
     std::atomic<std::int64_t> unix_time{1'700'000'000'000'000'000};
 };
-struct FakeHttp final : HttpPost {
+struct FakeHttp final : PluginHttp {
     Result<HttpReply, HttpError> post(const HttpCall& call) override {
         const std::scoped_lock lock{mutex};
         asked.emplace_back(call.body);
@@ -194,10 +194,10 @@ struct World {
 
     [[nodiscard]] Ports ports() const { return {log, metrics, clock, http}; }
 
-    static Admitted admit(const std::string& file, const std::string& id) {
+    static LoadedPlugin admit(const std::string& file, const std::string& id) {
         const auto notes = read_notes(library(file));
         REQUIRE(notes);
-        const auto mapped = map_library(library(file), *notes);
+        const auto mapped = load_library(library(file), *notes);
         if (!mapped) FAIL(mapped.error().text);
         for (const auto& plugin : (*mapped)->plugins)
             if (plugin.id == id) return {*mapped, &plugin, false};

@@ -117,12 +117,12 @@ std::vector<std::string> FakeOperator::taken() const {
     return taken_;
 }
 
-void RecordingObserver::call_answered(const CallFacts& facts) {
+void RecordingObserver::call_answered(const CallRecord& facts) {
     const std::lock_guard lock{mutex_};
     calls_.push_back({std::string{facts.method}, facts.error_code, facts.notification, facts.result_bytes});
 }
 
-void RecordingObserver::commit_answered(const CommitFacts& facts) {
+void RecordingObserver::commit_answered(const CommitRecord& facts) {
     ++commits;
     if (!facts.error.empty()) ++commits_failed;
 }
@@ -151,7 +151,7 @@ Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictn
     add_read_methods(methods_, node, node);
     add_commit_method(methods_, commits_);
     add_control_methods(methods_, operators);
-    add_group_methods(methods_, operators, options.compat_go);
+    add_cluster_methods(methods_, operators, options.compat_go);
     if (options.admin) {
         add_config_method(methods_, R"({"options":{}})");
         add_reset_method(methods_, operators);

@@ -39,7 +39,7 @@ private:
     std::vector<control::CommitDone> waiting_;
 };
 
-class FakeNode final : public control::GroupView, public control::ControlView {
+class FakeNode final : public control::RaftView, public control::ControlView {
 public:
     bool holds_lease() const override { return leads_; }
     control::LeaderView leader() const override { return leader_; }
@@ -80,7 +80,7 @@ private:
 };
 
 /// Records operator calls and completes all with the same result, or never.
-class FakeOperator final : public control::ControlOperator, public control::GroupOperator {
+class FakeOperator final : public control::ControlOperator, public control::ClusterOperator {
 public:
     void pause(std::string by, control::OperatorDone done) override;
     void resume(control::OperatorDone done) override { take("resume", std::move(done)); }
@@ -116,9 +116,9 @@ public:
         bool notification{false};
         std::size_t result_bytes{0};
     };
-    void call_answered(const CallFacts& facts) override;
+    void call_answered(const CallRecord& facts) override;
     void payload_transcoded(Duration) override { ++transcoded; }
-    void commit_answered(const CommitFacts& facts) override;
+    void commit_answered(const CommitRecord& facts) override;
     void body_refused(std::uint64_t declared, std::uint64_t limit) override;
     void connection_refused() override { ++connections_refused; }
 

@@ -68,7 +68,7 @@ TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
     REQUIRE(table.sitter.status);
     peer_status::Status status;
     status.id = ServerId{"seq-1"};
-    status.protocol = peer_status::Protocol::ours;
+    status.protocol = peer_status::Protocol::conductord;
     status.paused = peer_status::Tristate::yes;
     table.sitter.status(status);
     table.turn();

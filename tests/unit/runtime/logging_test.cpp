@@ -121,7 +121,7 @@ TEST_CASE("if the reader hangs, lines are dropped without blocking and the loss 
 TEST_CASE("a held line is written with its fields", "[logging]") {
     Kept kept;
     Logger logger{Options{Level::info, Format::json, false, false}, std::ref(kept), epoch};
-    logger.log(HeldLine{Level::warn, "Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", "OP_X"}}});
+    logger.log(DeferredLine{Level::warn, "Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", "OP_X"}}});
     REQUIRE(kept.lines.size() == 1);
     CHECK(kept.lines[0].ends_with(
         R"("lvl":"warn","msg":"Unknown env var","prefix":"OP_CONDUCTOR","env_var":"OP_X"})"

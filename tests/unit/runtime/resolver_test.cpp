@@ -39,14 +39,14 @@ struct Answer {
     error_code error;
 };
 
-boost::asio::awaitable<Answer> answer_for(Lookups& lookups, std::string host) {
-    const auto found = co_await resolve_among(lookups, std::move(host), 1);
+boost::asio::awaitable<Answer> answer_for(LookupBudget& lookups, std::string host) {
+    const auto found = co_await resolve_with_budget(lookups, std::move(host), 1);
     Answer answer;
     if (!found) answer.error = found.error();
     co_return answer;
 }
 
-boost::asio::awaitable<error_code> answer_within(Duration limit, Lookups& lookups, std::string host) {
+boost::asio::awaitable<error_code> answer_within(Duration limit, LookupBudget& lookups, std::string host) {
     const auto answer = co_await within(limit, answer_for(lookups, std::move(host)));
     co_return answer ? answer->error : answer.error();
 }
@@ -54,10 +54,10 @@ boost::asio::awaitable<error_code> answer_within(Duration limit, Lookups& lookup
 }  // namespace
 
 TEST_CASE("hanging lookups exhaust only their own budget", "[runtime][resolver]") {
-    static Lookups few{2};
-    static Lookups others{2};
+    static LookupBudget few{2};
+    static LookupBudget others{2};
     boost::asio::io_context context;
-    const auto ask = [&](Lookups& lookups, const char* host, Duration limit = 10s) {
+    const auto ask = [&](LookupBudget& lookups, const char* host, Duration limit = 10s) {
         return test::run(context, answer_within(limit, lookups, host));
     };
     {

@@ -7,7 +7,7 @@
 #include "core/raft/transport/dial_errors.hpp"
 #include "core/runtime/logging.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
-#include "tests/unit/raft/node/played_group.hpp"
+#include "tests/unit/raft/node/scripted_cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;
@@ -220,7 +220,7 @@ TEST_CASE("a sole voter cannot transfer leadership", "[daemon][admin]") {
 TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[daemon][admin]") {
     const logging::Capture quiet;
     MemoryDisk disk;
-    raft_node::test::PlayedGroup group{disk};
+    raft_node::test::ScriptedCluster group{disk};
     ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 5s};
     group.lead();
     cluster_admin.open(*group.raft_node);
@@ -250,7 +250,7 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     chain_log::Options options;
     options.raft.heartbeat_timeout = 200ms;
     options.raft.election_timeout = late ? 200ms : 20s;
-    raft_node::test::PlayedGroup group{disk, options};
+    raft_node::test::ScriptedCluster group{disk, options};
     ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 20s};
     group.lead();
     cluster_admin.open(*group.raft_node);
@@ -284,7 +284,7 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     MemoryDisk disk;
     chain_log::Options options;
     options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
-    raft_node::test::PlayedGroup group{disk, options};
+    raft_node::test::ScriptedCluster group{disk, options};
     ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 30s};
     group.lead();
     cluster_admin.open(*group.raft_node);
@@ -323,7 +323,7 @@ TEST_CASE("a reset sets the head to the node's newest block, only if all members
     CHECK(cluster_admin.reset(wanted.hash) == refusal);
     cluster_admin.view.rows = {member("b", peer_status::Protocol::go)};
     CHECK(cluster_admin.reset(wanted.hash) == refusal);
-    cluster_admin.view.rows = {member("b", peer_status::Protocol::ours)};
+    cluster_admin.view.rows = {member("b", peer_status::Protocol::conductord)};
     cluster_admin.view.rows[0].known = false;
     CHECK(cluster_admin.reset(wanted.hash) == refusal);
     CHECK(cluster_admin.fetched.size() == 1);  // nothing was asked of the node

@@ -8,11 +8,11 @@
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/raft/node/memory_store.hpp"
-#include "tests/unit/raft/node/overheard.hpp"
+#include "tests/unit/raft/node/recording_links.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;
-using conductor::raft_node::test::Overheard;
+using conductor::raft_node::test::RecordingLinks;
 using conductor::test::MemoryDisk;
 using consensus::VoteHold;
 using namespace std::chrono_literals;
@@ -41,7 +41,7 @@ conductor::test::Peer conductor_in(const std::string& ids) {
             const auto end = request.find_first_of(",}", id);
             const auto answer =
                 R"({"jsonrpc":"2.0",)" + request.substr(id, end - id) + R"(,"result":)" + membership(ids) + "}";
-            if (!line.say(conductor::test::ok(answer))) return;
+            if (!line.send(conductor::test::ok(answer))) return;
         }
     })};
 }
@@ -138,7 +138,7 @@ public:
 
     logging::Capture log;
     boost::asio::io_context core;
-    Overheard links;
+    RecordingLinks links;
     int bootstraps{0};
     RejoinCheck question;
     std::optional<chain_log::ChainLog> node;

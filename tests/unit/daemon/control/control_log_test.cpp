@@ -12,10 +12,10 @@ TEST_CASE("a line keeps its level, message and keys, and its event comes last", 
     const logging::Capture capture;
     metrics::Metrics recorded{"v0"};
     ControlLog log{true, recorded};
-    log.say({control::Level::warn,
-             "another voter should lead",
-             "lead_handed_on",
-             {{"why", std::string{"behind"}}, {"term", std::uint64_t{7}}, {"leader", true}}});
+    log.write_log({control::Level::warn,
+                   "another voter should lead",
+                   "lead_handed_on",
+                   {{"why", std::string{"behind"}}, {"term", std::uint64_t{7}}, {"leader", true}}});
     REQUIRE(capture.lines().size() == 1);
     CHECK(capture.contains(
         R"(lvl=warn msg="another voter should lead" why=behind term=7 leader=true event=lead_handed_on)"));
@@ -25,7 +25,7 @@ TEST_CASE("a line without an event has no such key", "[daemon][log]") {
     const logging::Capture capture;
     metrics::Metrics recorded{"v0"};
     ControlLog log{true, recorded};
-    log.say({control::Level::debug, "comparing unsafe head", "", {}});
+    log.write_log({control::Level::debug, "comparing unsafe head", "", {}});
     CHECK_FALSE(capture.contains("event="));
     CHECK(capture.contains("lvl=debug"));
 }

@@ -34,7 +34,7 @@ TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics ar
           R"(looks_total{plugin="foreign"} 1)"})
         CHECK_THAT(scrape, Catch::Contains(line));
 
-    metrics::ChainFigures chain;
+    metrics::ChainGauges chain;
     gauges.show(now(), chain);
     CHECK(chain.cl_head == 41U);
     CHECK(chain.unsafe_age == Duration{2s});

@@ -31,7 +31,7 @@ public:
     Nodes nodes{world_};
 };
 
-plugin::Admitted bundled_check() {
+plugin::LoadedPlugin bundled_check() {
     auto loaded = World::admit("health-op-node", "io.conductord.op-node-sync");
     loaded.bundled = true;
     return loaded;

@@ -11,11 +11,11 @@ using namespace conductor::daemon::test;
 
 namespace {
 
-plugin::Admitted of_samples(const std::string& id) {
+plugin::LoadedPlugin of_samples(const std::string& id) {
     const auto file = std::filesystem::path{CONDUCTOR_SAMPLE_PLUGINS} / "sample.so";
     const auto notes = plugin::read_notes(file);
     REQUIRE(notes);
-    const auto mapped = plugin::map_library(file, *notes);
+    const auto mapped = plugin::load_library(file, *notes);
     REQUIRE(mapped);
     for (const auto& one : (*mapped)->plugins)
         if (one.id == id) return {*mapped, &one, false};
@@ -94,7 +94,7 @@ private:
 
     boost::asio::io_context core_;
     World world_;
-    plugin::Admitted loaded_;
+    plugin::LoadedPlugin loaded_;
     plugin::WorkerLimits limits_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;
     std::unique_ptr<plugin::Instance> slot_;

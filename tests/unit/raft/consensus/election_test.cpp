@@ -403,7 +403,7 @@ TEST_CASE("a hold-off lets the first time-out pass and campaigns at the second",
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true});
     node.step(StoreChanged{StoreCondition::stalled});
-    node.step(StoreChanged{StoreCondition::well});
+    node.step(StoreChanged{StoreCondition::working});
     CHECK(sent<VoteRequest>(node.wake()).empty());
     CHECK(sent<VoteRequest>(node.wake()).size() == 2);
 }

@@ -155,7 +155,7 @@ TEST_CASE("a stalled store ends leadership at once, until the store recovers", "
     CHECK(out.stepped_down->term == Term{2});
     CHECK_FALSE(node.raft.holds_lease(node.now));
     CHECK(node.raft.next_deadline() == Instant::max());
-    node.step(StoreChanged{StoreCondition::well});
+    node.step(StoreChanged{StoreCondition::working});
     node.wake();
     node.persist();
     CHECK(node.raft.role() == Role::leader);

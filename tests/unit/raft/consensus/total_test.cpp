@@ -96,7 +96,7 @@ struct Noise {
             case 7:
                 return Applied{LogIndex{below(raft.commit_index().value() + 1)}, coin()};
             case 8:
-                return StoreChanged{below(4) == 0 ? StoreCondition::stalled : StoreCondition::well};
+                return StoreChanged{below(4) == 0 ? StoreCondition::stalled : StoreCondition::working};
             case 9:
                 return Unanswered{
                     id_of('b'), Exchange{asked - below(std::min<std::uint64_t>(asked, 6) + 1)}, {}};

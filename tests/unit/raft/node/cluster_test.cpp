@@ -2,7 +2,7 @@
 #include <catch2/catch.hpp>
 
 #include "tests/unit/raft/node/cluster.hpp"
-#include "tests/unit/raft/node/overheard.hpp"
+#include "tests/unit/raft/node/recording_links.hpp"
 
 using namespace conductor;
 using namespace conductor::raft_node;
@@ -334,7 +334,7 @@ TEST_CASE("a leader with a corrupt snapshot still brings followers up to date",
 
 TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[raft_node][cluster][C-62]") {
     MemoryDisk disk;
-    Overheard links;
+    RecordingLinks links;
     boost::asio::io_context core;
     Options options;
     options.raft.self = {ServerId{"a"}, "10.0.0.1:50050"};

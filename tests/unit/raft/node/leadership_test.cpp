@@ -2,7 +2,7 @@
 #include <thread>
 
 #include "tests/unit/raft/node/cluster.hpp"
-#include "tests/unit/raft/node/played_group.hpp"
+#include "tests/unit/raft/node/scripted_cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::raft_node;
@@ -22,7 +22,7 @@ consensus::Entry entry_at(std::uint64_t index, Bytes ssz) {
 consensus::Received from_leader(std::vector<consensus::Entry> rest, std::uint64_t commit) {
     auto first = entry_at(1, {});
     first.type = consensus::EntryType::configuration;
-    first.configuration = std::make_shared<consensus::Configuration>(PlayedGroup::members());
+    first.configuration = std::make_shared<consensus::Configuration>(ScriptedCluster::members());
     consensus::AppendRequest append;
     append.term = Term{1};
     append.first = LogIndex{1};
@@ -34,7 +34,7 @@ consensus::Received from_leader(std::vector<consensus::Entry> rest, std::uint64_
 }
 
 /// The immediate result. An accepted transfer is answered later.
-std::string transferred(PlayedGroup& cluster, const std::string& to) {
+std::string transferred(ScriptedCluster& cluster, const std::string& to) {
     const auto answer = std::make_shared<std::string>("no answer");
     cluster.raft_node->transfer(
         ServerId{to}, [answer](const auto& result) { *answer = result ? "ok" : result.error().text; });
@@ -47,7 +47,7 @@ TEST_CASE("a write that hangs ends leadership also where the others commit witho
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 200ms;
-    PlayedGroup cluster{disk, options};
+    ScriptedCluster cluster{disk, options};
     cluster.lead();
     REQUIRE(cluster.committed(block(1)) == "ok");
 
@@ -65,7 +65,7 @@ TEST_CASE("the bytes that wait for a slow disk are limited, even if the follower
     Options options;
     options.stall_timeout = 60s;
     options.pending_bytes = 100'000;
-    PlayedGroup cluster{disk, options};
+    ScriptedCluster cluster{disk, options};
     cluster.lead();
     REQUIRE(cluster.committed(block(1)) == "ok");
 
@@ -82,7 +82,7 @@ TEST_CASE("commits rejected during a transfer do not count towards the queue lim
     MemoryDisk disk;
     Options options;
     options.pending_bytes = 100'000;
-    PlayedGroup cluster{disk, options};
+    ScriptedCluster cluster{disk, options};
     cluster.lead();
     cluster.lagging = {ServerId{"b"}};
     REQUIRE(cluster.committed(block(1)) == "ok");
@@ -98,7 +98,7 @@ TEST_CASE("commits rejected during a transfer do not count towards the queue lim
 
 TEST_CASE("after TimeoutNow a leader reports the transfer until it is deposed", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup cluster{disk};
+    ScriptedCluster cluster{disk};
     cluster.lead();
     REQUIRE(cluster.committed(block(1)) == "ok");
     CHECK(transferred(cluster, "b") == "no answer");
@@ -111,7 +111,7 @@ TEST_CASE("after TimeoutNow a leader reports the transfer until it is deposed", 
 // A starting op-node calls conductor_leader. If the result were false, leadership would be transferred.
 TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup cluster{disk};
+    ScriptedCluster cluster{disk};
     cluster.lead();
     transferred(cluster, "b");
     REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
@@ -126,7 +126,7 @@ TEST_CASE("a confirmed leader holds the lease, also after a failed transfer", "[
 
 TEST_CASE("leadership that ends while its first entries are applied is not announced", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup cluster{disk, {}, 500ms};
+    ScriptedCluster cluster{disk, {}, 500ms};
     cluster.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
 
     // The leader of term 1 is silent from now on; the process stands still for longer than a lease.
@@ -137,9 +137,9 @@ TEST_CASE("leadership that ends while its first entries are applied is not annou
 
 TEST_CASE("a commit fails when leadership ends before it was announced", "[raft_node]") {
     MemoryDisk disk;
-    PlayedGroup cluster{disk};
+    ScriptedCluster cluster{disk};
     cluster.lagging = {ServerId{"b"}, ServerId{"c"}};
-    cluster.raft_node->bootstrap(PlayedGroup::members(), [](auto) {});
+    cluster.raft_node->bootstrap(ScriptedCluster::members(), [](auto) {});
     REQUIRE(cluster.until([&] { return cluster.raft_node->is_raft_leader(); }));
     CHECK(cluster.committed(block(1)) == "leadership lost while committing log");
     CHECK(cluster.role_changes.empty());
@@ -149,7 +149,7 @@ TEST_CASE("a message of many entries does not stay in memory for the few that ar
     MemoryDisk disk;
     Options options;
     options.cache_bytes = 30'000;
-    PlayedGroup cluster{disk, options};
+    ScriptedCluster cluster{disk, options};
     std::vector<std::uint8_t> bytes;
     const auto size = padded_block(1, 10'000).ssz.size();
     for (std::uint64_t number = 1; number <= 32; ++number) {

@@ -74,13 +74,13 @@ TEST_CASE("a leader confirms its term and its committed head", "[raft_node][requ
     const auto empty = confirmed(node);
     CHECK(empty.term == Term{2});
     CHECK_FALSE(empty.head.has_value());
-    CHECK_FALSE(empty.ring_from.has_value());
+    CHECK_FALSE(empty.postable_from.has_value());
 
     commit_chain(node, 10, 13);
     const auto full = confirmed(node);
     REQUIRE(full.head.has_value());
     CHECK(full.head->number == BlockNumber{13});
-    CHECK(full.ring_from == BlockNumber{10});
+    CHECK(full.postable_from == BlockNumber{10});
 }
 
 TEST_CASE("hundreds of ancestors of the head stay available", "[raft_node][requests]") {
@@ -88,7 +88,7 @@ TEST_CASE("hundreds of ancestors of the head stay available", "[raft_node][reque
     Node node{disk};
     node.bootstrap();
     commit_chain(node, 10, 310);
-    CHECK(confirmed(node).ring_from == BlockNumber{10});
+    CHECK(confirmed(node).postable_from == BlockNumber{10});
 }
 
 TEST_CASE("the available ancestors end where the parent hash does not match", "[raft_node][requests]") {
@@ -97,7 +97,7 @@ TEST_CASE("the available ancestors end where the parent hash does not match", "[
     node.bootstrap();
     REQUIRE(node.committed(block(10)) == "ok");  // its parent is unknown
     commit_chain(node, 11, 12);                  // the parent of 11 is not this block 10
-    CHECK(confirmed(node).ring_from == BlockNumber{11});
+    CHECK(confirmed(node).postable_from == BlockNumber{11});
 }
 
 TEST_CASE("a confirmed head includes all earlier commits", "[raft_node][requests]") {

@@ -4,7 +4,7 @@
 
 #include "tests/unit/raft/node/memory_store.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
-#include "tests/unit/raft/node/overheard.hpp"
+#include "tests/unit/raft/node/recording_links.hpp"
 
 using namespace conductor;
 using namespace conductor::raft_node;
@@ -70,7 +70,7 @@ struct OutboxFixture {
     MemoryDisk disk;
     EntryCache cache{1 << 20};
     chain_log::HeadState head;
-    Overheard links;
+    RecordingLinks links;
     DiskWorker worker{core, disk.open()};
     std::vector<std::uint64_t> lost;
     std::optional<LogIndex> unreadable;

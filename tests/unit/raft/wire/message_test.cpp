@@ -167,7 +167,7 @@ TEST_CASE("our messages have the same bytes as those of a Go node", "[wire][C-18
             const auto framed = one_request(message.bytes);
             auto fields = framed.message;
             if (sender_of(fields).id.text() != message.from || recording.name == "protocol-2-leader") continue;
-            const auto asked = good(understand(fields));
+            const auto asked = good(to_consensus(fields));
             REQUIRE_FALSE(asked.refusal.has_value());
             CHECK(asked.from.id.text() == message.from);
             auto rebuilt = request_of(asked.from, asked.message, asked.snapshot_bytes);
@@ -199,7 +199,7 @@ TEST_CASE("requests written by hand get Go's reaction, answer or close", "[wire]
             CHECK(result.has_value() == answered);
             if (result) {
                 REQUIRE(result->has_value());
-                CHECK(understand((*result)->message).has_value());
+                CHECK(to_consensus((*result)->message).has_value());
             }
             ++seen;
         }
@@ -318,7 +318,7 @@ TEST_CASE("a response is complete only with both objects", "[wire][C-3][C-5]") {
     CHECK_FALSE(good(decoder.advance(Rpc::append_entries, bytes.slice(0, bytes.size() - 1))).has_value());
     const auto framed = good(decoder.advance(Rpc::append_entries, bytes));
     REQUIRE(framed.has_value());
-    const auto message = understand(Rpc::append_entries, framed->message);
+    const auto message = to_consensus(Rpc::append_entries, framed->message);
     CHECK(std::get<consensus::ErrorReply>(message).text ==
           "operation not supported with current protocol version");
 }

@@ -58,28 +58,28 @@ TEST_CASE("a heartbeat is an append of which nothing but term and sender is set"
 TEST_CASE("the deprecated address field identifies a sender without a header address") {
     auto append = heartbeat();
     append.header.address = {};
-    CHECK(good(understand(append)).from.address == leader.address);
+    CHECK(good(to_consensus(append)).from.address == leader.address);
     append.leader = Bytes::copy_of("10.0.0.9:50050");
     append.header.address = Bytes::copy_of(leader.address);
-    CHECK(good(understand(append)).from.address == leader.address);
+    CHECK(good(to_consensus(append)).from.address == leader.address);
 
     RequestVote vote;
     vote.header.version = 2;
     vote.candidate = Bytes::copy_of(leader.address);
-    CHECK(good(understand(vote)).from.address == leader.address);
+    CHECK(good(to_consensus(vote)).from.address == leader.address);
 
     InstallSnapshot snapshot;
     snapshot.header.version = 2;
     snapshot.leader = Bytes::copy_of(leader.address);
     snapshot.peers = bytes_of("90");
-    CHECK(good(understand(snapshot)).from.address == leader.address);
+    CHECK(good(to_consensus(snapshot)).from.address == leader.address);
 }
 
 TEST_CASE("versions 2 and 3 are served, others refused with a nil body") {
     for (const std::int64_t version : {0, 1, 2, 3, 4, 9}) {
         auto message = append_at(4, {5});
         message.header.version = version;
-        const auto asked = good(understand(message));
+        const auto asked = good(to_consensus(message));
         INFO(version);
         REQUIRE(asked.refusal.has_value() == (version < 2 || version > 3));
         if (!asked.refusal) continue;
@@ -90,12 +90,12 @@ TEST_CASE("versions 2 and 3 are served, others refused with a nil body") {
 TEST_CASE("a heartbeat's version is not looked at") {
     auto message = heartbeat();
     message.header.version = 9;
-    CHECK_FALSE(good(understand(message)).refusal.has_value());
+    CHECK_FALSE(good(to_consensus(message)).refusal.has_value());
 }
 
 TEST_CASE("entries that leave a gap or lie beside their predecessor close the connection") {
     const auto verdict = [](std::uint64_t prev, std::vector<std::uint64_t> indices) {
-        const auto asked = understand(append_at(prev, std::move(indices)));
+        const auto asked = to_consensus(append_at(prev, std::move(indices)));
         return asked ? "" : asked.error().text;
     };
     CHECK(verdict(4, {5, 6, 7}) == "");
@@ -109,7 +109,7 @@ TEST_CASE("entries that leave a gap or lie beside their predecessor close the co
 }
 
 TEST_CASE("an append that asks for no check may begin anywhere, to heal a log behind a snapshot") {
-    const auto asked = good(understand(append_at(0, {301, 302})));
+    const auto asked = good(to_consensus(append_at(0, {301, 302})));
     const auto& append = std::get<consensus::AppendRequest>(asked.message);
     CHECK(append.first == LogIndex{301});
     CHECK(append.count == 2);
@@ -119,7 +119,7 @@ TEST_CASE("an append that asks for no check may begin anywhere, to heal a log be
 TEST_CASE("an append that asks for no check names no term either") {
     auto message = append_at(0, {1, 2});
     message.prev_term = Term{9};
-    const auto asked = good(understand(message));
+    const auto asked = good(to_consensus(message));
     CHECK(std::get<consensus::AppendRequest>(asked.message).prev == consensus::Position{});
 }
 
@@ -133,18 +133,18 @@ TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after th
     message.peers = bytes_of("91a5613a313233");
 
     message.snapshot_version = 1;
-    const auto present = good(understand(message));
+    const auto present = good(to_consensus(message));
     CHECK(present.snapshot_bytes == 7);
     CHECK(std::get<consensus::SnapshotRequest>(present.message).configuration_index == LogIndex{3});
 
     message.snapshot_version = 0;
-    const auto legacy = std::get<consensus::SnapshotRequest>(good(understand(message)).message);
+    const auto legacy = std::get<consensus::SnapshotRequest>(good(to_consensus(message)).message);
     CHECK(legacy.configuration_index == LogIndex{300});
     REQUIRE(legacy.configuration.servers.size() == 1);
     CHECK(legacy.configuration.servers.front().id == ServerId{"a:123"});
 
     message.snapshot_version = 7;
-    const auto refused = good(understand(message));
+    const auto refused = good(to_consensus(message));
     REQUIRE(refused.refusal.has_value());
     CHECK(refused.refusal->error == "unsupported snapshot version 7");
     CHECK(refused.snapshot_bytes == 7);
@@ -156,10 +156,10 @@ TEST_CASE("a snapshot that cannot be understood closes the connection") {
     message.header = header_of(leader);
     message.snapshot_version = 1;
     message.configuration = bytes_of("01");
-    CHECK(understand(message).error().text == "configuration: expected a map, found a number");
+    CHECK(to_consensus(message).error().text == "configuration: expected a map, found a number");
     message.configuration = bytes_of("81a753657276657273c0");
     message.size = -1;
-    CHECK(understand(message).error().text == "snapshot of negative size");
+    CHECK(to_consensus(message).error().text == "snapshot of negative size");
 }
 
 TEST_CASE("a declined request is an error string with an ordinary body") {
@@ -167,10 +167,10 @@ TEST_CASE("a declined request is an error string with an ordinary body") {
         reply_of(leader, Rpc::timeout_now, consensus::ErrorReply{"not eligible for leadership: paused"});
     CHECK(reply.error == "not eligible for leadership: paused");
     CHECK(std::holds_alternative<TimeoutNowReply>(reply.body));
-    const auto understood = understand(Rpc::timeout_now, reply);
+    const auto understood = to_consensus(Rpc::timeout_now, reply);
     CHECK(std::get<consensus::ErrorReply>(understood).text == reply.error);
 }
 
 TEST_CASE("a response without error and without body counts as an error") {
-    CHECK(std::holds_alternative<consensus::ErrorReply>(understand(Rpc::request_vote, Reply{})));
+    CHECK(std::holds_alternative<consensus::ErrorReply>(to_consensus(Rpc::request_vote, Reply{})));
 }

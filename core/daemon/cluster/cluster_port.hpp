@@ -15,9 +15,9 @@
 
 namespace conductor::daemon {
 
-class GroupPort final : public control::CallPort {
+class ClusterPort final : public control::CallPort {
 public:
-    GroupPort(ServerId self, FetchedPayload& fetched_payload)
+    ClusterPort(ServerId self, FetchedPayload& fetched_payload)
         : self_{std::move(self)}, fetched_payload_{fetched_payload} {}
 
     /// Call when the log is open; until then this node is not the leader. The argument must outlive this

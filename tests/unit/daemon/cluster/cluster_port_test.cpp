@@ -1,5 +1,5 @@
 // The control loop's calls to the cluster, on a real Raft node that is the sole voter.
-#include "core/daemon/cluster/group_port.hpp"
+#include "core/daemon/cluster/cluster_port.hpp"
 
 #include "tests/unit/daemon/rig.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
@@ -32,7 +32,7 @@ private:
 public:
     Node node{disk_};
     FetchedPayload fetched_payload;
-    GroupPort port{ServerId{"a"}, fetched_payload};
+    ClusterPort port{ServerId{"a"}, fetched_payload};
 };
 
 /// A node that has bootstrapped a group of four, alone, with a strategy.
@@ -72,7 +72,7 @@ private:
     MemoryDisk disk_;
     Node node_{disk_};
     FetchedPayload fetched_payload_;
-    GroupPort port_{ServerId{"a"}, fetched_payload_};
+    ClusterPort port_{ServerId{"a"}, fetched_payload_};
 };
 
 peer_status::PeerEntry saying(const std::string& id, peer_status::Health health) {
@@ -94,7 +94,7 @@ peer_status::Head head_of(const payload::Envelope& envelope) {
 
 TEST_CASE("the node is not the leader before its log is open", "[daemon][cluster]") {
     FetchedPayload fetched_payload;
-    GroupPort port{ServerId{"a"}, fetched_payload};
+    ClusterPort port{ServerId{"a"}, fetched_payload};
     const CallResult outcome;
     port.make({control::Call{1}, control::ConfirmLead{}, 5s}, outcome.done());
     CHECK(outcome.as<control::Failed>().kind == FailureKind::not_leader);
@@ -109,7 +109,7 @@ TEST_CASE("a leader's confirmation carries term, head and the oldest stored bloc
     REQUIRE(group.node.committed(block(5)) == "ok");
     const auto full = group.ask(control::ConfirmLead{}).as<control::Confirmed>();
     CHECK(full.head == head_of(block(5)));
-    CHECK(full.ring_from == BlockNumber{5});
+    CHECK(full.postable_from == BlockNumber{5});
 }
 
 TEST_CASE("a follower cannot confirm", "[daemon][cluster]") {
@@ -163,7 +163,7 @@ TEST_CASE("eligibility that is set before the log is open reaches consensus", "[
     }
     Node node{disk};
     FetchedPayload fetched_payload;
-    GroupPort port{ServerId{"a"}, fetched_payload};
+    ClusterPort port{ServerId{"a"}, fetched_payload};
     port.set_eligibility({false, false, "paused"});
     port.open(*node.raft_node);
     // A sole voter leads even if it is not eligible.

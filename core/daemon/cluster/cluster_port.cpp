@@ -1,4 +1,4 @@
-#include "core/daemon/cluster/group_port.hpp"
+#include "core/daemon/cluster/cluster_port.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -46,33 +46,33 @@ control::RoundRobin round_robin(const std::vector<ServerId>& targets,
 
 }  // namespace
 
-void GroupPort::open(chain_log::ChainLog& raft_node) {
+void ClusterPort::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
     if (eligibility_) raft_node_->set_eligibility(*eligibility_);
 }
 
-void GroupPort::set_eligibility(const control::Eligibility& eligibility) {
+void ClusterPort::set_eligibility(const control::Eligibility& eligibility) {
     eligibility_ = {eligibility.eligible, eligibility.other_eligible, eligibility.why};
     if (raft_node_ != nullptr) raft_node_->set_eligibility(*eligibility_);
 }
 
-void GroupPort::rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers) {
+void ClusterPort::rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers) {
     strategy_ = &strategy;
     peers_ = std::move(peers);
 }
 
 // A silent member keeps its last known state: a frozen leader does not answer RPC either.
-void GroupPort::peers_seen(const peer_status::View& view, Duration lease_timeout) {
+void ClusterPort::peers_seen(const peer_status::View& view, Duration lease_timeout) {
     const auto before = std::exchange(fast_failover_peers_, {});
     for (const auto& row : view.rows) {
-        const bool matches =
-            row.status.protocol == peer_status::Protocol::ours && row.status.lease_timeout == lease_timeout;
+        const bool matches = row.status.protocol == peer_status::Protocol::conductord &&
+                             row.status.lease_timeout == lease_timeout;
         if (row.known ? matches : before.contains(row.member.id)) fast_failover_peers_.insert(row.member.id);
     }
     if (raft_node_ != nullptr) raft_node_->set_fast_failover_peers(fast_failover_peers_);
 }
 
-void GroupPort::make(const control::Action& action, Done done) {
+void ClusterPort::make(const control::Action& action, Done done) {
     if (const auto* task = std::get_if<control::RankTargets>(&action.task))
         return rank(*task, action.limit, std::move(done));
     if (raft_node_ == nullptr) return done(Failed{FailureKind::not_leader, "node is not the leader"});
@@ -84,19 +84,19 @@ void GroupPort::make(const control::Action& action, Done done) {
     transfer(*task, std::move(done));
 }
 
-void GroupPort::confirm(Done done) {
+void ClusterPort::confirm(Done done) {
     raft_node_->confirm(
         [done = std::move(done)](Result<chain_log::ConfirmedHead, raft_node::RequestError> head) {
             if (!head) return done(failed(head.error()));
             control::Confirmed confirmed;
             confirmed.term = head->term;
             if (head->head) confirmed.head = control::Head{head->head->number, head->head->hash};
-            confirmed.ring_from = head->ring_from;
+            confirmed.postable_from = head->postable_from;
             done(confirmed);
         });
 }
 
-void GroupPort::commit(const peer_status::Head& block, Done done) {
+void ClusterPort::commit(const peer_status::Head& block, Done done) {
     auto envelope = fetched_payload_.take(block);
     if (!envelope) return done(Failed{FailureKind::other, "the payload that was fetched is gone"});
     raft_node_->commit(std::move(*envelope),
@@ -106,7 +106,7 @@ void GroupPort::commit(const peer_status::Head& block, Done done) {
                        });
 }
 
-void GroupPort::transfer(const control::TransferLead& task, Done done) {
+void ClusterPort::transfer(const control::TransferLead& task, Done done) {
     raft_node_->transfer(task.target, [done = std::move(done)](Result<void, raft_node::RequestError> result) {
         if (result) return done(control::Done{});
         done(failed(result.error()));
@@ -114,7 +114,7 @@ void GroupPort::transfer(const control::TransferLead& task, Done done) {
 }
 
 // If the strategy names no target or fails, consensus chooses one.
-void GroupPort::rank(const control::RankTargets& task, Duration limit, Done done) {
+void ClusterPort::rank(const control::RankTargets& task, Duration limit, Done done) {
     auto request = strategy_ != nullptr ? request_of(task) : plugin::TransferRequest{};
     const bool member =
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
@@ -130,7 +130,7 @@ void GroupPort::rank(const control::RankTargets& task, Duration limit, Done done
     strategy_->rank(std::move(request), limit, std::move(respond));
 }
 
-plugin::TransferRequest GroupPort::request_of(const control::RankTargets& task) const {
+plugin::TransferRequest ClusterPort::request_of(const control::RankTargets& task) const {
     plugin::TransferRequest request;
     request.cause = task.cause;
     request.own = self_;

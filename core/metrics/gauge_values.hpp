@@ -24,7 +24,7 @@ struct RaftPeer {
     std::optional<std::uint64_t> next_index;  ///< set on the leader only
 };
 
-struct RaftFigures {
+struct RaftGauges {
     std::uint64_t term{0};
     std::uint64_t commit_index{0};
     std::uint64_t applied_index{0};
@@ -34,7 +34,7 @@ struct RaftFigures {
     std::vector<RaftPeer> peers;
 };
 
-struct ChainFigures {
+struct ChainGauges {
     std::optional<std::uint64_t> fsm_head;  ///< block numbers
     std::optional<std::uint64_t> el_head;
     std::optional<std::uint64_t> cl_head;

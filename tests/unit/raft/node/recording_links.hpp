@@ -7,7 +7,7 @@
 
 namespace conductor::raft_node::test {
 
-struct Overheard final : Links {
+struct RecordingLinks final : Links {
     void set_members(const consensus::Configuration& members) override { configuration = members; }
     void post(consensus::OutgoingMessage envelope, RequestBody body) override {
         posted.push_back(std::move(envelope));

@@ -9,14 +9,14 @@
 #include <vector>
 
 #include "tests/unit/raft/node/one_node.hpp"
-#include "tests/unit/raft/node/overheard.hpp"
+#include "tests/unit/raft/node/recording_links.hpp"
 #include "tests/unit/raft/node/run_until.hpp"
 
 namespace conductor::raft_node::test {
 
-struct PlayedGroup {
+struct ScriptedCluster {
     /// The lease is long, so that a test on a busy machine does not lose it.
-    explicit PlayedGroup(MemoryDisk& disk, Options options = {}, Duration lease = 60s) {
+    explicit ScriptedCluster(MemoryDisk& disk, Options options = {}, Duration lease = 60s) {
         options.raft.lease_timeout = lease;
         options.raft.self = {ServerId{"a"}, "10.0.0.1:50050"};
         Events events;
@@ -28,7 +28,7 @@ struct PlayedGroup {
         raft_node->start([&ready] { ready = true; });
         REQUIRE(until([&] { return ready; }));
     }
-    ~PlayedGroup() {
+    ~ScriptedCluster() {
         raft_node->stop(2s);
         core.restart();
         core.poll();
@@ -65,7 +65,7 @@ struct PlayedGroup {
     [[nodiscard]] bool handed_over() const { return handed_over_; }
 
     boost::asio::io_context core;
-    Overheard links;
+    RecordingLinks links;
     std::set<ServerId> lagging;
     std::vector<std::string> role_changes;
     std::function<void()> on_applied = [] {};
