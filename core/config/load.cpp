@@ -36,7 +36,7 @@ public:
 
     Loaded run() {
         if (!variables_.problems.empty() || flags_.problem) return refuse_usage();
-        if (flags_.help) return finish({0, help_text(deps_.version, deps_.networks), {}});
+        if (flags_.help) return finish({0, help_text(deps_.version, deps_.networks()), {}});
         if (flags_.version) return finish({0, version_text(deps_.version), {}});
 
         auto settings = read_settings();
@@ -95,7 +95,7 @@ private:
     Loaded refuse_usage() {
         if (values_.flag("check-config")) return finish(check_result(input_problems()));
         const auto problem = text::join(input_problems(), "; ");
-        return finish({1, "Incorrect Usage: " + problem + "\n\n" + help_text(deps_.version, deps_.networks),
+        return finish({1, "Incorrect Usage: " + problem + "\n\n" + help_text(deps_.version, deps_.networks()),
                        application_failed(problem)});
     }
 

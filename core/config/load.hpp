@@ -40,7 +40,8 @@ struct Dependencies {
     std::function<Result<Profile, ErrorText>(const std::string& network)> profile;
     /// Called if `profile` fails: true if no provider knows the name, false if its profile is invalid.
     std::function<bool(const std::string& network)> unknown_network;
-    std::vector<std::string> networks;  ///< for --help
+    /// The names that --help lists.
+    std::function<std::vector<std::string>()> networks = [] { return std::vector<std::string>{}; };
     std::string version;
     bool output_is_terminal{false};
 };

@@ -44,6 +44,14 @@ void ignore_unused_signals() {
         ::signal(number, SIG_IGN);
 }
 
+/// Empty if a provider fails, so that --help works in a broken installation.
+std::vector<std::string> known_networks() {
+    std::vector<std::string> names;
+    if (const auto known = plugin::network_names(plugin::network_providers()))
+        for (const auto& [name, provider] : *known) names.push_back(name);
+    return names;
+}
+
 /// For a reload: reads the files again, with the arguments and variables of the start.
 Result<daemon::Reread, daemon::Problems> read_again(const std::vector<std::string>& arguments,
                                                     const config::Dependencies& deps) {
@@ -73,6 +81,7 @@ int main(int argc, char** argv) {
         const auto texts = plugin::profile_texts(name, plugin::network_providers());
         return texts && texts->empty();
     };
+    deps.networks = &known_networks;
     deps.version = CONDUCTOR_VERSION;
     deps.output_is_terminal = ::isatty(STDOUT_FILENO) == 1;
     const std::vector<std::string> arguments{argv + 1, argv + argc};

@@ -338,6 +338,7 @@ TEST_CASE("--version and --help print and end with code 0", "[integration]") {
     const auto help = run_to_exit(work.path(), {}, {"--help"});
     CHECK(help.code == 0);
     CHECK(printed(help, "--raft.server.id"));
+    CHECK(printed(help, "op-sepolia"));
 }
 
 TEST_CASE("the daemon raises its limit of file descriptors", "[integration]") {
