@@ -1,7 +1,7 @@
 // Three real conductors: frozen leaders, frozen transfer targets, and members that are added or move.
 #include <csignal>
 
-#include "tests/integration/committing_group.hpp"
+#include "tests/integration/committing_cluster.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -19,11 +19,11 @@ std::string member_params(Site& site) {
 TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raft.fast-failover is off",
           "[leadership]") {
     const bool fast = GENERATE(true, false);
-    CommittingGroup group{
+    CommittingCluster cluster{
         three("frozen-leader", {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "5s"},
                                 {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "1500ms"},
                                 {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", fast ? "true" : "false"}})};
-    auto& sites = group.sites;
+    auto& sites = cluster.sites;
     sites.introduce();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
@@ -39,18 +39,18 @@ TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raf
 
 TEST_CASE("a transfer to a frozen member fails, names the leader, and causes no election later",
           "[leadership][C-80]") {
-    CommittingGroup group{three("frozen-target")};
-    auto& sites = group.sites;
-    group.begin(3);
-    REQUIRE(sites.all_reach(group.number));
+    CommittingCluster cluster{three("frozen-target")};
+    auto& sites = cluster.sites;
+    cluster.begin(3);
+    REQUIRE(sites.all_reach(cluster.number));
     const auto term = sites.figure(0, "op_conductor_raft_term");
     const auto params = member_params(sites.at(1));
     sites.at(1).daemon.process().signal(SIGSTOP);
     CHECK_THAT(sites.call(0, "conductor_transferLeaderToServer", params),
                Contains("leadership transfer timeout: the leader is seq-1"));
     sites.at(1).daemon.process().signal(SIGCONT);
-    group.commit(3);
-    REQUIRE(sites.all_reach(group.number));
+    cluster.commit(3);
+    REQUIRE(sites.all_reach(cluster.number));
     CHECK(sites.figure(1, "op_conductor_raft_term") == term);
 
     CHECK_THAT(sites.call(0, "conductor_transferLeaderToServer", params), Contains("\"result\":null"));
@@ -73,18 +73,18 @@ TEST_CASE("response and log warn of a new voter that is paused", "[leadership]")
 
 TEST_CASE("a voter that returns under a new address counts again after it is added with that address",
           "[leadership]") {
-    CommittingGroup group{three("moved-voter")};
-    auto& sites = group.sites;
-    group.begin(3);
+    CommittingCluster cluster{three("moved-voter")};
+    auto& sites = cluster.sites;
+    cluster.begin(3);
     REQUIRE(sites.stop(1) == 0);
-    group.commit(3);
+    cluster.commit(3);
     const HeldPort port;
     const auto number = std::to_string(port.number());
     sites.at(1).daemon.set("OP_CONDUCTOR_CONSENSUS_PORT", number);
     REQUIRE(sites.start(1));
     CHECK_THAT(sites.call(0, "conductor_addServerAsVoter", R"(["seq-2","127.0.0.1:)" + number + "\"]"),
                Contains("\"result\":null"));
-    REQUIRE(sites.all_reach(group.number));
+    REQUIRE(sites.all_reach(cluster.number));
     sites.kill(2);
-    group.commit(3);
+    cluster.commit(3);
 }

@@ -78,7 +78,7 @@ std::string Line::read_request() {
 
 bool Line::send(std::string_view bytes) const {
     while (!bytes.empty()) {
-        const auto sent = send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
+        const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;
         bytes.remove_prefix(static_cast<std::size_t>(sent));
     }
