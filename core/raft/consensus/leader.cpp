@@ -9,7 +9,6 @@ namespace conductor::consensus {
 
 namespace {
 
-constexpr Duration max_keepalive_delay = std::chrono::milliseconds{200};
 constexpr Duration stuck_grace = std::chrono::seconds{2};
 constexpr std::uint64_t slowest_bytes_per_second = 1'000'000;
 
@@ -213,9 +212,7 @@ Instant Raft::State::leader_deadline() const {
         // Must match replicate_to(): a deadline at which nothing can be sent would cause a busy loop.
         const bool due = peer.wants_contact || peer.next <= sendable(peer);
         if (due) next = std::min(next, peer.bulk_at);
-        // The idle append waits for the next heartbeat round, which saves a wake-up.
-        const auto with_heartbeat = std::min(peer.heartbeat_at, peer.quiet_at + max_keepalive_delay);
-        if (peer.bulk.empty()) next = std::min(next, std::max({peer.bulk_at, peer.quiet_at, with_heartbeat}));
+        if (peer.bulk.empty()) next = std::min(next, std::max(peer.bulk_at, peer.quiet_at));
     }
     for (const auto& change : leader_state->changes) next = std::min(next, change.until);
     // A promotion is not checked during a transfer, so its deadline would cause a busy loop.

@@ -131,21 +131,6 @@ TEST_CASE("heartbeats leave in rounds, and a member that answered late is back i
     CHECK(together >= rounds - 6);
 }
 
-TEST_CASE("an idle leader wakes only for heartbeats, and sends its empty appends with them",
-          "[consensus][leader][idle]") {
-    Node node{'a', stored("abc")};
-    run(node, win(node), "bc", 5);
-    settle(node, node.after(70ms, command(1)), "bc");  // between two rounds
-    auto last_append = node.now;
-    for (int i = 0; i < 30; ++i) {
-        const auto out = node.wake();
-        CHECK(goes(out, 'b', true));
-        CHECK(node.now - last_append <= 1200ms);
-        if (goes(out, 'b', false)) last_append = node.now;
-        settle(node, out, "bc");
-    }
-}
-
 TEST_CASE("two disks commit while the leader's own is slow", "[consensus][leader][commit]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
