@@ -11,8 +11,8 @@ namespace conductor::control {
 // Wraps a callback, so that it does nothing once this object is destroyed.
 template <class Callback>
 auto ControlLoop::while_alive(Callback callback) const {
-    return [alive = std::weak_ptr{alive_}, inner = std::move(callback)](auto... arguments) {
-        if (!alive.expired()) inner(std::move(arguments)...);
+    return [alive = std::weak_ptr{alive_}, inner = std::move(callback)](auto&&... arguments) {
+        if (!alive.expired()) inner(std::forward<decltype(arguments)>(arguments)...);
     };
 }
 
@@ -119,7 +119,9 @@ void ControlLoop::enqueue(Event event) {
 }
 
 void ControlLoop::later(std::function<void()> work) {
-    deps_.core.post(while_alive(std::move(work)));
+    deps_.core.post([alive = std::weak_ptr{alive_}, work = std::move(work)] {
+        if (!alive.expired()) work();
+    });
 }
 
 void ControlLoop::request_turn() {

@@ -69,7 +69,8 @@ std::vector<std::string> problems_of_start(const config::Settings& settings) {
     if (const auto peers = address_book(settings); !peers) problems.push_back(peers.error().text);
     if (const auto fault = fault_of_advertised(settings.consensus.advertised); !fault.empty())
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);
-    if (const auto builder = relay_builder_options(settings); !builder) problems.push_back(builder.error().text);
+    if (const auto builder = relay_builder_options(settings); !builder)
+        problems.push_back(builder.error().text);
     if (settings.values.flag("rpc.enable-proxy")) {
         for (const auto& problem : rpc::proxy_method_errors(settings.values.list("proxy.methods")))
             problems.push_back("failed to initialize rpc server: " + problem);

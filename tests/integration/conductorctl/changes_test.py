@@ -3,7 +3,7 @@ import json
 import unittest
 
 from doubles import Terminal, as_op_conductor, serve
-from harness import RpcError, post
+from harness import RpcError, post, reserve_port
 from hosts import HostsTest, eventually, run_tool
 
 
@@ -73,7 +73,7 @@ class Changes(HostsTest):
 
     def test_a_member_moves_to_a_new_address_and_is_replaced_under_its_own_id(self):
         hosts = self.make_hosts().bootstrap()
-        moved, port = hosts[3], hosts.reserve_port()
+        moved, port = hosts[3], reserve_port(hosts.resources.enter_context)
         moved.stop()
         moved.raft = f"{moved.ip}:{port}"
         moved.set(CONSENSUS_ADVERTISED=moved.raft, CONSENSUS_PORT=str(port))
@@ -84,7 +84,7 @@ class Changes(HostsTest):
 
     def test_all_members_return_under_new_addresses(self):
         hosts = self.make_hosts().bootstrap()
-        port = hosts.reserve_port()
+        port = reserve_port(hosts.resources.enter_context)
         for host in reversed(hosts.all):  # the leader stops last, so it has the newest log
             host.stop()
             host.raft = f"{host.ip}:{port}"

@@ -76,7 +76,8 @@ static conductor_status post_payload(void* self, const conductor_call* call, con
         !(value.fits & CONDUCTOR_FITS_UINT64))
         return put_text(&call->error, "envelope has no block number"), CONDUCTOR_REFUSED;
     if (value.as_uint64 <= m->head) return CONDUCTOR_ALREADY;
-    if (value.as_uint64 != m->head + 1) return put_text(&call->error, "parent is missing"), CONDUCTOR_REMOTE_ERROR;
+    if (value.as_uint64 != m->head + 1)
+        return put_text(&call->error, "parent is missing"), CONDUCTOR_REMOTE_ERROR;
     m->head = value.as_uint64;
     return CONDUCTOR_OK;
 }
