@@ -229,7 +229,7 @@ void Cluster::perform(std::size_t member_index, raft::Output out) {
     }
     for (const auto exchange : out.close_connection) {
         const auto asked = asked_.find(exchange);
-        if (asked == asked_.end()) fail("hung up on nobody");
+        if (asked == asked_.end()) fail("closed the connection of an unknown request");
         connection_.erase({asked->second.by, member_index});
         lost(asked->second, 1ms);
         asked_.erase(asked);
@@ -256,7 +256,7 @@ void Cluster::mirror(Member& member, const raft::Write& write) {
         member.has_head = true;
         const auto known = states_.find(member.applied);
         if (known == states_.end() || known->second != member.state)
-            fail("a snapshot stands for a state nobody had");
+            fail("a snapshot holds a state that no member had");
     }
     if (write.discard_log) member.memory.clear();
     if (write.snapshot)
@@ -359,7 +359,7 @@ bool Cluster::passes(std::size_t from, std::size_t to, bool bulk) {
 void Cluster::post(std::size_t from, raft::OutgoingMessage envelope) {
     std::size_t to = 0;
     while (to < members_.size() && members_[to].id != envelope.to) ++to;
-    if (to == members_.size()) fail("a message to nobody");
+    if (to == members_.size()) fail("a message to an unknown member");
     auto& sender = members_[from];
     const Asked asked{from, sender.life, envelope.exchange, to, members_[to].life};
 

@@ -43,7 +43,7 @@ std::string compare(const BlocksByHash& stored, const Account& account) {
         if (!(found->second == ssz)) return "stored with other bytes: " + to_hex(hash);
     }
     for (const auto& [hash, ssz] : stored)
-        if (!account.sent.contains(hash)) return "in the log, but nobody sent it: " + to_hex(hash);
+        if (!account.sent.contains(hash)) return "in the log, but never sent: " + to_hex(hash);
     return {};
 }
 

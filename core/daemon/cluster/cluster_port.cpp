@@ -100,17 +100,18 @@ void ClusterPort::commit(const peer_status::Head& block, Done done) {
     auto envelope = fetched_payload_.take(block);
     if (!envelope) return done(Failed{FailureKind::other, "the payload that was fetched is gone"});
     raft_node_->commit(std::move(*envelope),
-                       [done = std::move(done)](Result<void, control::CommitError> stored) {
+                       [done = std::move(done)](const Result<void, control::CommitError>& stored) {
                            if (stored) return done(control::Done{});
                            done(Failed{FailureKind::other, stored.error().text});
                        });
 }
 
 void ClusterPort::transfer(const control::TransferLead& task, Done done) {
-    raft_node_->transfer(task.target, [done = std::move(done)](Result<void, raft_node::RequestError> result) {
-        if (result) return done(control::Done{});
-        done(failed(result.error()));
-    });
+    raft_node_->transfer(task.target,
+                         [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
+                             if (result) return done(control::Done{});
+                             done(failed(result.error()));
+                         });
 }
 
 // If the strategy names no target or fails, consensus chooses one.

@@ -78,8 +78,8 @@ NodePort::NodePort(Dependencies deps) : deps_{std::move(deps)}, driver_{deps_.dr
 
 template <class Callback>
 auto NodePort::while_alive(Callback callback) {
-    return [alive = std::weak_ptr{alive_}, callback = std::move(callback)](auto result) {
-        if (!alive.expired()) callback(std::move(result));
+    return [alive = std::weak_ptr{alive_}, callback = std::move(callback)](auto&& result) {
+        if (!alive.expired()) callback(std::forward<decltype(result)>(result));
     };
 }
 

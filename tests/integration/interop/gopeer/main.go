@@ -38,7 +38,7 @@ func parse() settings {
 	flag.Uint64Var(&s.threshold, "snapshot-threshold", 8192, "as in op-conductor")
 	flag.Uint64Var(&s.trailing, "trailing-logs", 10240, "as in op-conductor")
 	flag.Uint64Var(&s.plantTerm, "plant-term", 0, "term of the entries of -plant-count")
-	flag.Uint64Var(&s.plantCount, "plant-count", 0, "append this many entries that nobody committed, before it starts")
+	flag.Uint64Var(&s.plantCount, "plant-count", 0, "append this many uncommitted entries before the start")
 	flag.DurationVar(&s.restoreDelay, "restore-delay", 0, "how long the state machine takes to restore a snapshot")
 	flag.Parse()
 	return s

@@ -41,7 +41,7 @@ public:
                                                  if (!stored.empty())
                                                      return done(Result<std::string, ErrorText>{
                                                          boost::system::in_place_value, stored});
-                                                 done(ErrorText{"payload is not in the ring"});
+                                                 done(ErrorText{"payload is not in the log"});
                                              },
                                              [](const std::function<void()>& work) { work(); }});
     }
@@ -214,9 +214,9 @@ TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") 
     rig.pending_reads[0](ErrorText{"late"});
     rig.run_for(20ms);
     CHECK(other.count() == 0);
-    rig.pending_reads[1](ErrorText{"payload is not in the ring"});
+    rig.pending_reads[1](ErrorText{"payload is not in the log"});
     REQUIRE(rig.until([&] { return other.arrived(); }));
-    CHECK(other.as<control::Failed>().text == "payload is not in the ring");
+    CHECK(other.as<control::Failed>().text == "payload is not in the log");
     CHECK(post.count() == 0);
 }
 
@@ -231,7 +231,7 @@ TEST_CASE("abandoning a completed call has no effect", "[daemon][node]") {
 TEST_CASE("a payload to post comes from the log, and a missing one is not posted", "[daemon][node]") {
     Rig rig;
     const auto missing = rig.ask(control::PostPayload{BlockNumber{7}}).as<control::Failed>();
-    CHECK(missing.text == "payload is not in the ring");
+    CHECK(missing.text == "payload is not in the log");
     CHECK(rig.nodes.asked().empty());
 
     const auto known = recorded("okx", "postUnsafePayload: old block, known");

@@ -96,7 +96,7 @@ TEST_CASE("an abandoned disk thread posts no result", "[raft_node][disk]") {
     queue.worker.run([&](auto&) -> DiskWorker::Completion {
         begun.set_value();
         hanging.get_future().wait();
-        return [] { FAIL("nobody is there"); };
+        return [] { FAIL("the callback ran after abandon()"); };
     });
     begun.get_future().wait();
     CHECK_FALSE(queue.worker.stop(10ms));
