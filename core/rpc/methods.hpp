@@ -31,7 +31,8 @@ using Answer = Result<std::string, RpcError>;
 enum class Access : std::uint8_t { read, write };
 
 struct Method {
-    using Coroutine = std::function<boost::asio::awaitable<Answer>(const Params&, std::string_view peer)>;
+    /// Takes `Params` by value, because a coroutine starts after the caller's temporaries are destroyed.
+    using Coroutine = std::function<boost::asio::awaitable<Answer>(Params, std::string_view peer)>;
     Access access{Access::write};
     std::function<Answer(const Params&)> now;
     Coroutine later;  ///< used if `now` is empty
@@ -69,7 +70,7 @@ public:
                 return std::apply(f, std::move(*arguments));
             };
         } else {
-            method.later = [f = std::move(f)](const Params& params,
+            method.later = [f = std::move(f)](Params params,
                                               std::string_view /*peer*/) -> boost::asio::awaitable<Answer> {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) co_return arguments.error();
@@ -81,8 +82,7 @@ public:
     }
 
     /// For a method that reads its parameters itself.
-    void add_raw(std::string name, Access access,
-                 std::function<boost::asio::awaitable<Answer>(const Params&)> f) {
+    void add_raw(std::string name, Access access, std::function<boost::asio::awaitable<Answer>(Params)> f) {
         add_with_peer(
             std::move(name), access,
             [f = std::move(f)](const Params& params, std::string_view /*peer*/) { return f(params); });
