@@ -1,6 +1,6 @@
 # conductor_fuzz(NAME SOURCES a.cpp … LINK targets …): the program fuzz_NAME around one LLVMFuzzerTestOneInput, and
-# a ctest that replays tests/data/fuzz/NAME. With CONDUCTOR_FUZZ (preset clang) it is a libFuzzer program:
-#   build/clang/bin/fuzz_NAME -max_total_time=300 SCRATCH_FOLDER tests/data/fuzz/NAME
+# a ctest that replays tests/data/fuzz/NAME. With CONDUCTOR_FUZZ (`./dev build fuzz`) it is a libFuzzer program:
+#   build/fuzz/bin/fuzz_NAME -max_total_time=300 SCRATCH_FOLDER tests/data/fuzz/NAME
 # After fixing a finding, add its input to the corpus under a descriptive name.
 if(NOT CONDUCTOR_FUZZ)
   add_library(conductor_fuzz_replay OBJECT replay_main.cpp)
@@ -13,10 +13,13 @@ target_link_libraries(conductor_fuzz_bounds PUBLIC conductor_flags)
 add_library(conductor_fuzz_crash_files STATIC ../support/crash_files.cpp)
 target_link_libraries(conductor_fuzz_crash_files PUBLIC conductor_storage)
 
+add_custom_target(fuzzers)
+
 function(conductor_fuzz name)
   cmake_parse_arguments(arg "" "" "SOURCES;LINK" ${ARGN})
   set(corpus ${PROJECT_SOURCE_DIR}/tests/data/fuzz/${name})
   add_executable(fuzz_${name} ${arg_SOURCES})
+  add_dependencies(fuzzers fuzz_${name})
   target_link_libraries(fuzz_${name} PRIVATE conductor_flags ${arg_LINK})
   if(CONDUCTOR_FUZZ)
     target_link_options(fuzz_${name} PRIVATE -fsanitize=fuzzer)
