@@ -64,7 +64,6 @@ void DaemonReloader::begin() {
     if (!allowed_ || stopped_ || queued_.empty() || !waiting_.empty()) return;
     waiting_ = std::exchange(queued_, {});
     deps_.began();
-    if (thread_.joinable()) thread_.join();  // it has already posted its result
     read_ = std::make_shared<Read>();
     read_->core = &deps_.core;
 
@@ -82,6 +81,7 @@ void DaemonReloader::begin() {
 }
 
 void DaemonReloader::apply(const std::shared_ptr<Read>& read) {
+    thread_.join();  // posting this call was its last step
     if (stopped_) return;
     auto& plan = *read->plan;
     if (!plan) {

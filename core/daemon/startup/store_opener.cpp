@@ -23,12 +23,14 @@ StoreOpener::StoreOpener(boost::asio::io_context& core, storage::FileSystem& fil
 
 StoreOpener::~StoreOpener() {
     stopping_.store(true);
-    thread_.join();
+    if (thread_.joinable()) thread_.join();
 }
 
 bool StoreOpener::stop(std::chrono::milliseconds limit) {
     stopping_.store(true);
-    return ended_.get_future().wait_for(limit) == std::future_status::ready;
+    if (ended_.get_future().wait_for(limit) != std::future_status::ready) return false;
+    thread_.join();  // if another thread hangs, the daemon exits without running the destructor
+    return true;
 }
 
 StoreOpener::Opened StoreOpener::open(Duration lock_wait) {
