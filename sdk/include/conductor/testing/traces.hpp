@@ -11,8 +11,10 @@
 #include <filesystem>
 #include <fstream>
 #include <iterator>
+#include <mutex>
 #include <set>
 #include <string>
+#include <thread>
 #include <utility>
 #include <vector>
 
@@ -29,6 +31,7 @@ struct Traces {
 
     [[nodiscard]] static Traces now() {
         namespace fs = std::filesystem;
+        start_sanitizer_thread();
         Traces out;
         std::error_code error;
         out.threads = static_cast<std::size_t>(
@@ -73,6 +76,16 @@ struct Traces {
     }
 
 private:
+    // TSan starts a thread of its own together with the program's second thread. It must not count as a leak.
+    static void start_sanitizer_thread() {
+        static std::once_flag once;
+        std::call_once(once, [] {
+            std::string task;
+            std::thread{[&task] { task = "/proc/self/task/" + std::to_string(::gettid()); }}.join();
+            // The kernel lists a joined thread for a moment longer.
+            for (int waited = 0; waited < 1000 && ::access(task.c_str(), F_OK) == 0; ++waited) ::usleep(1000);
+        });
+    }
     static std::string umask_now() {  // umask() itself cannot ask without changing it
         std::ifstream in{"/proc/self/status"};
         for (std::string line; std::getline(in, line);)
