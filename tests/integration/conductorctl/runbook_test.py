@@ -139,13 +139,24 @@ class Runbook(HostsTest):
         hosts[1].start()
         hosts[2].start()
         advice = "Restart op-node on seq-3 first"
-        for done in (hosts[3].ctl("override off"), hosts[1].ctl("status", 3), hosts[1].ctl("transfer --to seq-3", 1)):
+        for done in (hosts[3].ctl("override off"), hosts[1].ctl("status", 3), hosts[1].ctl("transfer --to seq-3", 1),
+                     hosts[1].ctl("drain", 1)):
             self.assert_prints(done, advice, "conductorctl undrain seq-3")
             self.assertNotIn("conductorctl resume", done.text)
         self.assert_prints(hosts[3].ctl("resume --dry-run"), advice)
         self.execute(hosts[3], "sudo systemctl restart op-node")
         hosts[3].ctl("undrain")
         self.assert_prints(hosts[3].ctl("pause"), "conductorctl resume seq-3")
+
+    def test_after_an_expired_override_recover_advises_a_restart_of_op_node(self):
+        survivor = self.lose_the_majority(3)[3]
+        survivor.ctl("override on")
+        survivor.ctl("override on --for 2s")
+        eventually(lambda: not survivor.call("conductor_leaderOverridden"))
+        survivor.stop()
+        done = survivor.ctl("recover --i-fenced-the-others")
+        self.assert_prints(done, "restart op-node", "conductorctl undrain")
+        self.assertNotIn("override off", done.text)
 
     def test_the_disaster_drill_takes_five_commands(self):
         hosts = self.lose_the_majority(3)
