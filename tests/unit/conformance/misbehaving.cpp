@@ -22,8 +22,9 @@ public:
     }
 
     conductor::Finding judge(const conductor_call&) override {
+        // Without `volatile`, clang removes the allocation.
         if (mode_ == "memory") [[maybe_unused]]
-            const auto* lost = new std::array<char, 256>{};
+            const auto* volatile lost = new std::array<char, 256>{};
         if (mode_ == "descriptor") [[maybe_unused]]
             const int lost = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
         if (mode_ == "handler") (void)std::signal(SIGUSR2, [](int) {});

@@ -191,7 +191,8 @@ TEST_CASE("a stop does not wait for a block that could not be committed", "[simn
     conductor.refuse_commits("conflicting payload at head");
     const auto failed = node.count("commits_failed");
     REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") > failed; }));
-    CHECK(result_of(node.cl("admin_stopSequencer")) == '"' + node.head_hash() + '"');
+    const auto stopped_at = result_of(node.cl("admin_stopSequencer"));
+    CHECK(stopped_at == '"' + node.head_hash() + '"');
     CHECK_FALSE(node.flag("active"));
 }
 
@@ -220,7 +221,8 @@ TEST_CASE("a real conductord stores simnode's blocks from JSON and from SSZ", "[
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(5));
     CHECK(node.sim("sim_status").find("commits_failed\":0,") != std::string::npos);
-    CHECK(result_of(node.cl("admin_stopSequencer")) == '"' + node.head_hash() + '"');
+    const auto stopped_at = result_of(node.cl("admin_stopSequencer"));
+    CHECK(stopped_at == '"' + node.head_hash() + '"');
     CHECK(conductor.stop() == 0);
 }
 
