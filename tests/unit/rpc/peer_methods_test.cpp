@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Responds only when the test triggers it.
-class Sitter final : public control::StatusProvider {
+class FakeStatusProvider final : public control::StatusProvider {
 public:
     void own_status(std::function<void(peer_status::Status)> done) override { status = std::move(done); }
     void peers(std::function<void(peer_status::View)> done) override { view = std::move(done); }
@@ -25,28 +25,28 @@ public:
     std::function<void(std::vector<control::PluginRow>)> rows;
 };
 
-class PortraitTable {
+class PeerMethods {
 public:
-    PortraitTable() { add_peer_methods(table_, sitter); }
+    PeerMethods() { add_peer_methods(table_, provider); }
     void ask(const std::string& name) {
         const auto* method = table_.find(name);
         REQUIRE(method != nullptr);
         CHECK(method->access == Access::read);
-        boost::asio::co_spawn(context_, method->later(std::nullopt, {}),
+        boost::asio::co_spawn(context, method->later(std::nullopt, {}),
                               [this](const std::exception_ptr&, const Answer& answer) { result = *answer; });
         turn();
     }
     void turn() {
-        context_.restart();
-        context_.poll();
+        context.restart();
+        context.poll();
     }
 
-    Sitter sitter;
+    boost::asio::io_context context;  // outlives the stored callbacks, which own timers
+    FakeStatusProvider provider;
     std::string result;
 
 private:
     MethodTable table_;
-    boost::asio::io_context context_;
 };
 
 control::HealthReport::Check looked(const std::string& instance, control::CheckStatus status) {
@@ -62,15 +62,15 @@ control::HealthReport::Check looked(const std::string& instance, control::CheckS
 }  // namespace
 
 TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
-    PortraitTable table;
+    PeerMethods table;
     table.ask("conductor_peerStatus");
     CHECK(table.result.empty());
-    REQUIRE(table.sitter.status);
+    REQUIRE(table.provider.status);
     peer_status::Status status;
     status.id = ServerId{"seq-1"};
     status.protocol = peer_status::Protocol::conductord;
     status.paused = peer_status::Tristate::yes;
-    table.sitter.status(status);
+    table.provider.status(status);
     table.turn();
     CHECK(table.result ==
           R"({"id":"seq-1","version":null,"protocol":"conductord","leaseTimeoutMs":null,"health":null,)"
@@ -78,22 +78,22 @@ TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
 }
 
 TEST_CASE("conductor_peers shows the table", "[rpc][peers]") {
-    PortraitTable table;
+    PeerMethods table;
     table.ask("conductor_peers");
-    REQUIRE(table.sitter.view);
-    table.sitter.view({});
+    REQUIRE(table.provider.view);
+    table.provider.view({});
     table.turn();
     CHECK(table.result == "[]");
 }
 
 TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc][peers]") {
-    PortraitTable table;
+    PeerMethods table;
     table.ask("conductor_healthReport");
-    REQUIRE(table.sitter.report);
+    REQUIRE(table.provider.report);
     control::HealthReport report;
     report.checks.push_back({});
     report.checks[0].report.instance = "sync";
-    table.sitter.report(report);
+    table.provider.report(report);
     table.turn();
     CHECK(table.result == R"({"verdict":null,"sinceUnixMs":null,"checks":[{"instance":"sync","plugin":null,)"
                           R"("role":"gate","verdict":null,"class":null,"reason":null,"detail":null,)"
@@ -124,23 +124,23 @@ TEST_CASE("a health report has class and reason only for failing checks", "[rpc]
 }
 
 TEST_CASE("conductor_plugins lists each instance with its path and state", "[rpc][peers]") {
-    PortraitTable table;
+    PeerMethods table;
     table.ask("conductor_plugins");
-    REQUIRE(table.sitter.rows);
-    table.sitter.rows({{"disk",
-                        "org.example.disk",
-                        "conductor.health-check/1",
-                        "1.0.0",
-                        "0.1",
-                        "/usr/local/lib/conductord/plugins/disk.so",
-                        "healthy",
-                        {}}});
+    REQUIRE(table.provider.rows);
+    table.provider.rows({{"disk",
+                          "org.example.disk",
+                          "conductor.health-check/1",
+                          "1.0.0",
+                          "0.1",
+                          "/usr/local/lib/conductord/plugins/disk.so",
+                          "healthy",
+                          {}}});
     table.turn();
     CHECK(table.result == R"([{"instance":"disk","id":"org.example.disk","kind":"conductor.health-check/1",)"
                           R"("version":"1.0.0","abi":"0.1","path":"/usr/local/lib/conductord/plugins/disk.so",)"
                           R"("state":"healthy"}])");
     table.ask("conductor_plugins");
-    table.sitter.rows({});
+    table.provider.rows({});
     table.turn();
     CHECK(table.result == "[]");
 }
