@@ -4,7 +4,7 @@ conductor_module(payload BATCH 6
   LINK conductor_base)
 # Private, so that users of this library need not be compiled for SSE4.2.
 target_link_libraries(conductor_payload PRIVATE conductor_rapidjson)
-# With TSan's instrumentation, hashing a large block takes seconds, and tests exceed op-node's timeouts.
+# At -O1 under TSan, hashing a large block takes seconds, and tests exceed op-node's timeouts.
 if(CONDUCTOR_SANITIZE MATCHES thread)
-  set_source_files_properties(keccak.cpp PROPERTIES COMPILE_OPTIONS "-O2;-fno-sanitize=thread")
+  set_source_files_properties(keccak.cpp PROPERTIES COMPILE_OPTIONS -O3)
 endif()
