@@ -161,6 +161,8 @@ void Policy::on(const HeadMoved& event) {
 }
 
 void Policy::on(const NodeReady&) {
+    // Earlier queries may have failed only because the driver or the node was still starting.
+    awaits_active_ = !s_.ready && s_.active == Active::unknown;
     s_.ready = true;
     s_.grace_from = now_;  // the startup grace period begins now
     refresh_due_ = true;
@@ -311,6 +313,10 @@ void Policy::advance() {
     }
     if (paused_or_not_ready()) return while_idle();
     if (s_.leads) s_.started_by = StartedBy::loop;
+    if (s_.leads && awaits_active_) {
+        if (!node_) issue(AskActive{});
+        return;
+    }
 
     s_.transfer_held_until = transfer_held_until();
     const auto choice = next_action(now_, s_, settings_.rules);

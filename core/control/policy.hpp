@@ -232,7 +232,8 @@ private:
     std::optional<Instant> shutdown_deadline_;
     bool finished_{false};
     bool refresh_due_{true};
-    bool stop_denied_{false};  ///< the node confirmed a stop but kept sequencing
+    bool awaits_active_{false};  ///< a leader does not act until the first query after NodeReady has ended
+    bool stop_denied_{false};    ///< the node confirmed a stop but kept sequencing
     bool health_is_new_{false};
     std::vector<OperatorRequestId> resumes_;
     std::optional<Head> newest_;

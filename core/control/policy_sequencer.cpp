@@ -109,6 +109,7 @@ void Policy::refused(const StartFailure& refusal) {
 }
 
 void Policy::active_reported(const Answer& answer) {
+    awaits_active_ = false;
     s_.node_silent = std::holds_alternative<Failed>(answer);
     if (const auto* failed = std::get_if<Failed>(&answer)) {
         answer_resumes("cannot resume because failed to get sequencer active status: " + failed->text);

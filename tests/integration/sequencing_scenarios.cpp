@@ -119,6 +119,11 @@ TEST_CASE("a restarted daemon that regains leadership leaves its producing node 
     REQUIRE(host.sequence());
     const auto starts = host.calls(start_call);
     host.daemon().process().kill_hard();
+    // With a slow node, the member is elected before it knows that the node sequences.
+    if (GENERATE(false, true)) {
+        host.fault("cl", R"({"method":"admin_conductorEnabled","kind":"hang","ms":400})");
+        host.fault("cl", R"({"method":"admin_sequencerActive","kind":"hang","ms":400})");
+    }
     REQUIRE(host.start_daemon());
     CHECK(host.returns("conductor_leader", "true"));
     CHECK(host.returns("conductor_active", "true"));

@@ -36,6 +36,7 @@ std::string Policy::fingerprint(Instant now) const {
                             finished_,
                             s_.hears_leader,
                             refresh_due_,
+                            awaits_active_,
                             stop_denied_,
                             waived_,
                             prev_presumed_,

@@ -153,7 +153,41 @@ TEST_CASE("before the node has answered its probe there is no start and no stop"
     loop.pass(60s);
     CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
     loop.give(NodeReady{});
+    loop.answer("active", ActiveIs{false});
     CHECK(loop.is_flying("confirm"));
+}
+
+TEST_CASE("a new process asks whether the node sequences before it acts as leader", "[control][policy]") {
+    auto with = settings();
+    with.ready = false;
+    with.active = Active::unknown;
+    Loop loop{with, {}};
+    loop.fail("active", FailureKind::timed_out);  // the driver is still being created
+    const bool elected_first = GENERATE(false, true);
+    if (elected_first) loop.lead();
+    loop.give(NodeReady{});
+    if (!elected_first) loop.lead();
+    REQUIRE(loop.flying_names() == "active ");
+
+    SECTION("a running sequencer is left alone") {
+        loop.answer("active", ActiveIs{true});
+        loop.pass(30s);
+        CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
+    }
+    SECTION("on a stalled chain a stopped sequencer is started") {
+        loop.judge(sick());
+        loop.answer("active", ActiveIs{false});
+        CHECK(loop.is_flying("confirm"));
+        CHECK(loop.count_of("stop") + loop.count_of("rank") == 0);
+    }
+    SECTION("a failed query ends the wait") {
+        loop.fail("active");
+        CHECK(loop.is_flying("confirm"));
+    }
+    SECTION("a hanging query ends the wait at its time limit") {
+        loop.pass(with.refresh_limit);
+        CHECK(loop.is_flying("confirm"));
+    }
 }
 
 TEST_CASE("the startup grace period begins only when the node is ready", "[control][policy]") {
