@@ -37,4 +37,4 @@ CMake.'
   [ctl]='Shows the status of a conductord cluster, changes its members and its leader,
 and diagnoses problems. It also inspects plugins and network profiles.'
   [compat]='Units and scripts that were written for Go'\''s op-conductor start conductord
-unchanged. This package holds a link and nothing else.')
+unchanged. This package contains only the link /usr/bin/op-conductor.')

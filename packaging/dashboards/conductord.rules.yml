@@ -1,5 +1,5 @@
 # Prometheus alerts for one cluster. The thresholds suit a block time of 2 s and the default limits.
-# A failed scrape removes all series of its target. Rules that must outlast the last conductor therefore use absent().
+# A failed scrape removes all series of its target. Rules that must fire when all conductors are down therefore use absent().
 groups:
   - name: conductord
     rules:
@@ -36,7 +36,7 @@ groups:
         for: 1m
         labels: {severity: warning}
         annotations:
-          summary: 'The sequencer beside {{ $labels.instance }} is not healthy'
+          summary: 'The sequencer of {{ $labels.instance }} is not healthy'
       - alert: SequencerStartWedged
         expr: op_conductor_start_wedged == 1
         labels: {severity: critical}
