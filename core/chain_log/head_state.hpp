@@ -1,6 +1,6 @@
 // The conductor's Raft state machine: the unsafe head, and the number, hash and parent of every payload in the
-// log. The index tells which entry becomes the head, and where the head's ancestors are, without reading a
-// payload. Pure.
+// log. These three fields tell which entry becomes the head, and where the head's ancestors are, without
+// reading a payload. Pure.
 #pragma once
 
 #include <cstdint>

@@ -7,11 +7,11 @@
 
 namespace conductor::consensus {
 
-void Raft::State::change_requested(const ConfChangeRequest& ask) {
-    if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
-    if (leader_state->transfer) return refuse(ask.request_id, RejectReason::transfer_in_progress);
-    leader_state->changes.push_back(
-        {ask.request_id, ask.change, ask.id, ask.address, ask.prev_index, now + settings.change_timeout});
+void Raft::State::change_requested(const ConfChangeRequest& request) {
+    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
+    if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
+    leader_state->changes.push_back({request.request_id, request.change, request.id, request.address,
+                                     request.prev_index, now + settings.change_timeout});
 }
 
 void Raft::State::refuse_change(const PendingChange& change, RejectReason why, std::string detail) {
@@ -26,7 +26,7 @@ void Raft::State::serve_changes() {
     watch_promotion();
     while (leader_state && !leader_state->changes.empty() && !leader_state->promotion) {
         const bool settled = membership.latest_index() <= commit && commit >= leader_state->noop;
-        if (!settled || takes_needed_vote(leader_state->changes.front())) return;
+        if (!settled || removes_needed_voter(leader_state->changes.front())) return;
         auto change = std::move(leader_state->changes.front());
         leader_state->changes.pop_front();
         begin_change(std::move(change));
@@ -35,7 +35,7 @@ void Raft::State::serve_changes() {
 
 // Whether the remaining voters lack a reachable majority to commit the change. This node would then step down
 // with the entry in its log. It could neither win nor vote for a shorter log until a missing member returns.
-bool Raft::State::takes_needed_vote(const PendingChange& change) const {
+bool Raft::State::removes_needed_voter(const PendingChange& change) const {
     const auto& members = membership.latest();
     const bool takes = change.change == Change::demote_voter || change.change == Change::remove_server;
     const auto voters = count_voters(members);

@@ -150,9 +150,9 @@ void Raft::State::start_campaign(Ballot ballot, bool transfer) {
 
     if (ballot == Ballot::pre_vote) return ask_for_votes();
     const auto term = hard.term.next();
-    synced.clear();
+    accepted_connections.clear();
     acknowledged = {};
-    led_by = ServerId{};
+    term_leader = ServerId{};
     set_hard_state({term, term, HardState::itself});
     campaign->own_vote = last_ticket;  // the new term is sent only after it is on disk
 }
@@ -189,40 +189,41 @@ void Raft::State::become_follower(Term term, const char* why) {
     if (term <= hard.term) return;
 
     set_hard_state({term, hard.vote_term, hard.vote_candidate});
-    synced.clear();
+    accepted_connections.clear();
     acknowledged = {};
-    led_by = ServerId{};
+    term_leader = ServerId{};
 }
 
-void Raft::State::vote_requested(const Received& received, const VoteRequest& ask) {
+void Raft::State::vote_requested(const Received& received, const VoteRequest& request) {
     auto voter = this->voter();
     // A leader that this node answered before a restart or a change of term may still hold its lease. A vote
     // that is already on disk stays valid.
-    const bool given = hard.vote_term == ask.term && has_vote(voter, received.from);
+    const bool given = hard.vote_term == request.term && has_vote(voter, received.from);
     if (now < old_lease_until && !given && voter.leader_address.empty()) voter.leader_address = no_address;
     const auto before = rejected_candidates.find(received.from.id);
     voter.retried =
         before != rejected_candidates.end() && now - before->second >= 2 * settings.election_timeout;
-    const auto decision = decide_vote(voter, received.from, ask);
+    const auto decision = decide_vote(voter, received.from, request);
     const bool not_listed_as_voter =
         decision == VoteDecision::unknown_member || decision == VoteDecision::not_a_voter;
-    if (not_listed_as_voter && has_newer_log(voter, ask)) reject_candidate(received.from.id);
+    if (not_listed_as_voter && has_newer_log(voter, request)) reject_candidate(received.from.id);
     const bool keeps_term = decision == VoteDecision::unknown_member || decision == VoteDecision::leader_alive;
-    if (adopts_term(voter, ask, decision)) become_follower(ask.term, "a candidate has a higher term");
+    if (adopts_term(voter, request, decision)) become_follower(request.term, "a candidate has a higher term");
 
     const bool granted = decision == VoteDecision::granted;
-    if (granted && ask.ballot == Ballot::vote) {
-        const bool repeated = hard.vote_term == ask.term;
+    if (granted && request.ballot == Ballot::vote) {
+        const bool repeated = hard.vote_term == request.term;
         if (!repeated) {
             heard_leader();
             voted_for = received.from.id;
         }
-        set_hard_state({hard.term, ask.term, received.from.address});
+        set_hard_state({hard.term, request.term, received.from.address});
     }
-    if (!granted) out.votes_refused.push_back({received.from, ask.ballot, decision});
-    const bool echoes = ask.ballot == Ballot::pre_vote && !keeps_term;
-    const auto term = echoes ? std::max(hard.term, ask.term) : hard.term;
-    reply(received, VoteReply{ask.ballot, term, granted}, Needs::term);  // the vote is part of the hard state
+    if (!granted) out.votes_refused.push_back({received.from, request.ballot, decision});
+    const bool echoes = request.ballot == Ballot::pre_vote && !keeps_term;
+    const auto term = echoes ? std::max(hard.term, request.term) : hard.term;
+    reply(received, VoteReply{request.ballot, term, granted},
+          Needs::term);  // the vote is part of the hard state
 }
 
 // If the candidate still asks after two election timeouts and no leader has been heard, only its log decides

@@ -63,7 +63,7 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     const auto known = log.term_at(prev.index);  // unknown: covered by the snapshot, so it matches
     if (known && *known != prev.term) {
         // The first hint in a term is that of hashicorp/raft. Later hints skip the whole conflicting term.
-        if (std::exchange(searched_in, hard.term) != hard.term)
+        if (std::exchange(conflict_term, hard.term) != hard.term)
             return refuse_append(received, last_before, true);
         const auto conflict = log.holds(prev.index) ? log.first_of_term_at(prev.index) : prev.index;
         return refuse_append(received, std::max({LogIndex{conflict.value() - 1}, commit, acknowledged}), true);
@@ -79,9 +79,10 @@ void Raft::State::append_requested(const Received& received, const AppendRequest
     heard_leader();
     release_hold_after(request);
 
-    if (received.connection != Connection{} && std::ranges::find(synced, received.connection) == synced.end()) {
-        synced.push_back(received.connection);
-        if (synced.size() > connections_remembered) synced.pop_front();
+    if (received.connection != Connection{} &&
+        std::ranges::find(accepted_connections, received.connection) == accepted_connections.end()) {
+        accepted_connections.push_back(received.connection);
+        if (accepted_connections.size() > connections_remembered) accepted_connections.pop_front();
     }
     reply(received, AppendReply{hard.term, last_before, true, false}, Needs::everything);
 }
@@ -96,7 +97,7 @@ void Raft::State::check_starvation() {
 // A rejection on a connection that has carried an accepted append of this term can stop a hashicorp/raft
 // leader's pipeline forever. Closing the connection makes it retry on a new one, where a rejection is harmless.
 void Raft::State::refuse_append(const Received& received, LogIndex hint, bool no_retry_backoff) {
-    if (std::ranges::find(synced, received.connection) != synced.end()) {
+    if (std::ranges::find(accepted_connections, received.connection) != accepted_connections.end()) {
         out.close_connection.push_back(received.exchange);
         return;
     }
@@ -136,7 +137,7 @@ bool Raft::State::store_entries(const AppendRequest& request) {
         readable_again(index, log.last().index);
         truncate(index);
     }
-    for (; entry != request.entries.end(); ++entry) append_facts(*entry);
+    for (; entry != request.entries.end(); ++entry) append_entry(*entry);
     return true;
 }
 

@@ -38,7 +38,7 @@ void Raft::State::become_leader() {
     leader_state.emplace();
     leader_state->since = now;
     set_leader(settings.self);
-    sync_peers();  // before the Noop: the first request asks whether the logs agree so far
+    sync_peers();  // before the no-op, so that the first request checks the entry before it
     leader_state->noop = append_own(EntryType::noop, {}, nullptr).index;
     leader_state->announce_after = leader_state->noop;
 }

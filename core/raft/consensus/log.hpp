@@ -25,13 +25,13 @@ public:
     [[nodiscard]] bool empty() const noexcept { return last().index == LogIndex{}; }
     [[nodiscard]] bool holds(LogIndex index) const noexcept;
     [[nodiscard]] const EntryFacts& at(LogIndex index) const;
-    /// The term at `index`: of an entry, of the snapshot's end, 0 at 0; nothing where it is unknown.
+    /// The term of a retained entry or of the snapshot's last entry. 0 for index 0; empty for any other index.
     [[nodiscard]] std::optional<Term> term_at(LogIndex index) const noexcept;
-    /// The first index kept whose entry has the term of the entry at `index`.
+    /// The first retained index whose entry has the term of the entry at `index`.
     [[nodiscard]] LogIndex first_of_term_at(LogIndex index) const;
-    /// Bytes of the data of entries [first, last], as far as they are kept.
+    /// The data size of the retained entries in [first, last].
     [[nodiscard]] std::uint64_t bytes(LogIndex first, LogIndex last) const;
-    /// Bytes of the newest command kept; 0 where there is none.
+    /// The size of the newest retained command; 0 if there is none.
     [[nodiscard]] std::uint64_t newest_payload() const;
 
     [[nodiscard]] const std::optional<SnapshotMark>& snapshot() const noexcept { return snapshot_; }

@@ -11,7 +11,7 @@
 namespace conductor::consensus {
 
 /// One request in flight. Lease and read-index count from `sent_at`, never from the arrival of the response.
-struct Flight {
+struct InFlight {
     Exchange exchange;
     Instant sent_at;
     LogIndex prev;  ///< the request carries (prev, last]; for a snapshot both are its last index
@@ -40,13 +40,13 @@ struct Progress {
     LogIndex restored;         ///< index of the snapshot just installed; 0 once later entries were accepted
     bool omit_prev{false};     ///< the next append goes without a predecessor
     bool wants_contact{true};  ///< an append is due even if it carries nothing
-    std::vector<Flight> bulk;
+    std::vector<InFlight> bulk;
     unsigned failures{0};
     bool silent{false};  ///< the last request got no response, so no snapshot is sent
     Instant bulk_at{};   ///< no append or snapshot is sent before this time
     Instant quiet_at{};  ///< time of the next empty append that checks the connection
 
-    std::vector<Flight> heartbeats;
+    std::vector<InFlight> heartbeats;
     unsigned heartbeat_failures{0};
     Instant heartbeat_at{};
     bool slow_heartbeats{true};  ///< false if the last response came within T/10

@@ -170,24 +170,24 @@ void Raft::State::handle(const Input& input) {
     const auto term_before = hard.term;
     const bool abandoned = leads_after_abandoned_transfer();
 
-    std::visit(
-        Overloaded{[&](const Tick&) { tick(); }, [&](const Received& m) { received(m); },
-                   [&](const Unanswered& lost) {
-                       vote_lost(lost.exchange);
-                       leader_unanswered(lost);
-                   },
-                   [&](const Bootstrap& ask) { bootstrap(ask); }, [&](const Proposed& ask) { propose(ask); },
-                   [&](const ReadIndexRequest& ask) { read_requested(ask); },
-                   [&](const ConfChangeRequest& ask) { change_requested(ask); },
-                   [&](const TransferLeadershipRequest& ask) { transfer_requested(ask); },
-                   [&](const Persisted& done) { persisted_up_to(done.ticket); },
-                   [&](const Applied& done) { applied_up_to(done); },
-                   [&](const StoreChanged& change) { store_changed(change.condition); },
-                   [&](const Unreadable& entry) { unreadable(entry.index); },
-                   [&](const LeaderGone&) { leader_is_gone(); },
-                   [&](const EligibilityChanged& change) { eligibility_changed(change); },
-                   [&](const VoteHoldChanged& change) { vote_hold_changed(change); }},
-        input);
+    std::visit(Overloaded{[&](const Tick&) { tick(); }, [&](const Received& m) { received(m); },
+                          [&](const Unanswered& lost) {
+                              vote_lost(lost.exchange);
+                              leader_unanswered(lost);
+                          },
+                          [&](const Bootstrap& request) { bootstrap(request); },
+                          [&](const Proposed& request) { propose(request); },
+                          [&](const ReadIndexRequest& request) { read_requested(request); },
+                          [&](const ConfChangeRequest& request) { change_requested(request); },
+                          [&](const TransferLeadershipRequest& request) { transfer_requested(request); },
+                          [&](const Persisted& done) { persisted_up_to(done.ticket); },
+                          [&](const Applied& done) { applied_up_to(done); },
+                          [&](const StoreChanged& change) { store_changed(change.condition); },
+                          [&](const Unreadable& entry) { unreadable(entry.index); },
+                          [&](const LeaderGone&) { leader_is_gone(); },
+                          [&](const EligibilityChanged& change) { eligibility_changed(change); },
+                          [&](const VoteHoldChanged& change) { vote_hold_changed(change); }},
+               input);
     if (abandoned && hard.term == term_before.next()) reclaim_leadership();
     run_leader_work();
 }
@@ -272,16 +272,16 @@ Write& Raft::State::write() {
 
 void Raft::State::set_hard_state(HardState next) {
     next.acked_end = hard.acked_end;
-    keep(std::move(next));
+    store_hard_state(std::move(next));
 }
 
 void Raft::State::set_acked_end(Position acked_end) {
     auto next = hard;
     next.acked_end = acked_end;
-    keep(std::move(next));
+    store_hard_state(std::move(next));
 }
 
-void Raft::State::keep(HardState next) {
+void Raft::State::store_hard_state(HardState next) {
     if (next == hard) return;
     hard = std::move(next);
     write().hard_state = hard;
@@ -298,12 +298,12 @@ void Raft::State::seal_write() {
 // Every response carries a term, so it waits until that term is on disk. An acknowledgement waits for all
 // writes, because its entries may be part of an earlier one.
 void Raft::State::reply(const Received& request, Message message, Needs needs) {
-    OutgoingMessage envelope{request.from.id, request.exchange, std::move(message)};
+    OutgoingMessage outgoing{request.from.id, request.exchange, std::move(message)};
     const auto ticket = needs == Needs::everything ? last_ticket : hard_ticket;
     if (ticket <= persisted) {
-        out.send_now.push_back(std::move(envelope));
+        out.send_now.push_back(std::move(outgoing));
     } else {
-        out.send_when_durable.push_back({ticket, std::move(envelope)});
+        out.send_when_durable.push_back({ticket, std::move(outgoing)});
     }
 }
 
@@ -314,8 +314,8 @@ Exchange Raft::State::request(const ServerId& to, Message message) {
     return exchange;
 }
 
-void Raft::State::refuse(RequestId ask, RejectReason why, std::string detail) {
-    out.refused.push_back({ask, why, std::move(detail)});
+void Raft::State::refuse(RequestId request_id, RejectReason why, std::string detail) {
+    out.refused.push_back({request_id, why, std::move(detail)});
 }
 
 void Raft::State::set_leader(Sender next) {
@@ -324,7 +324,7 @@ void Raft::State::set_leader(Sender next) {
     // A delayed response or TimeoutNow can make this node forget its leader. That leader's lease still runs.
     if (!leader.address.empty()) old_lease_until = std::max(old_lease_until, contact + settings.lease_timeout);
     leader = std::move(next);
-    if (!leader.id.empty()) led_by = leader.id;
+    if (!leader.id.empty()) term_leader = leader.id;
     out.leader = LeaderChanged{leader};
 }
 
@@ -335,11 +335,11 @@ Position Raft::State::append_own(EntryType type, Bytes data,
     entry.type = type;
     entry.data = std::move(data);
     entry.configuration = std::move(configuration);
-    append_facts(entry);
+    append_entry(entry);
     return entry.position;
 }
 
-void Raft::State::append_facts(const Entry& entry) {
+void Raft::State::append_entry(const Entry& entry) {
     log.append(facts_of(entry));
     bytes_since_snapshot += entry.data.size();
     if (entry.configuration) membership.appended(*entry.configuration, entry.position.index);
@@ -428,30 +428,30 @@ void Raft::State::persisted_up_to(WriteTicket ticket) {
 
 // Requires an untouched store, because it would overwrite the term and vote of another cluster. Term 1 without
 // a vote is allowed: a crash during an earlier bootstrap leaves that state.
-void Raft::State::bootstrap(const Bootstrap& ask) {
-    const auto fault = fault_of(ask.configuration);
+void Raft::State::bootstrap(const Bootstrap& request) {
+    const auto fault = fault_of(request.configuration);
     const bool untouched = log.empty() && hard.term <= Term{1} && hard.vote_candidate.empty() &&
                            hold != VoteHold::held && role == Role::follower;
 
-    if (fault) return refuse(ask.request_id, RejectReason::invalid_configuration, *fault);
-    if (!is_voter(ask.configuration, settings.self.id))
-        return refuse(ask.request_id, RejectReason::not_a_voter);
-    if (!untouched) return refuse(ask.request_id, RejectReason::already_bootstrapped);
-    if (stalled) return refuse(ask.request_id, RejectReason::store_stalled);
+    if (fault) return refuse(request.request_id, RejectReason::invalid_configuration, *fault);
+    if (!is_voter(request.configuration, settings.self.id))
+        return refuse(request.request_id, RejectReason::not_a_voter);
+    if (!untouched) return refuse(request.request_id, RejectReason::already_bootstrapped);
+    if (stalled) return refuse(request.request_id, RejectReason::store_stalled);
 
     set_hard_state({Term{1}, Term{}, {}});
     const auto position =
-        append_own(EntryType::configuration, {}, std::make_shared<Configuration>(ask.configuration));
-    out.accepted.push_back({ask.request_id, position});
+        append_own(EntryType::configuration, {}, std::make_shared<Configuration>(request.configuration));
+    out.accepted.push_back({request.request_id, position});
     start_timer();
 }
 
-void Raft::State::propose(const Proposed& ask) {
-    if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
-    if (leader_state->transfer) return refuse(ask.request_id, RejectReason::transfer_in_progress);
+void Raft::State::propose(const Proposed& request) {
+    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
+    if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
 
-    const auto position = append_own(EntryType::command, ask.command, nullptr);
-    out.accepted.push_back({ask.request_id, position});
+    const auto position = append_own(EntryType::command, request.command, nullptr);
+    out.accepted.push_back({request.request_id, position});
 }
 
 // A leader whose disk hangs would stay leader for ever: its heartbeats need no disk.

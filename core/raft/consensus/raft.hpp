@@ -83,7 +83,7 @@ struct ConfChangeRequest {
     RequestId request_id;
     Change change{};
     ServerId id;
-    std::string address;  ///< of the two additions
+    std::string address;  ///< only for add_voter and add_nonvoter
     LogIndex prev_index;  ///< 0: unconditional; otherwise the index of the latest configuration
 };
 struct TransferLeadershipRequest {
@@ -119,7 +119,7 @@ struct LeaderGone {};
 struct EligibilityChanged {
     bool eligible{true};
     bool other_eligible{false};  ///< another member is known to be eligible
-    std::string why;             ///< "paused", "not ready": goes into the answer
+    std::string why;             ///< "paused" or "not ready"; part of the error that declines TimeoutNow
 };
 /// Whether a node that started empty may vote (docs/design/rejoin-after-disk-loss.md#states).
 ///
@@ -281,7 +281,7 @@ public:
     [[nodiscard]] std::optional<LogIndex> unreadable() const;
     /// Whether this node withholds its vote because it may have forgotten one. Affects readiness.
     [[nodiscard]] VoteHold vote_hold() const;
-    /// A leader's members, or a follower's leader.
+    /// On a leader: its contact with each other member. On a follower: its contact with the leader.
     [[nodiscard]] std::vector<Contact> contacts() const;
 
 private:

@@ -6,9 +6,9 @@
 
 namespace conductor::consensus {
 
-void Raft::State::read_requested(const ReadIndexRequest& ask) {
-    if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
-    leader_state->reads.push_back({ask.request_id, std::nullopt, {}});
+void Raft::State::read_requested(const ReadIndexRequest& request) {
+    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
+    leader_state->reads.push_back({request.request_id, std::nullopt, {}});
 }
 
 void Raft::State::note_reads() {

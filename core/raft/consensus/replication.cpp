@@ -18,12 +18,12 @@ Duration back_off(unsigned failures, unsigned free, Duration most) {
     return std::min(wait, most);
 }
 
-std::optional<Flight> take(std::vector<Flight>& flights, Exchange exchange) {
-    const auto found = std::ranges::find(flights, exchange, &Flight::exchange);
-    if (found == flights.end()) return std::nullopt;
-    const auto flight = *found;
-    flights.erase(found);
-    return flight;
+std::optional<InFlight> take(std::vector<InFlight>& in_flight, Exchange exchange) {
+    const auto found = std::ranges::find(in_flight, exchange, &InFlight::exchange);
+    if (found == in_flight.end()) return std::nullopt;
+    const auto request = *found;
+    in_flight.erase(found);
+    return request;
 }
 
 }  // namespace
@@ -174,14 +174,14 @@ void Raft::State::reconnect(Progress& peer) {
 }
 
 // Call only for successful responses. A member that rejects a request does not restart its election timer.
-void Raft::State::record_contact(Progress& peer, const Flight& flight) {
-    peer.contact = std::max(peer.contact, flight.sent_at);
-    peer.confirmed = std::max(peer.confirmed, flight.exchange);
+void Raft::State::record_contact(Progress& peer, const InFlight& request) {
+    peer.contact = std::max(peer.contact, request.sent_at);
+    peer.confirmed = std::max(peer.confirmed, request.exchange);
 }
 
 // Compares with the match index at the send time, so that a delayed response is not mistaken for a lost log.
-void Raft::State::detect_log_loss(Progress& peer, const Flight& flight, LogIndex last_log) {
-    if (last_log >= flight.acknowledged) return;
+void Raft::State::detect_log_loss(Progress& peer, const InFlight& request, LogIndex last_log) {
+    if (last_log >= request.acknowledged) return;
     bulk_failed(peer);
     peer.match = {};
     peer.next = std::max(LogIndex{1}, last_log.next());
@@ -192,36 +192,37 @@ void Raft::State::detect_log_loss(Progress& peer, const Flight& flight, LogIndex
     out.lost_log.push_back(peer.id);
 }
 
-void Raft::State::append_answered(Progress& peer, const Flight& flight, const AppendReply& reply, bool bulk) {
-    const bool forgot = reply.last_log < flight.acknowledged;
-    detect_log_loss(peer, flight, reply.last_log);
+void Raft::State::append_answered(Progress& peer, const InFlight& request, const AppendReply& reply,
+                                  bool bulk) {
+    const bool forgot = reply.last_log < request.acknowledged;
+    detect_log_loss(peer, request, reply.last_log);
     if (forgot) return;
-    if (reply.success && reply.term == hard.term) record_contact(peer, flight);
+    if (reply.success && reply.term == hard.term) record_contact(peer, request);
     if (!bulk) return;
 
     if (reply.success) {
         peer.bulk_at = now;
         peer.omit_prev = false;
-        if (flight.last > flight.prev) peer.restored = {};
-        if (flight.reaches_commit) peer.caught_up_at = std::max(peer.caught_up_at, flight.sent_at);
-        peer.match = std::max(peer.match, flight.last);
+        if (request.last > request.prev) peer.restored = {};
+        if (request.reaches_commit) peer.caught_up_at = std::max(peer.caught_up_at, request.sent_at);
+        peer.match = std::max(peer.match, request.last);
         if (peer.mode == Mode::probe) peer.next = peer.match.next();
         peer.mode = Mode::stream;
         peer.next = std::max(peer.next, peer.match.next());
-        if (flight.last > flight.prev || peer.match == log.last().index) peer.failures = 0;
+        if (request.last > request.prev || peer.match == log.last().index) peer.failures = 0;
         return;
     }
 
-    const auto tried = flight.prev.next();  // peer.next is further ahead while pipelining
+    const auto tried = request.prev.next();  // peer.next is further ahead while pipelining
     bulk_failed(peer);
     peer.failures = reply.no_retry_backoff ? 0 : peer.failures;
-    if (peer.restored != LogIndex{} && flight.prev == peer.restored && !flight.without_prev) {
+    if (peer.restored != LogIndex{} && request.prev == peer.restored && !request.without_prev) {
         // The peer installed the snapshot but kept conflicting entries (hashicorp/raft #697). An append without
         // a predecessor makes it find the conflict.
         peer.omit_prev = peer.restored < log.last().index;
         peer.next = peer.restored.next();
     } else {
-        const auto hint = std::min(flight.prev, reply.last_log.next());
+        const auto hint = std::min(request.prev, reply.last_log.next());
         peer.next = std::max({LogIndex{1}, peer.match.next(), hint});
     }
     const bool moved = peer.next < tried || peer.omit_prev;
@@ -229,14 +230,14 @@ void Raft::State::append_answered(Progress& peer, const Flight& flight, const Ap
     if (reply.no_retry_backoff && moved) peer.bulk_at = now;
 }
 
-void Raft::State::snapshot_answered(Progress& peer, const Flight& flight, const SnapshotReply& reply) {
+void Raft::State::snapshot_answered(Progress& peer, const InFlight& request, const SnapshotReply& reply) {
     if (!reply.success) return bulk_failed(peer);
-    record_contact(peer, flight);
+    record_contact(peer, request);
     peer.failures = 0;
     peer.bulk_at = now;
-    peer.match = std::max(peer.match, flight.last);
+    peer.match = std::max(peer.match, request.last);
     peer.next = peer.match.next();
-    peer.restored = flight.last;
+    peer.restored = request.last;
     peer.mode = Mode::probe;
     peer.wants_contact = true;
 }
@@ -247,22 +248,22 @@ void Raft::State::leader_answered(const Received& reply) {
     if (error != nullptr && leader_state->promotion && leader_state->promotion->change.id == reply.from.id)
         leader_state->promotion->refusal = error->text;
     for (auto& peer : leader_state->peers) {
-        if (const auto flight = take(peer.heartbeats, reply.exchange)) {
+        if (const auto request = take(peer.heartbeats, reply.exchange)) {
             peer.silent = false;
             const auto* answer = std::get_if<AppendReply>(&reply.message);
             if (answer == nullptr) return heartbeat_failed(peer);
             peer.heartbeat_failures = 0;
-            peer.slow_heartbeats = now - flight->sent_at > settings.heartbeat_timeout / 10;
-            return append_answered(peer, *flight, *answer, false);
+            peer.slow_heartbeats = now - request->sent_at > settings.heartbeat_timeout / 10;
+            return append_answered(peer, *request, *answer, false);
         }
-        if (const auto flight = take(peer.bulk, reply.exchange)) {
+        if (const auto request = take(peer.bulk, reply.exchange)) {
             peer.silent = false;
             const auto* append = std::get_if<AppendReply>(&reply.message);
             const auto* snapshot = std::get_if<SnapshotReply>(&reply.message);
             if (append != nullptr && peer.mode != Mode::snapshot)
-                return append_answered(peer, *flight, *append, true);
+                return append_answered(peer, *request, *append, true);
             if (snapshot != nullptr && peer.mode == Mode::snapshot)
-                return snapshot_answered(peer, *flight, *snapshot);
+                return snapshot_answered(peer, *request, *snapshot);
             return bulk_failed(peer);
         }
     }

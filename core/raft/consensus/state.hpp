@@ -99,7 +99,7 @@ struct Unpersisted {
     bool snapshot_has_payload{false};
 };
 
-/// As candidate of a vote or as address of a leader: matches no member.
+/// An address that matches no member. It stands in for an unknown vote candidate or leader.
 inline constexpr const char* no_address = "-";
 
 struct HoldRelease {
@@ -137,7 +137,7 @@ struct Raft::State {
     Sender leader;
     /// The leader of the current term. An empty id: none seen yet. No value: unknown, because the term dates
     /// from before the restart.
-    std::optional<ServerId> led_by;
+    std::optional<ServerId> term_leader;
     ServerId silent_leader;  ///< the leader whose silence caused the election, until a leader is heard
     LogIndex commit;
     LogIndex applied;
@@ -165,9 +165,9 @@ struct Raft::State {
     std::map<ServerId, Instant> rejected_candidates;
     ServerId declined_to;
     Instant declined_until{Instant::min()};
-    LogIndex acknowledged;          ///< to the leader of this term
-    std::deque<Connection> synced;  ///< connections on which an append of this term succeeded
-    Term searched_in;               ///< the last term in which an append had a conflicting predecessor
+    LogIndex acknowledged;                        ///< to the leader of this term
+    std::deque<Connection> accepted_connections;  ///< connections on which an append of this term succeeded
+    Term conflict_term;  ///< the last term in which an append had a conflicting predecessor
     Instant last_entries_at{Instant::max()};  ///< last append other than a heartbeat; max() once reported
     Instant snapshot_at;
     std::uint64_t bytes_since_snapshot{0};
@@ -183,24 +183,24 @@ struct Raft::State {
     Write& write();
     void set_hard_state(HardState next);  ///< leaves acked_end unchanged
     void set_acked_end(Position acked_end);
-    void keep(HardState next);
+    void store_hard_state(HardState next);
     void seal_write();
     /// The writes that a response waits for: the last hard state, or all writes so far.
     enum class Needs : std::uint8_t { term, everything };
     void reply(const Received& request, Message message, Needs needs);
     Exchange request(const ServerId& to, Message message);
-    void refuse(RequestId ask, RejectReason why, std::string detail = {});
+    void refuse(RequestId request_id, RejectReason why, std::string detail = {});
     void set_leader(Sender next);
     Position append_own(EntryType type, Bytes data, std::shared_ptr<const Configuration> configuration);
-    void append_facts(const Entry& entry);
+    void append_entry(const Entry& entry);
     void truncate(LogIndex from);
     void rebuild_membership();
     void put_back(const Entry& entry);
     void readable_again(LogIndex from, LogIndex to);
     void unreadable(LogIndex index);
     void advance_commit(LogIndex to);
-    void bootstrap(const Bootstrap& ask);
-    void propose(const Proposed& ask);
+    void bootstrap(const Bootstrap& request);
+    void propose(const Proposed& request);
     void persisted_up_to(WriteTicket ticket);
     void store_changed(StoreCondition condition);
     void received(const Received& message);
@@ -222,7 +222,7 @@ struct Raft::State {
     void ask_for_votes();
     void count_votes();
     void become_follower(Term term, const char* why);
-    void vote_requested(const Received& received, const VoteRequest& ask);
+    void vote_requested(const Received& received, const VoteRequest& request);
     void reject_candidate(const ServerId& candidate);
     void vote_answered(const Received& received, const Message& reply);
     void vote_lost(Exchange exchange);
@@ -231,7 +231,7 @@ struct Raft::State {
     void eligibility_changed(const EligibilityChanged& change);
 
     // ---- vote_hold.cpp ----
-    [[nodiscard]] bool defer_vote(const Received& received, const VoteRequest& ask);
+    [[nodiscard]] bool defer_vote(const Received& received, const VoteRequest& request);
     void vote_hold_changed(VoteHoldChanged change);
     void ignore_leaders();
     [[nodiscard]] bool ignores_leaders() const { return hold != VoteHold::none && now < ignore_leaders_until; }
@@ -268,12 +268,12 @@ struct Raft::State {
     void heartbeat_failed(Progress& peer);
     void bulk_failed(Progress& peer);
     void reconnect(Progress& peer);
-    void append_answered(Progress& peer, const Flight& flight, const AppendReply& reply, bool bulk);
-    void snapshot_answered(Progress& peer, const Flight& flight, const SnapshotReply& reply);
+    void append_answered(Progress& peer, const InFlight& request, const AppendReply& reply, bool bulk);
+    void snapshot_answered(Progress& peer, const InFlight& request, const SnapshotReply& reply);
     void leader_answered(const Received& reply);
     void leader_unanswered(const Unanswered& lost);
-    void record_contact(Progress& peer, const Flight& flight);
-    void detect_log_loss(Progress& peer, const Flight& flight, LogIndex last_log);
+    void record_contact(Progress& peer, const InFlight& request);
+    void detect_log_loss(Progress& peer, const InFlight& request, LogIndex last_log);
 
     // ---- follower.cpp ----
     void append_requested(const Received& received, const AppendRequest& request);
@@ -282,14 +282,14 @@ struct Raft::State {
     bool store_entries(const AppendRequest& request);
 
     // ---- reads.cpp ----
-    void read_requested(const ReadIndexRequest& ask);
+    void read_requested(const ReadIndexRequest& request);
     void note_reads();
     void serve_reads();
 
     // ---- changes.cpp ----
-    void change_requested(const ConfChangeRequest& ask);
+    void change_requested(const ConfChangeRequest& request);
     void serve_changes();
-    [[nodiscard]] bool takes_needed_vote(const PendingChange& change) const;
+    [[nodiscard]] bool removes_needed_voter(const PendingChange& change) const;
     void expire_changes();
     [[nodiscard]] bool keeps_up(const Progress& peer) const;  ///< had all committed entries within L
     [[nodiscard]] bool has_recovered(const Progress& peer) const;
@@ -301,7 +301,7 @@ struct Raft::State {
     void watch_promotion();
 
     // ---- transfer.cpp ----
-    void transfer_requested(const TransferLeadershipRequest& ask);
+    void transfer_requested(const TransferLeadershipRequest& request);
     void push_transfer();
     void transfer_failed(RejectReason why, std::string detail);
     void abandon_transfer();

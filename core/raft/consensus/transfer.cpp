@@ -17,21 +17,21 @@ std::string without_percent(std::string text) {
 
 }  // namespace
 
-void Raft::State::transfer_requested(const TransferLeadershipRequest& ask) {
-    if (ask.target == settings.self.id) return refuse(ask.request_id, RejectReason::self_transfer);
-    if (!leader_state) return refuse(ask.request_id, RejectReason::not_leader);
-    if (leader_state->transfer) return refuse(ask.request_id, RejectReason::transfer_in_progress);
+void Raft::State::transfer_requested(const TransferLeadershipRequest& request) {
+    if (request.target == settings.self.id) return refuse(request.request_id, RejectReason::self_transfer);
+    if (!leader_state) return refuse(request.request_id, RejectReason::not_leader);
+    if (leader_state->transfer) return refuse(request.request_id, RejectReason::transfer_in_progress);
 
-    const auto target = ask.target.empty() ? transfer_target({}) : ask.target;
-    if (target.empty()) return refuse(ask.request_id, RejectReason::no_peer);
+    const auto target = request.target.empty() ? transfer_target({}) : request.target;
+    if (target.empty()) return refuse(request.request_id, RejectReason::no_peer);
     const auto* known = peer(target);
-    if (known == nullptr) return refuse(ask.request_id, RejectReason::unknown_peer, target.text());
+    if (known == nullptr) return refuse(request.request_id, RejectReason::unknown_peer, target.text());
     if (!known->voter)
-        return refuse(ask.request_id, RejectReason::not_a_voter);  // it would only cause an outage
+        return refuse(request.request_id, RejectReason::not_a_voter);  // it would only cause an outage
 
     Transfer transfer;
-    transfer.request_id = ask.request_id;
-    transfer.chosen_by_leader = ask.target.empty();
+    transfer.request_id = request.request_id;
+    transfer.chosen_by_leader = request.target.empty();
     transfer.target = target;
     transfer.until = now + settings.election_timeout;
     transfer.final_deadline = now + 2 * settings.election_timeout;
@@ -152,7 +152,7 @@ void Raft::State::timeout_now(const Received& received) {
     }
     // The sender has been deposed: a real leader replicates to the target before a transfer. Obeying would
     // depose the current leader, whose lease may still run, however long ago this node heard it.
-    const bool another_leads = led_by && !received.from.id.empty() && *led_by != received.from.id;
+    const bool another_leads = term_leader && !received.from.id.empty() && *term_leader != received.from.id;
     if (another_leads)
         return reply(received, ErrorReply{std::string{not_eligible} + "another member leads"}, Needs::term);
     const bool asked_before = declined_to == received.from.id && now < declined_until;

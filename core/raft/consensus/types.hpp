@@ -65,10 +65,10 @@ struct Stamp {
 struct Entry {
     Position position;
     EntryType type{EntryType::command};
-    /// Command: the SSZ envelope. Configuration: its encoding where it was received, empty where this
-    /// node made it (the wire encodes `configuration` then). Otherwise empty.
+    /// For a command, the SSZ envelope. For a received configuration, its encoding. Otherwise empty: raft/wire
+    /// encodes a configuration that this node created from `configuration`.
     Bytes data;
-    /// Set exactly for types 2, 3 and 5. The entry's decoder fills it.
+    /// Set exactly if changes_configuration(type). The entry's decoder fills it.
     std::shared_ptr<const Configuration> configuration;
     Stamp appended_at;
     Bytes extensions;  ///< always empty in op-conductor; kept as received
@@ -102,7 +102,7 @@ struct SnapshotMark {
     Position last;                 ///< last entry covered
     Configuration configuration;   ///< the committed one
     LogIndex configuration_index;  ///< of the entry that made it
-    LogIndex first_kept;           ///< first index of the log that still counts; entries below may go
+    LogIndex first_kept;           ///< the first retained index; earlier entries may be deleted
     friend bool operator==(const SnapshotMark&, const SnapshotMark&) = default;
 };
 

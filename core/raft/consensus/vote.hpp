@@ -37,14 +37,14 @@ struct Voter {
 [[nodiscard]] bool has_vote(const Voter& voter, const Sender& candidate);
 
 /// Whether the candidate's log goes beyond all that this voter has or has acknowledged.
-[[nodiscard]] bool has_newer_log(const Voter& voter, const VoteRequest& ask);
+[[nodiscard]] bool has_newer_log(const Voter& voter, const VoteRequest& request);
 
 /// Decides a request with a higher term as if the voter had adopted that term. adopts_term() says whether it
 /// does.
-[[nodiscard]] VoteDecision decide_vote(const Voter& voter, const Sender& candidate, const VoteRequest& ask);
+[[nodiscard]] VoteDecision decide_vote(const Voter& voter, const Sender& candidate, const VoteRequest& request);
 
 /// Whether the voter adopts the candidate's higher term. It never does for a pre-vote, for an unknown
 /// candidate, or while it hears a leader.
-[[nodiscard]] bool adopts_term(const Voter& voter, const VoteRequest& ask, VoteDecision decision);
+[[nodiscard]] bool adopts_term(const Voter& voter, const VoteRequest& request, VoteDecision decision);
 
 }  // namespace conductor::consensus

@@ -28,10 +28,10 @@ void Raft::State::vote_hold_changed(VoteHoldChanged change) {
 
 // Defers a vote request while the other members are queried, which takes a fraction of a second. If none lists
 // this node, the candidate gets the vote without asking again.
-bool Raft::State::defer_vote(const Received& received, const VoteRequest& ask) {
+bool Raft::State::defer_vote(const Received& received, const VoteRequest& request) {
     constexpr std::size_t max_waiting = 8;
     if (hold != VoteHold::asking || votes_waiting.size() >= max_waiting) return false;
-    if (decide_vote(voter(), received.from, ask) != VoteDecision::held) return false;
+    if (decide_vote(voter(), received.from, request) != VoteDecision::held) return false;
     votes_waiting.push_back(received);
     out.votes_waiting.push_back(received.from);
     return true;

@@ -30,7 +30,7 @@ public:
     /// sent the entry that removes it.
     virtual void set_members(const consensus::Configuration& members) = 0;
     /// Queues a request or a response without blocking.
-    virtual void post(consensus::OutgoingMessage envelope, RequestBody body) = 0;
+    virtual void post(consensus::OutgoingMessage outgoing, RequestBody body) = 0;
     /// Closes the connection of this request without a response.
     virtual void close_connection(consensus::Exchange exchange) = 0;
     /// Closes the connection that carries entries to the member. The next request dials again.

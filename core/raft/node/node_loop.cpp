@@ -144,7 +144,7 @@ void NodeLoop::perform(consensus::Output out) {
         outbox_.forget(member);
         links_.reopen_bulk(member);
     }
-    for (auto& envelope : out.send_now) outbox_.post(std::move(envelope));
+    for (auto& outgoing : out.send_now) outbox_.post(std::move(outgoing));
     for (const auto exchange : out.close_connection) links_.close_connection(exchange);
 
     answer_requests(out);

@@ -16,19 +16,19 @@ constexpr std::size_t queue_limit = 6;
 
 }  // namespace
 
-void Outbox::post(consensus::OutgoingMessage envelope) {
-    const auto* append = std::get_if<consensus::AppendRequest>(&envelope.message);
-    const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&envelope.message);
+void Outbox::post(consensus::OutgoingMessage outgoing) {
+    const auto* append = std::get_if<consensus::AppendRequest>(&outgoing.message);
+    const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&outgoing.message);
     const bool bulk = snapshot != nullptr || (append != nullptr && !append->heartbeat);
-    if (!bulk) return deps_.links.post(std::move(envelope), {});
+    if (!bulk) return deps_.links.post(std::move(outgoing), {});
 
-    const auto queue = waiting_.find(envelope.to);
+    const auto queue = waiting_.find(outgoing.to);
     if (queue != waiting_.end() && queue->second.size() >= queue_limit)
-        return drop(envelope, "too many requests for this member wait for the disk");
+        return drop(outgoing, "too many requests for this member wait for the disk");
     const auto first = append != nullptr ? append->first : LogIndex{};
     const LogIndex end{first.value() + (append != nullptr ? append->count : 0)};
     const auto last = snapshot != nullptr ? snapshot->last : consensus::Position{};
-    QueuedRequest request{++last_number_, std::move(envelope), {}, false};
+    QueuedRequest request{++last_number_, std::move(outgoing), {}, false};
     if (append != nullptr) return attach_entries(std::move(request), first, end);
     attach_snapshot(std::move(request), last);
 }
@@ -57,7 +57,7 @@ void Outbox::attach_entries(QueuedRequest request, LogIndex first, LogIndex end)
 
 void Outbox::attach_snapshot(QueuedRequest request, consensus::Position last) {
     // The read would return a newer snapshot. The protocol retries with that one.
-    if (last != newest_snapshot_) return drop(request.envelope, "a newer snapshot is being written");
+    if (last != newest_snapshot_) return drop(request.outgoing, "a newer snapshot is being written");
     fetch_then_send(std::move(request), [](storage::LogStore& store) -> Fetched {
         auto payload = store.snapshot_payload();
         if (!payload) return ReadError{payload.error(), std::nullopt};
@@ -67,13 +67,13 @@ void Outbox::attach_snapshot(QueuedRequest request, consensus::Position last) {
 
 void Outbox::send_in_order(QueuedRequest request) {
     request.has_body = true;
-    const auto queue = waiting_.find(request.envelope.to);
+    const auto queue = waiting_.find(request.outgoing.to);
     if (queue != waiting_.end()) return queue->second.push_back(std::move(request));
-    deps_.links.post(std::move(request.envelope), std::move(request.body));
+    deps_.links.post(std::move(request.outgoing), std::move(request.body));
 }
 
 void Outbox::fetch_then_send(QueuedRequest request, Fetch fetch) {
-    const auto to = request.envelope.to;
+    const auto to = request.outgoing.to;
     const auto number = request.number;
     waiting_[to].push_back(std::move(request));
     deps_.disk.run([this, to, number,
@@ -97,7 +97,7 @@ void Outbox::on_fetched(const ServerId& to, std::uint64_t number, Fetched read) 
         const auto dropped = std::exchange(requests, {});
         waiting_.erase(queue);
         if (index && cause.code == storage::StoreErrc::corrupt_record) events_.on_unreadable(*index, cause);
-        for (const auto& queued : dropped) drop(queued.envelope, cause.text);
+        for (const auto& queued : dropped) drop(queued.outgoing, cause.text);
         return;
     }
 
@@ -109,14 +109,14 @@ void Outbox::on_fetched(const ServerId& to, std::uint64_t number, Fetched read) 
     while (!requests.empty() && requests.front().has_body) {
         auto next = std::move(requests.front());
         requests.pop_front();
-        deps_.links.post(std::move(next.envelope), std::move(next.body));
+        deps_.links.post(std::move(next.outgoing), std::move(next.body));
     }
     if (requests.empty()) waiting_.erase(queue);
 }
 
 // Deferred, because the caller of post() is inside a step.
-void Outbox::drop(const consensus::OutgoingMessage& envelope, const std::string& cause) {
-    const consensus::Unanswered dropped{envelope.to, envelope.exchange, cause};
+void Outbox::drop(const consensus::OutgoingMessage& outgoing, const std::string& cause) {
+    const consensus::Unanswered dropped{outgoing.to, outgoing.exchange, cause};
     boost::asio::post(deps_.core, [this, dropped] { events_.on_dropped(dropped); });
 }
 

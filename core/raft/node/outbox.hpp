@@ -40,7 +40,7 @@ public:
     Outbox(Dependencies deps, Events events) : deps_{deps}, events_{std::move(events)} {}
 
     /// The entries of an append must be in the cache, in the store, or in a write that is already queued.
-    void post(consensus::OutgoingMessage envelope);
+    void post(consensus::OutgoingMessage outgoing);
     /// Records the newest snapshot that was queued for writing, which a later read will return.
     void snapshot_written(consensus::Position last) { newest_snapshot_ = last; }
     /// Drops the queued requests for a member without calling on_dropped.
@@ -50,7 +50,7 @@ public:
 private:
     struct QueuedRequest {
         std::uint64_t number;
-        consensus::OutgoingMessage envelope;
+        consensus::OutgoingMessage outgoing;
         RequestBody body;
         bool has_body{false};
     };
@@ -66,7 +66,7 @@ private:
     void send_in_order(QueuedRequest request);
     void fetch_then_send(QueuedRequest request, Fetch fetch);
     void on_fetched(const ServerId& to, std::uint64_t number, Fetched read);
-    void drop(const consensus::OutgoingMessage& envelope, const std::string& cause);
+    void drop(const consensus::OutgoingMessage& outgoing, const std::string& cause);
 
     Dependencies deps_;
     Events events_;

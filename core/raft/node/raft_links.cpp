@@ -138,17 +138,17 @@ asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t remova
     co_await link->stop();
 }
 
-void RaftLinks::post(consensus::OutgoingMessage envelope, RequestBody body) {
+void RaftLinks::post(consensus::OutgoingMessage outgoing, RequestBody body) {
     if (stopped_) return;
-    if (!expects_reply(envelope.message)) return acceptor_.reply(envelope.exchange, envelope.message);
-    if (const auto peer = peers_.find(envelope.to); peer != peers_.end()) {
-        const auto* request = std::get_if<consensus::VoteRequest>(&envelope.message);
+    if (!expects_reply(outgoing.message)) return acceptor_.reply(outgoing.exchange, outgoing.message);
+    if (const auto peer = peers_.find(outgoing.to); peer != peers_.end()) {
+        const auto* request = std::get_if<consensus::VoteRequest>(&outgoing.message);
         if (request != nullptr && request->ballot == consensus::Ballot::pre_vote)
-            peer->second.pre_vote = envelope.exchange;
-        return peer->second.link->send(envelope.exchange, envelope.message, body.entries,
+            peer->second.pre_vote = outgoing.exchange;
+        return peer->second.link->send(outgoing.exchange, outgoing.message, body.entries,
                                        std::move(body.payload));
     }
-    asio::post(core_, [this, id = envelope.to, exchange = envelope.exchange] {
+    asio::post(core_, [this, id = outgoing.to, exchange = outgoing.exchange] {
         if (!stopped_) raft_node_->unanswered({id, exchange, "not a member", true});
     });
 }

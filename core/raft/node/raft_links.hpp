@@ -46,7 +46,7 @@ public:
     boost::asio::awaitable<void> stop();
 
     void set_members(const consensus::Configuration& members) override;
-    void post(consensus::OutgoingMessage envelope, RequestBody body) override;
+    void post(consensus::OutgoingMessage outgoing, RequestBody body) override;
     void close_connection(consensus::Exchange exchange) override { acceptor_.close_connection(exchange); }
     void reopen_bulk(const ServerId& member) override;
 

@@ -130,22 +130,22 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
             break;
         }
         const auto rpc = wire::rpc_of(*request);
-        auto asked = wire::to_consensus(std::move(*request));
-        if (!asked) {
-            undecodable(peer, asked.error().text);
+        auto decoded = wire::to_consensus(std::move(*request));
+        if (!decoded) {
+            undecodable(peer, decoded.error().text);
             break;
         }
-        identify(peer, asked->from.id.text(), asked->from.address);
-        peer->sender = asked->from.id;
+        identify(peer, decoded->from.id.text(), decoded->from.address);
+        peer->sender = decoded->from.id;
         auto bytes = whole->size();
         if (rpc == wire::Rpc::install_snapshot) {
-            auto payload = co_await read_snapshot(peer, asked->snapshot_bytes, !asked->refusal);
+            auto payload = co_await read_snapshot(peer, decoded->snapshot_bytes, !decoded->refusal);
             if (!payload) break;
             bytes += payload->size();
-            if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&asked->message))
+            if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&decoded->message))
                 snapshot->payload = std::move(*payload);
         }
-        deliver(peer, rpc, std::move(*asked), bytes);
+        deliver(peer, rpc, std::move(*decoded), bytes);
     }
     left(peer);
     if (peer->ended && !peer->pending().empty()) {
@@ -156,7 +156,7 @@ asio::awaitable<void> Acceptor::serve(Peer peer) {
     forget(peer);
 }
 
-// The bytes of one whole request, or nothing: the connection has ended or must end.
+// Returns the bytes of one whole request. Empty if the connection has ended or must be closed.
 asio::awaitable<std::optional<Bytes>> Acceptor::next_request(Peer peer) {
     wire::RequestDecoder decoder;
     bool begun = false;
@@ -237,10 +237,10 @@ void Acceptor::identify(const Peer& peer, const std::string& id, const std::stri
     if (const auto oldest = unidentified_.enter(peer->id())) evict(*oldest);
 }
 
-void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes) {
+void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes) {
     const Exchange exchange{++last_exchange_};
     peer->add_pending({exchange, rpc, bytes, std::nullopt});
-    if (asked.refusal) return peer->answer(exchange, wire::encode(*asked.refusal));
+    if (decoded.refusal) return peer->answer(exchange, wire::encode(*decoded.refusal));
 
     // A process that was frozen can find an old TimeoutNow in its socket. Obeying it would depose the leader.
     if (rpc == wire::Rpc::timeout_now) {
@@ -250,7 +250,7 @@ void Acceptor::deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest ask
             return peer->answer(exchange, wire::encode(wire::reply_of(self_, rpc, expired)));
     }
     connection_of_.emplace(exchange, peer->id());
-    events_.on_request(peer->id(), exchange, asked.from, std::move(asked.message));
+    events_.on_request(peer->id(), exchange, decoded.from, std::move(decoded.message));
 }
 
 void Acceptor::reply(Exchange exchange, const Message& message) {
@@ -266,9 +266,9 @@ void Acceptor::close_connection(Exchange exchange) {
 }
 
 Acceptor::Peer Acceptor::owner_of(Exchange exchange) const {
-    const auto asked = connection_of_.find(exchange);
-    if (asked == connection_of_.end()) return nullptr;
-    const auto place = inbound_.find(asked->second);
+    const auto found = connection_of_.find(exchange);
+    if (found == connection_of_.end()) return nullptr;
+    const auto place = inbound_.find(found->second);
     return place == inbound_.end() ? nullptr : place->second;
 }
 

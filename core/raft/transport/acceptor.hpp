@@ -93,7 +93,7 @@ private:
     boost::asio::awaitable<bool> read_inside_message(Peer peer);
     [[nodiscard]] bool make_room(const Peer& peer);
     void identify(const Peer& peer, const std::string& id, const std::string& address);
-    void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest asked, std::size_t bytes);
+    void deliver(const Peer& peer, wire::Rpc rpc, wire::DecodedRequest decoded, std::size_t bytes);
     void undecodable(const Peer& peer, const std::string& why);
     void evict(consensus::Connection id);
     void left(const Peer& peer);

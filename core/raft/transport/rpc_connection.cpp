@@ -30,10 +30,10 @@ std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
 
 }  // namespace
 
-DecodedReply decode_reply(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer,
+DecodedReply decode_reply(const ServerId& peer, wire::Rpc rpc, const wire::Reply& answer,
                           const LinkEvents& events) {
     const auto id = wire::responder_id(answer);
-    DecodedReply decoded{wire::to_consensus(asked, answer), !id.empty() && id != peer.text()};
+    DecodedReply decoded{wire::to_consensus(rpc, answer), !id.empty() && id != peer.text()};
     if (decoded.unidentified && answer.error.empty() && events.is_another && events.is_another(id))
         decoded.message = consensus::ErrorReply{"this is " + std::string{id}};
     return decoded;

@@ -25,11 +25,11 @@ namespace conductor::transport {
 enum class Sent {
     never,    ///< no byte of it can have reached the peer
     perhaps,  ///< it may have been obeyed
-    hung_up,  ///< the same, and the peer has closed the connection upon it
+    hung_up,  ///< the same, and the peer then closed the connection
 };
 
 struct LinkEvents {
-    /// An answer, also one that is an error string.
+    /// A response has arrived. It may be an error string.
     std::function<void(consensus::Exchange, const consensus::Message&)> on_reply;
     std::function<void(consensus::Exchange, const std::string& why, Sent sent)> on_unanswered;
     /// Optional. Whether this id, which is not the peer's, belongs to another member. A response with that id
@@ -46,14 +46,14 @@ struct DecodedReply {
 };
 
 /// Converts a response for consensus, and checks that it comes from `peer`.
-[[nodiscard]] DecodedReply decode_reply(const ServerId& peer, wire::Rpc asked, const wire::Reply& answer,
+[[nodiscard]] DecodedReply decode_reply(const ServerId& peer, wire::Rpc rpc, const wire::Reply& answer,
                                         const LinkEvents& events);
 
 struct RpcConnectionOptions {
     std::chrono::milliseconds dial_limit{5000};
     /// Counted from the send or from the previous response, plus 1 s for each MB of the request.
     std::chrono::milliseconds answer_limit{5000};
-    std::size_t in_flight{2};            ///< more appends turn into latency at a Go peer (raft #541)
+    std::size_t in_flight{2};            ///< more appends add latency at a Go peer (hashicorp/raft #541)
     std::size_t queued_bytes{64 << 20};  ///< one request is always taken
 };
 

@@ -133,7 +133,7 @@ Result<std::optional<Framed<Request>>, ErrorText> RequestDecoder::advance(const 
     return framed;
 }
 
-Result<std::optional<Framed<Reply>>, ErrorText> ReplyDecoder::advance(Rpc asked, const Bytes& received) {
+Result<std::optional<Framed<Reply>>, ErrorText> ReplyDecoder::advance(Rpc rpc, const Bytes& received) {
     std::optional<Framed<Reply>> framed;
     const auto error_end = error_.find(received.span());
     if (!error_end) return error_end.error();
@@ -148,7 +148,7 @@ Result<std::optional<Framed<Reply>>, ErrorText> ReplyDecoder::advance(Rpc asked,
     Reader body{received.slice(**error_end, **body_end)};
     Reply reply;
     reply.error = error.text();
-    reply.body = read_reply(asked, body);
+    reply.body = read_reply(rpc, body);
     framed = Framed<Reply>{std::move(reply), **error_end + **body_end};
     if (!error.ok()) return error.failure();
     if (!body.ok()) return body.failure();

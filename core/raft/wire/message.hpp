@@ -152,7 +152,7 @@ private:
 class ReplyDecoder {
 public:
     /// As RequestDecoder::advance.
-    [[nodiscard]] Result<std::optional<Framed<Reply>>, ErrorText> advance(Rpc asked, const Bytes& received);
+    [[nodiscard]] Result<std::optional<Framed<Reply>>, ErrorText> advance(Rpc rpc, const Bytes& received);
 
 private:
     msgpack::Extent error_;

@@ -295,7 +295,7 @@ Bytes Reader::bytes() {
 std::size_t Reader::array(bool* nil) {
     const auto found = head(Kind::array, "an array");
     if (nil != nullptr) *nil = found.kind == Kind::nil;
-    // Every element takes a byte at least, so a declared length beyond that cannot be true.
+    // Every element takes at least one byte, so a declared length above the remaining bytes is invalid.
     if (!wants_bytes(found.value)) return 0;
     return static_cast<std::size_t>(found.value);
 }

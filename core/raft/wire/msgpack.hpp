@@ -59,8 +59,8 @@ struct Head {
 /// every string, and holds a few bytes per level of nesting.
 class Extent {
 public:
-    /// `received` begins with the object and is never shorter than in the call before. Nothing: more is
-    /// needed. Otherwise the object's length.
+    /// `received` begins with the object and is never shorter than in the call before. Returns the object's
+    /// length, or nothing if more bytes are needed.
     [[nodiscard]] Result<std::optional<std::size_t>, ErrorText> find(ByteSpan received);
 
 private:

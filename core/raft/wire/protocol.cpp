@@ -16,7 +16,7 @@ namespace {
 
 constexpr const char* wrong_protocol = "operation not supported with current protocol version";
 
-// Where the header names no address the deprecated copy of it counts, as in Go.
+// If the header has no address, the deprecated address field is used, as in Go.
 template <class Kind>
 Sender sender_of(const Kind& message) {
     auto address = message.header.address;
@@ -158,8 +158,8 @@ ReplyBody body_for(const Header& header, const Message& message) {
     return TimeoutNowReply{header};
 }
 
-ReplyBody blank_body(const Header& header, Rpc asked) {
-    switch (asked) {
+ReplyBody blank_body(const Header& header, Rpc rpc) {
+    switch (rpc) {
         case Rpc::append_entries:
             return AppendEntriesReply{header, {}, {}, false, false};
         case Rpc::request_vote:
@@ -187,30 +187,30 @@ bool is_heartbeat(const AppendEntries& message) {
 }
 
 Result<DecodedRequest, ErrorText> to_consensus(Request request) {
-    DecodedRequest asked;
-    asked.from = std::visit([](const auto& message) { return sender_of(message); }, request);
-    asked.refusal = header_check(request);
+    DecodedRequest decoded;
+    decoded.from = std::visit([](const auto& message) { return sender_of(message); }, request);
+    decoded.refusal = header_check(request);
 
     if (const auto* snapshot = std::get_if<InstallSnapshot>(&request)) {
-        if (snapshot->size > 0) asked.snapshot_bytes = static_cast<std::uint64_t>(snapshot->size);
+        if (snapshot->size > 0) decoded.snapshot_bytes = static_cast<std::uint64_t>(snapshot->size);
         const auto known = snapshot->snapshot_version == 0 || snapshot->snapshot_version == 1;
-        if (!asked.refusal && !known) {
+        if (!decoded.refusal && !known) {
             auto why = "unsupported snapshot version " + std::to_string(snapshot->snapshot_version);
-            asked.refusal = Reply{std::move(why), InstallSnapshotReply{}};
+            decoded.refusal = Reply{std::move(why), InstallSnapshotReply{}};
         }
     }
-    if (asked.refusal) return asked;
+    if (decoded.refusal) return decoded;
 
     auto message = std::visit([](auto&& held) { return convert_request(std::forward<decltype(held)>(held)); },
                               std::move(request));
     if (!message) return message.error();
-    asked.message = std::move(*message);
-    return asked;
+    decoded.message = std::move(*message);
+    return decoded;
 }
 
-Message to_consensus(Rpc asked, const Reply& reply) {
+Message to_consensus(Rpc rpc, const Reply& reply) {
     CONDUCTOR_CHECK(std::holds_alternative<std::monostate>(reply.body) ||
-                    reply.body.index() == static_cast<std::size_t>(asked) + 1);
+                    reply.body.index() == static_cast<std::size_t>(rpc) + 1);
     if (!reply.error.empty()) return consensus::ErrorReply{reply.error};
     return std::visit([](const auto& body) { return convert_reply(body); }, reply.body);
 }
@@ -237,12 +237,12 @@ Request request_of(const Sender& self, const Message& message, std::uint64_t sna
     return TimeoutNow{header};
 }
 
-Reply reply_of(const Sender& self, Rpc asked, const Message& message) {
+Reply reply_of(const Sender& self, Rpc rpc, const Message& message) {
     const auto header = header_of(self);
     if (const auto* error = std::get_if<consensus::ErrorReply>(&message))
-        return {error->text, blank_body(header, asked)};
+        return {error->text, blank_body(header, rpc)};
     Reply reply{"", body_for(header, message)};
-    CONDUCTOR_CHECK(reply.body.index() == static_cast<std::size_t>(asked) + 1);
+    CONDUCTOR_CHECK(reply.body.index() == static_cast<std::size_t>(rpc) + 1);
     return reply;
 }
 

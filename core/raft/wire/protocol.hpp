@@ -29,7 +29,7 @@ struct DecodedRequest {
 [[nodiscard]] Result<DecodedRequest, ErrorText> to_consensus(Request request);
 
 /// Converts a response. An error string or a nil body becomes ErrorReply.
-[[nodiscard]] consensus::Message to_consensus(Rpc asked, const Reply& reply);
+[[nodiscard]] consensus::Message to_consensus(Rpc rpc, const Reply& reply);
 
 /// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
 [[nodiscard]] std::string_view responder_id(const Reply& reply);
@@ -38,9 +38,9 @@ struct DecodedRequest {
 /// `message` must be a request.
 [[nodiscard]] Request request_of(const consensus::Sender& self, const consensus::Message& message,
                                  std::uint64_t snapshot_bytes = 0);
-/// Converts the response to a request of type `asked`. An ErrorReply gets an ordinary body, all zero, as Go's
+/// Converts the response to a request of type `rpc`. An ErrorReply gets an ordinary body, all zero, as Go's
 /// handlers give it.
 /// `message` must be a response of the matching type.
-[[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc asked, const consensus::Message& message);
+[[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc rpc, const consensus::Message& message);
 
 }  // namespace conductor::wire

@@ -1,10 +1,10 @@
 # ---- votes ----
 plant(vote_ignores_log raft/consensus/vote.cpp
-  [[if (ask.last < std::max(voter.last, voter.hard_state.acked_end)) return]]
-  [[if (!(PLANTED && ask.ballot == Ballot::vote) && ask.last < std::max(voter.last, voter.hard_state.acked_end)) return]])
+  [[if (request.last < std::max(voter.last, voter.hard_state.acked_end)) return]]
+  [[if (!(PLANTED && request.ballot == Ballot::vote) && request.last < std::max(voter.last, voter.hard_state.acked_end)) return]])
 plant(pre_vote_ignores_log raft/consensus/vote.cpp  # the line that the fault above has changed
-  [[ask.ballot == Ballot::vote) && ask.last]]
-  [[ask.ballot == Ballot::vote) && !(PLANTED && ask.ballot == Ballot::pre_vote) && ask.last]])
+  [[request.ballot == Ballot::vote) && request.last]]
+  [[request.ballot == Ballot::vote) && !(PLANTED && request.ballot == Ballot::pre_vote) && request.last]])
 plant(votes_twice raft/consensus/vote.cpp
   [[    if (voted) {]] [[    if (voted && !PLANTED) {]])
 plant(held_vote_is_given raft/consensus/vote.cpp
@@ -91,13 +91,13 @@ plant(waits_for_every_copy raft/consensus/leader.cpp
   [[    if (PLANTED && std::is_same_v<T, LogIndex> && !values.empty()) return std::ranges::min(values);
     return values.empty() ?]])
 plant(matches_more_than_was_sent raft/consensus/replication.cpp
-  [[        peer.match = std::max(peer.match, flight.last);
+  [[        peer.match = std::max(peer.match, request.last);
         if (peer.mode]]
-  [[        peer.match = std::max(peer.match, PLANTED ? log.last().index : flight.last);
+  [[        peer.match = std::max(peer.match, PLANTED ? log.last().index : request.last);
         if (peer.mode]])
 plant(lease_from_the_answer raft/consensus/replication.cpp
-  [[peer.contact = std::max(peer.contact, flight.sent_at);]]
-  [[peer.contact = std::max(peer.contact, PLANTED ? now : flight.sent_at);]])
+  [[peer.contact = std::max(peer.contact, request.sent_at);]]
+  [[peer.contact = std::max(peer.contact, PLANTED ? now : request.sent_at);]])
 plant(leads_while_handing_over raft/consensus/leader.cpp
   [[if (leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up)]]
   [[if (!PLANTED && leader_state->transfer && leader_state->transfer->phase != Transfer::Phase::catching_up)]])
@@ -107,7 +107,7 @@ plant(leads_again_at_once raft/consensus/transfer.cpp
 plant(reads_by_old_heartbeats raft/consensus/reads.cpp
   [[read.min_request = next_exchange;]] [[read.min_request = PLANTED ? Exchange{} : next_exchange;]])
 plant(ignores_a_forgetful_member raft/consensus/replication.cpp
-  [[if (last_log >= flight.acknowledged) return;]] [[if (PLANTED || last_log >= flight.acknowledged) return;]])
+  [[if (last_log >= request.acknowledged) return;]] [[if (PLANTED || last_log >= request.acknowledged) return;]])
 plant(backs_off_for_ever raft/consensus/replication.cpp
   [[peer.bulk_at = now + back_off(peer.failures, 2, settings.heartbeat_timeout / 2);]]
   [[peer.bulk_at = now + back_off(peer.failures, 2, settings.heartbeat_timeout / 2) * (PLANTED ? 1000 : 1);]])
