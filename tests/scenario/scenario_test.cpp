@@ -1,4 +1,4 @@
-// Plays every script of this folder, and makes each error of the player happen once.
+// Runs every script in this folder, and provokes each error of the script player once.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <filesystem>

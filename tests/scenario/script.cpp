@@ -48,7 +48,8 @@ struct StepArguments {
     return std::nullopt;
 }
 
-// In a pattern M is a member, N a number, T a span of time as "3 s", X a name; all else stands for itself.
+// In a pattern M is a member, N a number, T a span of time as "3 s", X a name; any other word must match
+// literally.
 [[nodiscard]] std::optional<StepArguments> match(const std::string& pattern, const Words& words) {
     StepArguments arguments;
     std::size_t at = 0;
@@ -102,7 +103,9 @@ const SetupStep setup_steps[]{
     {"with control loops", [](ClusterSetup& setup, const StepArguments&) { setup.control = true; }},
     {"with votes at once", [](ClusterSetup& setup, const StepArguments&) { setup.votes_at_once = true; }},
     {"with a snapshot after N entries",
-     [](ClusterSetup& setup, const StepArguments& arguments) { setup.compact = arguments.numbers[0]; }},
+     [](ClusterSetup& setup, const StepArguments& arguments) {
+         setup.snapshot_threshold = arguments.numbers[0];
+     }},
 };
 
 // ---- actions ----
@@ -136,7 +139,7 @@ const Verb verbs[]{
      }},
     {"isolate M", [](ScriptedCluster& s, const StepArguments& a) { s.isolate(a.members[0]); }},
     {"lose large frames M -> M",
-     [](ScriptedCluster& s, const StepArguments& a) { s.swallow_large(a.members[0], a.members[1]); }},
+     [](ScriptedCluster& s, const StepArguments& a) { s.drop_large(a.members[0], a.members[1]); }},
     {"heal", [](ScriptedCluster& s, const StepArguments&) { s.heal(); }},
     {"M stops", [](ScriptedCluster& s, const StepArguments& a) { s.stop(a.members[0], false); }},
     {"M loses power", [](ScriptedCluster& s, const StepArguments& a) { s.stop(a.members[0], true); }},
@@ -205,8 +208,8 @@ const Verb verbs[]{
     for (MemberIndex member = 0; member < cluster.size(); ++member) count += cluster.produces(member) ? 1U : 0U;
     return count;
 }
-template <class So>
-[[nodiscard]] bool all(ScriptedCluster& cluster, So holds) {
+template <class Predicate>
+[[nodiscard]] bool all(ScriptedCluster& cluster, Predicate holds) {
     for (MemberIndex member = 0; member < cluster.size(); ++member)
         if (cluster.running(member) && cluster.raft(member).latest_configuration_index() != LogIndex{} &&
             !holds(member))
@@ -313,7 +316,8 @@ private:
         return arguments;
     }
 
-    // Now; `within` a span: at one moment of it; `for` a span: at every moment of it.
+    // An expectation must hold now. With `within T` it must hold at some moment of T, with `for T` during all
+    // of T.
     void expect(Words words) {
         std::optional<Duration> span;
         bool always = false;

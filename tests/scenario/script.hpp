@@ -1,4 +1,4 @@
-// The language of the scenarios (README.md): one line a step, played on a Stage.
+// The language of the scenarios (README.md): one line a step, played on a ScriptedCluster.
 #pragma once
 
 #include <istream>

@@ -25,9 +25,9 @@ sim::Plan plan_of(const ClusterSetup& setup) {
     plan.raft.add_voter_at_once = setup.votes_at_once;
     if (setup.real_store) plan.troubles.set(static_cast<std::size_t>(sim::Trouble::real_store));
     if (setup.control) plan.troubles.set(static_cast<std::size_t>(sim::Trouble::control));
-    if (setup.compact) {
+    if (setup.snapshot_threshold) {
         plan.raft.snapshot_interval = 200ms;
-        plan.raft.snapshot_threshold = *setup.compact;
+        plan.raft.snapshot_threshold = *setup.snapshot_threshold;
         plan.raft.trailing_logs = plan.raft.trailing_payloads = 1;
     }
     return plan;
@@ -36,7 +36,7 @@ sim::Plan plan_of(const ClusterSetup& setup) {
 }  // namespace
 
 ScriptedCluster::ScriptedCluster(const ClusterSetup& setup) : World{plan_of(setup)} {
-    found_group();
+    bootstrap_cluster();
     if (!setup.control) return;
     keep_producing();
     keep_polling();
@@ -99,8 +99,8 @@ void ScriptedCluster::propose(MemberIndex member, const std::string& name, Block
     node(member).commit(made.block, made.bytes, [this, name](bool taken) { answers_[name] = taken; });
 }
 
-sim::Sequencer::Known ScriptedCluster::make(const std::string& name, BlockNumber number,
-                                            const BlockHash& parent) {
+sim::Sequencer::FullBlock ScriptedCluster::make(const std::string& name, BlockNumber number,
+                                                const BlockHash& parent) {
     const auto bytes = sim::make_block(number, parent, sim::digest(byte_view(name)));
     const sim::Checker::Block made{number, payload::envelope_from_ssz(bytes)->hash, parent};
     blocks_[name] = made;
@@ -114,22 +114,22 @@ const sim::Checker::Block& ScriptedCluster::block(const std::string& name) const
 }
 
 void ScriptedCluster::make_alone(MemberIndex member, const std::string& name) {
-    auto& sequencer = station(member).sequencer;
+    auto& sequencer = host(member).sequencer;
     sequencer.take(make(name, sequencer.head.number.next(), sequencer.head.hash), schedule_.now());
 }
 
-sim::Station& ScriptedCluster::station(MemberIndex member) {
-    if (stations_.empty()) throw StepFailed{"there are no control loops"};
-    return *stations_[member];
+sim::SequencerHost& ScriptedCluster::host(MemberIndex member) {
+    if (hosts_.empty()) throw StepFailed{"there are no control loops"};
+    return *hosts_[member];
 }
 
 void ScriptedCluster::pause(MemberIndex member, bool on) {
-    if (!stations_.empty()) return station(member).pause(on);
+    if (!hosts_.empty()) return host(member).pause(on);
     inject(member, on ? consensus::EligibilityChanged{false, true, "paused"} : consensus::EligibilityChanged{});
 }
 
 bool ScriptedCluster::produces(MemberIndex member) {
-    return station(member).sequencer.active;
+    return host(member).sequencer.active;
 }
 
 void ScriptedCluster::fail_to_start(MemberIndex member) {
@@ -168,7 +168,8 @@ void ScriptedCluster::restart_empty(MemberIndex member) {
 
 void ScriptedCluster::ask(MemberIndex member, consensus::Change change, MemberIndex subject) {
     const auto& id = node(subject).sender().id;
-    node(member).step(consensus::ConfChangeRequest{node(member).next_ask(), change, id, id.text() + ":1", {}});
+    node(member).step(
+        consensus::ConfChangeRequest{node(member).next_request_id(), change, id, id.text() + ":1", {}});
 }
 
 void ScriptedCluster::hand_over(MemberIndex member, const ServerId& target) {

@@ -18,9 +18,9 @@ struct ClusterSetup {
     bool real_store{false};
     bool busy_go_leader{false};
     bool fast_failover{false};
-    bool votes_at_once{false};             ///< as Go: no catching up before the vote
-    bool control{false};                   ///< the real control loop beside each, with a sequencer to lead
-    std::optional<std::uint64_t> compact;  ///< a snapshot after so many entries
+    bool votes_at_once{false};  ///< a new voter need not catch up first, as in hashicorp/raft
+    bool control{false};        ///< each member has the real control loop and a simulated sequencer
+    std::optional<std::uint64_t> snapshot_threshold;  ///< the number of entries that triggers a snapshot
 };
 
 class ScriptedCluster : private sim::World {
@@ -34,13 +34,13 @@ public:
 
     // ---- actions ----
     void elect(MemberIndex member);
-    /// Named blocks, each committed before the next is made.
+    /// Commits this number of unnamed blocks, one after the other.
     void commit(MemberIndex member, unsigned blocks);
     void propose(MemberIndex member, const std::string& name);  ///< on that member's head
     void propose_beside(MemberIndex member, const std::string& name, const std::string& other);
     void propose_on(MemberIndex member, const std::string& name, const std::string& parent);
     void cut(MemberIndex from, MemberIndex to) { network_.cut(from, to); }
-    void swallow_large(MemberIndex from, MemberIndex to) { network_.swallow_large(from, to); }
+    void drop_large(MemberIndex from, MemberIndex to) { network_.drop_large(from, to); }
     void isolate(MemberIndex member);
     void heal() { network_.heal(); }
     void stop(MemberIndex member, bool power);
@@ -56,10 +56,10 @@ public:
     void hand_over(MemberIndex member, const ServerId& target);
     void inject(MemberIndex member, const consensus::Input& input) { node(member).step(input); }
     void pause(MemberIndex member, bool on);
-    void override_leader(MemberIndex member, bool on) { station(member).override_leader(on); }
+    void override_leader(MemberIndex member, bool on) { host(member).override_leader(on); }
     /// The sequencer builds a block under an override, without commit or gossip.
     void make_alone(MemberIndex member, const std::string& name);
-    void deafen(MemberIndex member, bool on) { station(member).sequencer.deaf = on; }
+    void deafen(MemberIndex member, bool on) { host(member).sequencer.deaf = on; }
 
     // ---- observations ----
     [[nodiscard]] std::size_t size() const { return size_; }
@@ -69,17 +69,17 @@ public:
     [[nodiscard]] bool produces(MemberIndex member);
     [[nodiscard]] std::uint64_t blocks(MemberIndex member);
     [[nodiscard]] bool has(MemberIndex member, const std::string& name);
-    /// Nothing: no answer yet.
+    /// Whether the commit of this block succeeded. Empty while it has no result.
     [[nodiscard]] std::optional<bool> answer(const std::string& name) const;
     [[nodiscard]] std::optional<bool> hand_over_worked() const { return handed_over_; }
     [[nodiscard]] std::string text();
 
 private:
     void propose(MemberIndex member, const std::string& name, BlockNumber number, const BlockHash& parent);
-    [[nodiscard]] sim::Sequencer::Known make(const std::string& name, BlockNumber number,
-                                             const BlockHash& parent);
+    [[nodiscard]] sim::Sequencer::FullBlock make(const std::string& name, BlockNumber number,
+                                                 const BlockHash& parent);
     [[nodiscard]] const sim::Checker::Block& block(const std::string& name) const;
-    [[nodiscard]] sim::Station& station(MemberIndex member);
+    [[nodiscard]] sim::SequencerHost& host(MemberIndex member);
 
     std::map<std::string, sim::Checker::Block> blocks_;
     std::map<std::string, bool> answers_;

@@ -35,22 +35,22 @@ std::vector<std::string> DiskImage::paths(const std::string& part) const {
 
 void DiskImage::apply(const Operation& operation) {
     std::visit(
-        [this](const auto& what) {
-            using What = std::decay_t<decltype(what)>;
-            if constexpr (std::is_same_v<What, Wrote>) {
-                write_into(files[what.inode], what.offset, what.bytes);
-            } else if constexpr (std::is_same_v<What, Resized>) {
-                files[what.inode].resize(what.bytes);
-            } else if constexpr (std::is_same_v<What, Linked>) {
-                names[what.path] = what.inode;
-                files[what.inode];
-            } else if constexpr (std::is_same_v<What, Unlinked>) {
-                names.erase(what.path);
-            } else if constexpr (std::is_same_v<What, Renamed>) {
-                const auto from = names.find(what.from);
+        [this](const auto& step) {
+            using Step = std::decay_t<decltype(step)>;
+            if constexpr (std::is_same_v<Step, Wrote>) {
+                write_into(files[step.inode], step.offset, step.bytes);
+            } else if constexpr (std::is_same_v<Step, Resized>) {
+                files[step.inode].resize(step.bytes);
+            } else if constexpr (std::is_same_v<Step, Linked>) {
+                names[step.path] = step.inode;
+                files[step.inode];
+            } else if constexpr (std::is_same_v<Step, Unlinked>) {
+                names.erase(step.path);
+            } else if constexpr (std::is_same_v<Step, Renamed>) {
+                const auto from = names.find(step.from);
                 if (from == names.end()) return;  // the rename before it was lost
-                names[what.to] = from->second;
-                names.erase(what.from);
+                names[step.to] = from->second;
+                names.erase(step.from);
             }
         },
         operation);
@@ -70,8 +70,8 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
     };
 
     // The share of unsynced operations that survives is drawn once per image, from none to all.
-    const auto luck = std::uniform_int_distribution<int>{0, 4}(draw);
-    const auto survives = [&] { return std::uniform_int_distribution<int>{0, 3}(draw) < luck; };
+    const auto survival_share = std::uniform_int_distribution<int>{0, 4}(draw);
+    const auto survives = [&] { return std::uniform_int_distribution<int>{0, 3}(draw) < survival_share; };
 
     auto image = start_;
     for (std::size_t i = 0; i < count; ++i) {
@@ -84,7 +84,7 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
             // Sectors reach the disk in any order. The file size may cover bytes that were never written.
             auto& file = image.files[wrote->inode];
             const auto end = wrote->offset + wrote->bytes.size();
-            const auto whole = luck > 0 && std::uniform_int_distribution<int>{0, 2}(draw) == 0;
+            const auto whole = survival_share > 0 && std::uniform_int_distribution<int>{0, 2}(draw) == 0;
             for (auto at = wrote->offset; at < end;) {
                 const auto next = std::min<std::uint64_t>((at / sector + 1) * sector, end);
                 if (whole || survives())
@@ -104,7 +104,7 @@ DiskImage CrashedDisk::image(std::size_t count, std::mt19937_64& draw) const {
     return image;
 }
 
-DiskImage CrashedDisk::whole(std::size_t count) const {
+DiskImage CrashedDisk::after_process_crash(std::size_t count) const {
     auto image = start_;
     for (std::size_t i = 0; i < count; ++i) image.apply(history_[i]);
     return image;
@@ -131,21 +131,21 @@ public:
         std::vector<std::uint8_t> bytes;
         for (const auto piece : pieces) bytes.insert(bytes.end(), piece.begin(), piece.end());
         const auto count = bytes.size();
-        files_.did(Wrote{inode_, offset, std::move(bytes)});
+        files_.record(Wrote{inode_, offset, std::move(bytes)});
         return count;
     }
     FileResult<void> sync() override {
         ++files_.syncs_;
-        files_.did(Synced{inode_});
+        files_.record(Synced{inode_});
         return {};
     }
     FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
         const auto now = files_.disk_.files[inode_].size();
-        if (now < offset + bytes) files_.did(Resized{inode_, offset + bytes});
+        if (now < offset + bytes) files_.record(Resized{inode_, offset + bytes});
         return {};
     }
     FileResult<void> truncate(std::uint64_t bytes) override {
-        files_.did(Resized{inode_, bytes});
+        files_.record(Resized{inode_, bytes});
         return {};
     }
     FileResult<std::uint64_t> size() override { return std::uint64_t{files_.disk_.files[inode_].size()}; }
@@ -167,7 +167,7 @@ CrashFiles::CrashFiles(DiskImage image, std::uint64_t seed) : disk_{std::move(im
     for (const auto& [inode, bytes] : disk_.files) next_inode_ = std::max(next_inode_, inode + 1);
 }
 
-void CrashFiles::did(Operation operation) {
+void CrashFiles::record(Operation operation) {
     disk_.apply(operation);
     history_.push_back(std::move(operation));
 }
@@ -176,25 +176,25 @@ FileResult<std::unique_ptr<File>> CrashFiles::open(const std::string& path, Open
     const auto found = disk_.names.find(path);
     if (found != disk_.names.end()) {
         const auto inode = found->second;
-        if (mode == OpenMode::create_new) did(Resized{inode, 0});
+        if (mode == OpenMode::create_new) record(Resized{inode, 0});
         return std::unique_ptr<File>{std::make_unique<Handle>(*this, inode, path)};
     }
     if (mode != OpenMode::create && mode != OpenMode::create_new) return FileError{ENOENT, "open", path};
     if (!disk_.directories.contains(directory_of(path))) return FileError{ENOENT, "open", path};
     const auto inode = next_inode_++;
-    did(Linked{path, inode});
+    record(Linked{path, inode});
     return std::unique_ptr<File>{std::make_unique<Handle>(*this, inode, path)};
 }
 
 FileResult<void> CrashFiles::rename(const std::string& from, const std::string& to) {
     if (!disk_.names.contains(from)) return FileError{ENOENT, "rename", from};
-    did(Renamed{from, to});
+    record(Renamed{from, to});
     return {};
 }
 
 FileResult<void> CrashFiles::unlink(const std::string& path) {
     if (!disk_.names.contains(path)) return FileError{ENOENT, "unlink", path};
-    did(Unlinked{path});
+    record(Unlinked{path});
     return {};
 }
 
@@ -226,7 +226,7 @@ FileResult<void> CrashFiles::remove_directory(const std::string& directory) {
 FileResult<void> CrashFiles::sync_directory(const std::string& directory) {
     if (!disk_.directories.contains(directory)) return FileError{ENOENT, "fsync", directory};
     ++syncs_;
-    did(SyncedDirectory{directory});
+    record(SyncedDirectory{directory});
     return {};
 }
 

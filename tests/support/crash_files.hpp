@@ -75,8 +75,8 @@ public:
     CrashedDisk(const std::vector<Operation>& history, DiskImage start)
         : history_{history}, start_{std::move(start)} {}
     [[nodiscard]] DiskImage image(std::size_t count, std::mt19937_64& draw) const;
-    /// As if the machine had stayed up and only the process had died: everything is there.
-    [[nodiscard]] DiskImage whole(std::size_t count) const;
+    /// The disk after a crash of the process alone: all of the first `count` operations survive.
+    [[nodiscard]] DiskImage after_process_crash(std::size_t count) const;
 
 private:
     const std::vector<Operation>& history_;
@@ -104,7 +104,7 @@ public:
 
 private:
     class Handle;
-    void did(Operation operation);
+    void record(Operation operation);
 
     DiskImage disk_;
     std::vector<Operation> history_;

@@ -1,15 +1,15 @@
 # sim runs whole clusters from seeds (tests/sim/README.md). It links its own build of consensus, storage and
-# control, into which faults are planted that a run may choose; no other program holds them.
+# control, with planted faults that a run can switch on. Only the simulator and the scenarios link that build.
 add_compile_options($<$<CONFIG:RelWithDebInfo>:-O2>)
-set(CMAKE_POSITION_INDEPENDENT_CODE OFF)  # no shared library holds any of it: what is called may be inlined
+set(CMAKE_POSITION_INDEPENDENT_CODE OFF)  # no shared library uses this code, so calls can be inlined
 include(mutations/plant.cmake)
 include(mutations/faults.cmake)
 planted_library(sim_planted MODULES raft/consensus raft/storage control
   LINK conductor_base conductor_wire conductor_peer_status ${CONDUCTOR_LEVELDB} Threads::Threads)
 
-# The cluster itself, which tests/scenario leads by scripts.
+# The cluster itself, which tests/scenario drives with scripts.
 add_library(sim_cluster STATIC block.cpp checker.cpp model_disk.cpp nemesis.cpp network.cpp node.cpp node_control.cpp node_disk.cpp
-  node_rules.cpp plan.cpp real_disk.cpp shrink.cpp station.cpp world.cpp ../../support/crash_files.cpp
+  node_rules.cpp plan.cpp real_disk.cpp sequencer_host.cpp shrink.cpp world.cpp ../../support/crash_files.cpp
   ../../support/faulty_files.cpp)
 conductor_unity(sim_cluster 8)
 target_link_libraries(sim_cluster PUBLIC sim_planted conductor_payload conductor_flags)
@@ -24,12 +24,12 @@ target_link_libraries(sim PRIVATE sim_cluster)
 
 add_test(NAME sim COMMAND sim --seeds 500)
 add_test(NAME sim_replay COMMAND sim --first 5000 --seeds 6 --twice)
-# The hunt for all of them takes minutes (./dev check full); these are found within a few seeds each.
+# Finding all planted faults takes minutes (./dev check full). Each of these needs only a few seeds.
 add_test(NAME sim_planted COMMAND sim --planted --seeds 60 --hunt
   votes_twice,acknowledges_before_the_disk,held_vote_is_given,hold_waits_for_an_empty_append,replaces_a_leader_within_its_lease,obeys_an_old_leader,commits_an_old_term)
 add_test(NAME sim_planted_places COMMAND sim --places)
 add_test(NAME sim_shrink COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_shrink.sh $<TARGET_FILE:sim> obeys_an_old_leader 1)
-# The daemon holds no planted fault; the same question about the simulator is answered with no.
+# The daemon must contain no planted fault. The same check must fail for the simulator.
 set(clean_binary ${CMAKE_CURRENT_SOURCE_DIR}/clean_binary.sh $<TARGET_FILE:sim>)
 add_test(NAME sim_daemon_is_clean COMMAND ${clean_binary} $<TARGET_FILE:conductord>)
 add_test(NAME sim_itself_is_not_clean COMMAND ${clean_binary} $<TARGET_FILE:sim>)

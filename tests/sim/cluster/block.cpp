@@ -24,11 +24,11 @@ std::uint64_t digest(ByteSpan bytes) noexcept {
 }
 
 std::uint64_t digest(const Bytes& bytes) {
-    struct Known {
+    struct CachedDigest {
         Bytes bytes;  // keeps the memory from being reused
         std::uint64_t digest;
     };
-    static std::array<Known, 64> last;
+    static std::array<CachedDigest, 64> last;
     if (bytes.empty()) return digest(bytes.span());
     auto& known = last[reinterpret_cast<std::uintptr_t>(bytes.data()) / 16 % last.size()];
     if (known.bytes.data() != bytes.data() || known.bytes.size() != bytes.size())

@@ -7,7 +7,7 @@
 
 namespace conductor::sim {
 
-/// Equal arguments give equal bytes; any difference, another hash.
+/// Equal arguments give equal bytes. Different arguments give a different block hash.
 [[nodiscard]] Bytes make_block(BlockNumber number, const BlockHash& parent, std::uint64_t salt);
 [[nodiscard]] std::uint64_t digest(ByteSpan bytes) noexcept;
 /// The digest of a block. Recent results are cached, because all members ask for the same bytes.

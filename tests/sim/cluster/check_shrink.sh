@@ -1,6 +1,6 @@
 #!/bin/sh
-# check_shrink.sh SIM FAULT FIRST: of the first seed that finds FAULT, little is left when it is shrunk, the
-# command that is printed fails by the same rule, and without the fault it fails by none.
+# check_shrink.sh SIM FAULT FIRST: shrinks the first seed from FIRST on that finds FAULT. The result must be
+# small. The printed command must break the same rule, and must pass without the fault.
 set -eu
 sim=$1 fault=$2 first=$3
 seed=$first

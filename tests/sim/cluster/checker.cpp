@@ -12,8 +12,8 @@ std::string at(consensus::Position position) {
     return std::to_string(position.term.value()) + ":" + std::to_string(position.index.value());
 }
 
-[[noreturn]] void broken(const std::string& rule, const std::string& what) {
-    throw Violation{rule + ": " + what};
+[[noreturn]] void broken(const std::string& rule, const std::string& detail) {
+    throw Violation{rule + ": " + detail};
 }
 
 }  // namespace
@@ -30,13 +30,12 @@ void Checker::leads(MemberIndex member_index, Term term, const LogView& log) {
     if (known->second != member_index)
         broken("election safety", "two leaders in term " + std::to_string(term.value()));
     if (!fresh) return;
-    newest_leader_ = std::max(newest_leader_, term);
-    for (const auto& [index, what] : agreed_) {
-        if (what.by >= term) continue;
+    for (const auto& [index, entry] : committed_) {
+        if (entry.by >= term) continue;
         const auto here = log(index);
-        if (here && *here != what.position)
+        if (here && *here != entry.position)
             broken("leader completeness", "the leader of term " + std::to_string(term.value()) + " has " +
-                                              at(*here) + " where " + at(what.position) + " is committed");
+                                              at(*here) + " where " + at(entry.position) + " is committed");
     }
 }
 
@@ -77,16 +76,16 @@ void Checker::finds(const consensus::Entry& entry) const {
         broken("no invention", "a disk holds at " + at(entry.position) + " an entry that was never written");
 }
 
-void Checker::names(MemberIndex member_index, Term term) {
-    auto& named = members_[member_index].named;
-    if (term < named) broken("vote durability", "a term went back to " + std::to_string(term.value()));
-    named = term;
+void Checker::sends_term(MemberIndex member_index, Term term) {
+    auto& sent_term = members_[member_index].sent_term;
+    if (term < sent_term) broken("vote durability", "a term went back to " + std::to_string(term.value()));
+    sent_term = term;
 }
 
 void Checker::boots(MemberIndex member_index, const consensus::HardState& hard_state) {
-    if (hard_state.term < members_[member_index].named)
+    if (hard_state.term < members_[member_index].sent_term)
         broken("vote durability", "after a restart the term is " + std::to_string(hard_state.term.value()) +
-                                      ", and " + std::to_string(members_[member_index].named.value()) +
+                                      ", and " + std::to_string(members_[member_index].sent_term.value()) +
                                       " was sent");
 }
 
@@ -96,7 +95,7 @@ void Checker::applies(MemberIndex member_index, Term term, const consensus::Entr
     const auto index = entry.position.index;
     if (index != member.applied.next()) broken("state-machine safety", "entries are applied out of order");
     const auto content = content_of(entry);
-    const auto [known, fresh] = agreed_.try_emplace(index, Agreed{entry.position, content, term});
+    const auto [known, fresh] = committed_.try_emplace(index, Committed{entry.position, content, term});
     if (known->second.position != entry.position || known->second.content != content)
         broken("state-machine safety",
                "one applies " + at(entry.position) + ", another " + at(known->second.position));
@@ -127,8 +126,8 @@ void Checker::acknowledges(MemberIndex /*member_index*/, Term term, consensus::P
     if (2 * copies <= voters)
         broken("durability", "an answer rests on " + std::to_string(copies) + " of " + std::to_string(voters) +
                                  " disks at " + at(position));
-    const auto known = agreed_.find(position.index);
-    if (known == agreed_.end() || known->second.position != position)
+    const auto known = committed_.find(position.index);
+    if (known == committed_.end() || known->second.position != position)
         broken("durability", "an answer for " + at(position) + ", which is not what is committed there");
     if (term != position.term) broken("single committer", "a leader answers for an entry of another term");
     if (block.hash == head.hash) {

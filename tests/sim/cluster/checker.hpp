@@ -33,13 +33,13 @@ public:
     /// The member follows `leader` in this term.
     void follows(MemberIndex member_index, Term term, MemberIndex leader) const;
     /// The member sends a message with this term.
-    void names(MemberIndex member_index, Term term);
+    void sends_term(MemberIndex member_index, Term term);
     void boots(MemberIndex member_index, const consensus::HardState& hard_state);
-    /// A member that starts has this on disk, and can read it.
+    /// A starting member has read this entry from its disk.
     void finds(const consensus::Entry& entry) const;
     void wiped(MemberIndex member_index) { members_[member_index] = {}; }
     /// The member's removal is committed, so its earlier votes no longer matter.
-    void parted(MemberIndex member_index) {
+    void removal_committed(MemberIndex member_index) {
         std::erase_if(votes_, [&](const auto& vote) { return vote.first.first == member_index; });
     }
 
@@ -56,7 +56,8 @@ public:
         BlockHash hash;
         BlockHash parent;
     };
-    /// A commit is acknowledged, with this head behind its entry; `copies` of `voters` disks hold the entry.
+    /// The member acknowledges a commit. `head` is the head after its entry, and `copies` of `voters` disks
+    /// hold the entry.
     void acknowledges(MemberIndex member_index, Term term, consensus::Position position, const Block& block,
                       const Block& head, std::size_t copies, std::size_t voters);
     /// The number of acknowledged blocks that became the head.
@@ -64,15 +65,17 @@ public:
     /// The highest acknowledged block.
     [[nodiscard]] BlockNumber newest_block() const noexcept { return newest_block_; }
     [[nodiscard]] std::uint64_t elections() const noexcept { return leaders_.size(); }
-    [[nodiscard]] LogIndex committed() const { return agreed_.empty() ? LogIndex{} : agreed_.rbegin()->first; }
+    [[nodiscard]] LogIndex committed() const {
+        return committed_.empty() ? LogIndex{} : committed_.rbegin()->first;
+    }
 
 private:
     struct Member {
-        Term named;
+        Term sent_term;
         LogIndex applied;
         BlockNumber head;
     };
-    struct Agreed {
+    struct Committed {
         consensus::Position position;
         std::uint64_t content;
         Term by;  ///< term of the first member that applied it
@@ -89,7 +92,7 @@ private:
 
     std::vector<Member> members_;
     std::map<Term, MemberIndex> leaders_;
-    std::map<LogIndex, Agreed> agreed_;
+    std::map<LogIndex, Committed> committed_;
     std::map<LogIndex, std::uint64_t> heads_;
     std::unordered_map<std::pair<std::uint64_t, std::uint64_t>, Written, PlaceHash> written_;
     std::map<std::pair<MemberIndex, Term>, std::string> votes_;
@@ -97,7 +100,6 @@ private:
     std::map<std::pair<BlockNumber, BlockHash>, BlockHash>
         siblings_;  ///< the acknowledged block for each number and parent
     BlockNumber newest_block_;
-    Term newest_leader_;
     std::uint64_t acknowledged_{0};
 };
 

@@ -1,6 +1,6 @@
 #!/bin/sh
-# clean_binary.sh SIM PROGRAM: PROGRAM exists and holds none of the faults that are planted in SIM. The simulator
-# must hold each, or the question would prove nothing.
+# clean_binary.sh SIM PROGRAM: checks that PROGRAM exists and contains none of the faults that are planted in
+# SIM. SIM must contain all of them, or the check would prove nothing.
 set -eu
 names=$("$1" --names)
 test -n "$names"

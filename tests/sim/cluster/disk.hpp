@@ -17,7 +17,7 @@ namespace conductor::sim {
 
 /// A write of consensus, with the payload of its snapshot.
 struct DiskWrite {
-    consensus::Write what;
+    consensus::Write update;
     Bytes snapshot_payload;
 };
 
@@ -25,21 +25,21 @@ class Disk {
 public:
     virtual ~Disk() = default;
 
-    struct Found {
+    struct Recovered {
         consensus::StoredState state;
         Bytes snapshot_payload;
         std::vector<consensus::Entry> entries;  ///< the readable ones of `state.entries`
     };
     /// A new process opens the store.
-    [[nodiscard]] virtual Found open() = 0;
+    [[nodiscard]] virtual Recovered open() = 0;
     virtual void write(std::span<const DiskWrite> batch) = 0;
-    /// The process dies while `batch` is under way; `power`: the machine with it.
+    /// The process crashes while it writes `batch`. With `power` the machine loses power too.
     virtual void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) = 0;
-    /// Writing `batch` fails, for want of space or with an error, and the process ends over it.
+    /// Writing `batch` fails with a full disk or an I/O error, and the process exits.
     virtual void fail(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) {
         crash(batch, power, draw);
     }
-    /// A new, empty disk in the place of this one.
+    /// Replaces the disk with an empty one.
     virtual void wipe() = 0;
     /// Marks the last write as durable, so that later damage is not taken for a torn write.
     virtual void settle() {}
@@ -55,7 +55,7 @@ public:
 /// A minimal in-memory model of the store.
 class ModelDisk : public Disk {
 public:
-    [[nodiscard]] Found open() override;
+    [[nodiscard]] Recovered open() override;
     void write(std::span<const DiskWrite> batch) override;
     void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void wipe() override;
@@ -72,7 +72,7 @@ private:
     std::optional<consensus::SnapshotMark> snapshot_;
     Bytes payload_;
     std::map<LogIndex, consensus::Entry> log_;
-    std::set<LogIndex> rotten_;            ///< consecutive; only the term of the last one is known
+    std::set<LogIndex> corrupt_;           ///< consecutive; only the term of the last one is known
     std::shared_ptr<ModelDisk> unsynced_;  ///< the state before the last write, for a planted fault
 };
 

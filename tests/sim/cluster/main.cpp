@@ -31,18 +31,18 @@ struct Arguments {
     bool names{false};
     std::vector<std::string_view> hunted;  ///< empty: all
     std::optional<std::uint64_t> limit;    ///< from the command line; each mode has its own default
-    Cut cut;
+    Reduction reduction;
 };
 
 constexpr const char* usage =
     "usage: sim [--seeds N] [--first S] [--seed S] [--trace] [--shrink] [--twice] [--control] [--fault NAME]\n"
     "           [--span-ms MS] [--without TROUBLE[,TROUBLE]…] [--skip TROUBLE:N[,TROUBLE:N]…] [--voters N]\n"
     "           [--spares N] [--planted [--hunt NAME[,NAME]…]] [--places] [--names]\n";
-constexpr std::size_t most_runs = 3000;  // while shrinking
-constexpr std::chrono::minutes most_time{2};
-constexpr std::uint64_t most_failures = 20;
+constexpr std::size_t max_runs = 3000;  // while shrinking
+constexpr std::chrono::minutes max_time{2};
+constexpr std::uint64_t max_failures = 20;
 
-// For a check that fails, which aborts: the seed must be known then too.
+// Printed on SIGABRT, so that a run that aborts still names its seed.
 char replay_line[2048];
 
 extern "C" void on_abort(int) {
@@ -51,7 +51,7 @@ extern "C" void on_abort(int) {
     std::abort();
 }
 
-// As the arguments say.
+// Set by `--control`.
 auto with_control = Control::sometimes;
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -118,21 +118,21 @@ Arguments read(int argc, char** argv) {
             arguments.count = 1;
             arguments.single = true;
         } else if (option == "--span-ms") {
-            arguments.cut.span = std::chrono::milliseconds{number(option, value())};
+            arguments.reduction.span = std::chrono::milliseconds{number(option, value())};
         } else if (option == "--without") {
             for (const auto name : split_list(value()))
-                arguments.cut.without.set(static_cast<std::size_t>(trouble_in(option, name)));
+                arguments.reduction.without.set(static_cast<std::size_t>(trouble_in(option, name)));
         } else if (option == "--skip") {
             for (const auto item : split_list(value())) {
                 const auto name = item.substr(0, item.find(':'));
                 const auto which =
                     item.size() > name.size() ? item.substr(name.size() + 1) : std::string_view{};
-                arguments.cut.skipped.insert({trouble_in(option, name), number(option, which)});
+                arguments.reduction.skipped.insert({trouble_in(option, name), number(option, which)});
             }
         } else if (option == "--voters") {
-            arguments.cut.voters = std::max(1U, members(option, value()));
+            arguments.reduction.voters = std::max(1U, members(option, value()));
         } else if (option == "--spares") {
-            arguments.cut.spares = members(option, value());
+            arguments.reduction.spares = members(option, value());
         } else if (option == "--trace") {
             arguments.trace = true;
         } else if (option == "--planted") {
@@ -153,16 +153,16 @@ Arguments read(int argc, char** argv) {
     return arguments;
 }
 
-Plan plan_of(std::uint64_t seed, const Cut& cut) {
-    const auto fault = planted_fault != Fault::none ? planted_fault : planted_places;
-    const bool loops = lies_in_the_loop(fault);
-    auto plan = draw_plan(seed, cut, loops ? Control::always : with_control);
-    if (lies_in_the_store(fault)) plan.troubles.set(static_cast<std::size_t>(Trouble::real_store));
+Plan plan_of(std::uint64_t seed, const Reduction& reduction) {
+    const auto fault = planted_fault != Fault::none ? planted_fault : planned_for_fault;
+    const bool loops = is_control_fault(fault);
+    auto plan = draw_plan(seed, reduction, loops ? Control::always : with_control);
+    if (is_store_fault(fault)) plan.troubles.set(static_cast<std::size_t>(Trouble::real_store));
     return plan;
 }
 
-std::string command_for(std::uint64_t seed, const Cut& cut) {
-    auto text = "./dev sim --seed " + std::to_string(seed) + ' ' + cut.text();
+std::string command_for(std::uint64_t seed, const Reduction& reduction) {
+    auto text = "./dev sim --seed " + std::to_string(seed) + ' ' + reduction.text();
     if (with_control != Control::sometimes) text += " --control";
     if (planted_fault != Fault::none)
         text += " --fault " + std::string{planted_names[static_cast<std::size_t>(planted_fault) - 1]};
@@ -187,29 +187,29 @@ Outcome outcome_of(const Plan& plan) {
 
 int shrink_one(const Arguments& arguments) {
     const auto seed = arguments.first;
-    const auto until = std::chrono::steady_clock::now() + most_time;
-    const auto run = [&](const Cut& cut) {
+    const auto until = std::chrono::steady_clock::now() + max_time;
+    const auto run = [&](const Reduction& reduction) {
         // After the time limit every run counts as passing, so the smallest failure so far is reported.
-        return std::chrono::steady_clock::now() < until ? outcome_of(plan_of(seed, cut)) : Outcome{};
+        return std::chrono::steady_clock::now() < until ? outcome_of(plan_of(seed, reduction)) : Outcome{};
     };
-    const auto least = shrink(arguments.cut, run, most_runs);
-    if (!least.outcome.fault) {
+    const auto smallest = shrink(arguments.reduction, run, max_runs);
+    if (!smallest.outcome.fault) {
         std::cout << "seed " << seed << " breaks nothing\n";
         return 0;
     }
-    std::cout << *least.outcome.fault << "\n  " << plan_of(seed, least.cut).text() << "\n  after " << least.runs
-              << " runs\n  " << command_for(seed, least.cut) << " --trace\n";
+    std::cout << *smallest.outcome.fault << "\n  " << plan_of(seed, smallest.reduction).text() << "\n  after "
+              << smallest.runs << " runs\n  " << command_for(seed, smallest.reduction) << " --trace\n";
     return 1;
 }
 
-int campaign(const Arguments& arguments) {
+int run_seeds(const Arguments& arguments) {
     Result sum;
     std::uint64_t failures = 0;
     std::uint64_t made = 0;
     const auto began = std::chrono::steady_clock::now();
     for (auto seed = arguments.first; seed < arguments.first + arguments.count; ++seed, ++made) {
-        const auto plan = plan_of(seed, arguments.cut);
-        const auto command = command_for(seed, arguments.cut);
+        const auto plan = plan_of(seed, arguments.reduction);
+        const auto command = command_for(seed, arguments.reduction);
         std::snprintf(replay_line, sizeof replay_line, "sim: seed %llu aborts; %s\n",
                       static_cast<unsigned long long>(seed), command.c_str());
         try {
@@ -227,7 +227,7 @@ int campaign(const Arguments& arguments) {
             ++failures;
             std::cout << "seed " << seed << ": " << violation.what() << "\n  " << plan.text() << "\n  "
                       << command << " --trace" << std::endl;
-            if (failures == most_failures) break;
+            if (failures == max_failures) break;
         }
     }
     const std::chrono::duration<double> took = std::chrono::steady_clock::now() - began;
@@ -248,13 +248,13 @@ int main(int argc, char** argv) {
     using namespace conductor::sim;
     const auto arguments = read(argc, argv);
     std::signal(SIGABRT, on_abort);
-    if (arguments.places) return misplaced();
+    if (arguments.places) return report_misplaced();
     if (arguments.names) {
         for (const auto name : planted_names) std::cout << name << '\n';
         return 0;
     }
     if (arguments.planted)
         return hunt({arguments.first, arguments.limit.value_or(2000), arguments.hunted},
-                    [&](std::uint64_t seed) { return outcome_of(plan_of(seed, arguments.cut)).fault; });
-    return arguments.shrink ? shrink_one(arguments) : campaign(arguments);
+                    [&](std::uint64_t seed) { return outcome_of(plan_of(seed, arguments.reduction)).fault; });
+    return arguments.shrink ? shrink_one(arguments) : run_seeds(arguments);
 }

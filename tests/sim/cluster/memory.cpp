@@ -10,7 +10,7 @@
 namespace {
 
 constexpr std::size_t unit = 16;
-constexpr std::size_t kinds = 64;  // of blocks; larger ones are malloc's
+constexpr std::size_t kinds = 64;  // size classes; larger blocks come from malloc
 constexpr std::size_t slab = std::size_t{1} << 20U;
 
 struct Spare {

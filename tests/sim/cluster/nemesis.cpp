@@ -10,41 +10,41 @@ namespace conductor::sim {
 using namespace std::chrono_literals;
 
 void World::start_faults() {
-    draw_link_faults(dice_[static_cast<std::size_t>(Trouble::delay)]);
+    draw_link_faults(generators_[static_cast<std::size_t>(Trouble::delay)]);
     for (std::size_t i = 0; i < trouble_count; ++i)
-        if (plan_.troubles[i]) keep_making(static_cast<Trouble>(i));
+        if (plan_.troubles[i]) keep_injecting(static_cast<Trouble>(i));
 }
 
-void World::keep_making(Trouble trouble) {
-    auto& dice = dice_[static_cast<std::size_t>(trouble)];
-    schedule_.after(dice.between(plan_.pace / 4, 2 * plan_.pace), [this, trouble] {
+void World::keep_injecting(Trouble trouble) {
+    auto& generator = generators_[static_cast<std::size_t>(trouble)];
+    schedule_.after(generator.between(plan_.pace / 4, 2 * plan_.pace), [this, trouble] {
         if (!troubled_) return;
         const auto which = static_cast<std::size_t>(trouble);
         // Each fault has its own generator, so skipping it does not change later ones.
-        consensus::Random draw{dice_[which].next()};
-        if (plan_.skipped.count({trouble, ++made_[which]}) == 0) make(trouble, draw);
-        keep_making(trouble);
+        consensus::Random draw{generators_[which].next()};
+        if (plan_.skipped.count({trouble, ++drawn_[which]}) == 0) inject(trouble, draw);
+        keep_injecting(trouble);
     });
 }
 
 // Draws the link faults for the next period.
-void World::draw_link_faults(consensus::Random& dice) {
+void World::draw_link_faults(consensus::Random& generator) {
     LinkFaults next;
     const auto has = [&](Trouble trouble) { return plan_.has(trouble); };
-    if (has(Trouble::loss)) next.loss_per_mille = static_cast<unsigned>(dice.next() % 60);
+    if (has(Trouble::loss)) next.loss_per_mille = static_cast<unsigned>(generator.next() % 60);
     if (has(Trouble::delay))
-        next.delay = dice.next() % 6 == 0 ? dice.between(1ms, 5s) : dice.between(1ms, 200ms);
-    if (has(Trouble::duplicates)) next.twice_per_mille = static_cast<unsigned>(dice.next() % 100);
-    if (has(Trouble::reordering)) next.overtaken_per_mille = static_cast<unsigned>(dice.next() % 200);
+        next.delay = generator.next() % 6 == 0 ? generator.between(1ms, 5s) : generator.between(1ms, 200ms);
+    if (has(Trouble::duplicates)) next.duplicates_per_mille = static_cast<unsigned>(generator.next() % 100);
+    if (has(Trouble::reordering)) next.reordered_per_mille = static_cast<unsigned>(generator.next() % 200);
     if (has(Trouble::slow_links)) {
         const auto block = 560 * plan_.bytes_declared + 200;
-        next.bytes_per_s = block / 4 + 1000 + dice.next() % (block * 8);
+        next.bytes_per_s = block / 4 + 1000 + generator.next() % (block * 8);
     }
     network_.link_faults = next;
 }
 
-void World::make(Trouble trouble, consensus::Random& draw) {
-    ++troubles_made_;
+void World::inject(Trouble trouble, consensus::Random& draw) {
+    ++troubles_injected_;
     const auto member_index = static_cast<MemberIndex>(draw.next() % size_);
     const auto other = static_cast<MemberIndex>(draw.next() % size_);
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
@@ -69,7 +69,7 @@ void World::make(Trouble trouble, consensus::Random& draw) {
         case Trouble::large_lost:
             if (below(2) == 0) return network_.heal();
             for (MemberIndex far = 0; far < size_; ++far)
-                if (below(2) == 0) network_.swallow_large(member_index, far);
+                if (below(2) == 0) network_.drop_large(member_index, far);
             break;
         case Trouble::resets:
             network_.reset_one(member_index);
@@ -134,7 +134,7 @@ void World::make(Trouble trouble, consensus::Random& draw) {
         case Trouble::gone: {
             if (!one.awake()) break;
             const auto& leader_index = one.raft().leader().id;
-            if (leader_index.empty() || node(letter_of(leader_index)).running()) break;
+            if (leader_index.empty() || node(index_of(leader_index)).running()) break;
             one.step(consensus::LeaderGone{});
             break;
         }
@@ -149,7 +149,7 @@ void World::make(Trouble trouble, consensus::Random& draw) {
         case Trouble::wall_jumps:
         case Trouble::lies:
         case Trouble::overrides:
-            make_at_station(trouble, draw);
+            inject_at_host(trouble, draw);
             break;
         case Trouble::control:
         case Trouble::late_gossip:
@@ -162,32 +162,32 @@ void World::make(Trouble trouble, consensus::Random& draw) {
     }
 }
 
-void World::make_at_station(Trouble trouble, consensus::Random& draw) {
+void World::inject_at_host(Trouble trouble, consensus::Random& draw) {
     const auto member_index = static_cast<MemberIndex>(draw.next() % size_);
-    auto& sequencer = stations_[member_index]->sequencer;
+    auto& sequencer = hosts_[member_index]->sequencer;
     switch (trouble) {
         case Trouble::sick:
-            sequencer.sick = true;
+            sequencer.unhealthy = true;
             schedule_.after(draw.between(500ms, 30s),
-                            [this, member_index] { stations_[member_index]->sequencer.sick = false; });
+                            [this, member_index] { hosts_[member_index]->sequencer.unhealthy = false; });
             break;
         case Trouble::down:
             sequencer.up = sequencer.active = false;
             schedule_.after(draw.between(100ms, 20s),
-                            [this, member_index] { stations_[member_index]->sequencer.up = true; });
+                            [this, member_index] { hosts_[member_index]->sequencer.up = true; });
             break;
         case Trouble::wall_jumps:
-            stations_[member_index]->jump_wall_clock(draw.between(-10s, 10s));
+            hosts_[member_index]->jump_wall_clock(draw.between(-10s, 10s));
             break;
         case Trouble::overrides:
-            stations_[member_index]->override_leader(true);
+            hosts_[member_index]->override_leader(true);
             schedule_.after(draw.between(1s, 20s),
-                            [this, member_index] { stations_[member_index]->override_leader(false); });
+                            [this, member_index] { hosts_[member_index]->override_leader(false); });
             break;
         case Trouble::lies:
-            stations_[member_index]->lie(static_cast<Station::Lie>(draw.next() % 4), draw.next());
+            hosts_[member_index]->lie(static_cast<SequencerHost::Lie>(draw.next() % 4), draw.next());
             schedule_.after(draw.between(1s, 30s),
-                            [this, member_index] { stations_[member_index]->lie(Station::Lie::none, 0); });
+                            [this, member_index] { hosts_[member_index]->lie(SequencerHost::Lie::none, 0); });
             break;
         default:
             sequencer.slow = draw.next() % 2 == 0 ? Duration{} : draw.between(10ms, 12s);
@@ -218,7 +218,7 @@ void World::replace_member(consensus::Random& draw) {
     const auto& raft = leading.raft();
     if (raft.latest_configuration_index() > raft.commit_index()) return;
     const auto ask = [&](consensus::Change change, const ServerId& id) {
-        leading.step(consensus::ConfChangeRequest{leading.next_ask(), change, id, id.text() + ":1", {}});
+        leading.step(consensus::ConfChangeRequest{leading.next_request_id(), change, id, id.text() + ":1", {}});
     };
     for (MemberIndex member_index = 0; member_index < plan_.voters; ++member_index) {
         const auto& id = node(member_index).sender().id;
@@ -245,7 +245,7 @@ void World::wipe_removed_members(const consensus::Configuration& members, consen
         node(member_index).crash(true, false);
         node(member_index).wipe();
         checker_.wiped(member_index);
-        checker_.parted(member_index);
+        checker_.removal_committed(member_index);
         schedule_.after(draw.between(1ms, 3s), [this, member_index] { start(member_index); });
     }
 }
@@ -254,7 +254,7 @@ void World::wipe_removed_members(const consensus::Configuration& members, consen
 // neither leads nor votes for a shorter log, so the others must be a majority in every known configuration
 // (seed 1000011038). During the repair the member, its leader or both may crash.
 void World::corrupt_log(MemberIndex member_index, consensus::Random& draw) {
-    if (wiped_ || member_index >= plan_.voters || !all_whole() || !is_majority_without({member_index})) return;
+    if (wiped_ || member_index >= plan_.voters || !all_intact() || !is_majority_without({member_index})) return;
     if (!node(member_index).crash_and_corrupt(draw)) {
         schedule_.after(1ms, [this, member_index] { start(member_index); });
         return;
@@ -271,28 +271,28 @@ void World::corrupt_log(MemberIndex member_index, consensus::Random& draw) {
     });
 }
 
-bool World::all_whole() const {
+bool World::all_intact() const {
     const auto leader_index = leader();
-    if (!leader_index || !nodes_[*leader_index]->awake())
-        return false;  // a frozen leader's view is of the past
+    if (!leader_index || !nodes_[*leader_index]->awake()) return false;  // a frozen leader's view is stale
     const auto& raft = nodes_[*leader_index]->raft();
     const auto& servers = raft.latest_configuration().servers;
-    const bool known = raft.latest_configuration_index() <= raft.commit_index();  // not to the leader alone
+    const bool known = raft.latest_configuration_index() <= raft.commit_index();  // so a majority has it
     return known && consensus::count_voters(raft.latest_configuration()) == plan_.voters &&
            std::ranges::all_of(servers, [&](const consensus::Server& server) {
-               const auto& one = *nodes_[letter_of(server.id)];
-               return one.running() && one.whole();
+               const auto& one = *nodes_[index_of(server.id)];
+               return one.running() && one.is_intact();
            });
 }
 
-// The first answer of the process after the freeze must be true.
+// Checks that the process reports its leadership correctly as soon as it resumes.
 void World::freeze(MemberIndex member_index, Duration span) {
     auto& one = node(member_index);
     if (!one.running()) return;
     one.freeze(span);
-    schedule_.after(span, [this, member_index, span, life = one.life()] {
+    schedule_.after(span, [this, member_index, span, incarnation = one.incarnation()] {
         auto& woken = node(member_index);
-        if (woken.life() != life || woken.frozen_until() != schedule_.now()) return;  // it went on earlier
+        if (woken.incarnation() != incarnation || woken.frozen_until() != schedule_.now())
+            return;  // it resumed earlier
         if (!woken.claims_leadership()) return;
         if (span > plan_.raft.lease_timeout + 100ms && !woken.leads_alone())
             throw Violation{"honest leadership: a process that was stopped claims leadership"};
@@ -310,12 +310,12 @@ void World::obey_late(MemberIndex member_index, MemberIndex leader_index, Durati
 }
 
 // Checks every member's configuration, because any member may lead next.
-bool World::is_majority_without(const std::set<MemberIndex>& some) const {
+bool World::is_majority_without(const std::set<MemberIndex>& absent) const {
     return std::ranges::all_of(nodes_, [&](const auto& one) {
         if (!one->running()) return true;
         const auto& members = one->raft().latest_configuration();
         const auto there = std::ranges::count_if(members.servers, [&](const consensus::Server& server) {
-            return server.suffrage == consensus::Suffrage::voter && some.count(letter_of(server.id)) == 0;
+            return server.suffrage == consensus::Suffrage::voter && absent.count(index_of(server.id)) == 0;
         });
         const auto voters = consensus::count_voters(members);
         return voters == 0 || 2 * static_cast<std::size_t>(there) > voters;
@@ -323,25 +323,25 @@ bool World::is_majority_without(const std::set<MemberIndex>& some) const {
 }
 
 // A member that holds its vote or lacks acknowledged entries may need any of the others.
-bool World::can_spare(const std::set<MemberIndex>& some) const {
-    const auto needs_nobody = [](const auto& one) {
-        return one->whole() && one->raft().vote_hold() == consensus::VoteHold::none;
+bool World::can_spare(const std::set<MemberIndex>& absent) const {
+    const auto is_independent = [](const auto& one) {
+        return one->is_intact() && one->raft().vote_hold() == consensus::VoteHold::none;
     };
-    return std::ranges::all_of(nodes_, needs_nobody) && is_majority_without(some);
+    return std::ranges::all_of(nodes_, is_independent) && is_majority_without(absent);
 }
 
-// As many as can be spared, or a few less: their processes have ended, alone or with the host, or stand still.
+// Takes down some members that the cluster can spare. Each is frozen, or crashes with or without its host.
 void World::keep_some_away() {
     consensus::Random draw{plan_.seed ^ 0xa3a1ULL};
     const auto first = draw.next();
-    std::set<MemberIndex> some;
+    std::set<MemberIndex> absent;
     for (std::size_t i = 0; i < size_; ++i) {
         const auto member_index = static_cast<MemberIndex>((first + i) % size_);
         if (draw.next() % 5 == 0) continue;
-        some.insert(member_index);
-        if (!can_spare(some)) some.erase(member_index);
+        absent.insert(member_index);
+        if (!can_spare(absent)) absent.erase(member_index);
     }
-    away_ = std::move(some);
+    away_ = std::move(absent);
     for (const auto member_index : away_) {
         trace_.line(schedule_.now(), node(member_index).sender().id.text() + " stays away");
         if (draw.next() % 3 == 0) {
@@ -366,7 +366,7 @@ void World::operate(Trouble trouble, consensus::Random& draw) {
     auto& one = node(member_index);
     if (trouble == Trouble::eligibility) {
         const consensus::EligibilityChanged change{below(2) == 0, below(2) == 0, "paused"};
-        if (!stations_.empty()) return stations_[member_index]->pause(below(2) == 0);
+        if (!hosts_.empty()) return hosts_[member_index]->pause(below(2) == 0);
         if (one.awake()) one.step(change);
         return;
     }
@@ -381,12 +381,12 @@ void World::operate(Trouble trouble, consensus::Random& draw) {
         const bool late = member_index != *leader_index && below(4) == 0;
         if (late) obey_late(member_index, *leader_index, draw.between(1500ms, 4900ms));
         const bool named = late || below(2) == 0;
-        return leading.step(
-            consensus::TransferLeadershipRequest{leading.next_ask(), named ? one.sender().id : ServerId{}});
+        return leading.step(consensus::TransferLeadershipRequest{leading.next_request_id(),
+                                                                 named ? one.sender().id : ServerId{}});
     }
     const auto change = static_cast<consensus::Change>(below(4));
     leading.step(consensus::ConfChangeRequest{
-        leading.next_ask(), change, one.sender().id, one.sender().id.text() + ":1", {}});
+        leading.next_request_id(), change, one.sender().id, one.sender().id.text() + ":1", {}});
 }
 
 }  // namespace conductor::sim

@@ -28,191 +28,198 @@ Network::Channel Network::channel_of(const consensus::Message& message) {
     return std::holds_alternative<consensus::SnapshotRequest>(message) ? snapshots : elections;
 }
 
-void Network::ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& envelope,
+void Network::ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& outgoing,
                   std::uint64_t bytes) {
-    const auto client = ports_.life(from);
-    const auto server = ports_.life(to);
-    const auto channel = channel_of(envelope.message);
-    auto& line = slot(from, to, channel);
+    const auto client = ports_.incarnation(from);
+    const auto server = ports_.incarnation(to);
+    const auto channel = channel_of(outgoing.message);
+    auto& connection = slot(from, to, channel);
     if (!client) return;
-    if (!line || !line->open || line->client_life != *client || channel == snapshots) {
-        if (line && line->open) close(*line, reset_noticed);
-        if (!server && reaches(from, to) && reaches(to, from)) return lose(from, to, envelope.exchange);
-        line = std::make_shared<Connection>();
-        line->id = consensus::Connection{next_connection_++};
-        line->client = from;
-        line->server = to;
-        line->client_life = *client;
-        line->server_life = server.value_or(0);
-        line->channel = channel;
+    if (!connection || !connection->open || connection->client_incarnation != *client || channel == snapshots) {
+        if (connection && connection->open) close(*connection, reset_noticed);
+        if (!server && reaches(from, to) && reaches(to, from)) return lose(from, to, outgoing.exchange);
+        connection = std::make_shared<Connection>();
+        connection->id = consensus::Connection{next_connection_++};
+        connection->client = from;
+        connection->server = to;
+        connection->client_incarnation = *client;
+        connection->server_incarnation = server.value_or(0);
+        connection->channel = channel;
     }
     const auto time_limit = answer_limits[channel] + std::chrono::seconds{bytes / 1'000'000};
-    line->pending.push_back({envelope.exchange, {}, schedule_.now() + time_limit, std::nullopt, false});
-    watch(line);
+    connection->pending.push_back({outgoing.exchange, {}, schedule_.now() + time_limit, std::nullopt, false});
+    watch(connection);
 
-    const auto message = std::make_shared<consensus::Message>(std::move(envelope.message));
-    const auto asked = envelope.exchange;
-    const bool twice = below(1000) < link_faults.twice_per_mille;
+    const auto message = std::make_shared<consensus::Message>(std::move(outgoing.message));
+    const auto asked = outgoing.exchange;
+    const bool twice = below(1000) < link_faults.duplicates_per_mille;
     // Later entries must not overtake TimeoutNow, which TCP guarantees.
     const bool in_order = std::holds_alternative<consensus::TimeoutNowRequest>(*message);
     for (int copy = twice ? 2 : 1; copy > 0; --copy)
-        travel(line, true, bytes, [this, line, asked, message] { serve(line, asked, message); }, in_order);
+        travel(
+            connection, true, bytes, [this, connection, asked, message] { serve(connection, asked, message); },
+            in_order);
 }
 
-void Network::travel(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run arriving,
+void Network::travel(const Handle& connection, bool forth, std::uint64_t bytes, Schedule::Run arriving,
                      bool in_order) {
-    auto& way = forth ? line->forth : line->back;
-    const auto start = std::max(schedule_.now(), way.free_at);
+    auto& direction = forth ? connection->forth : connection->back;
+    const auto start = std::max(schedule_.now(), direction.free_at);
     const auto passing = std::chrono::nanoseconds{static_cast<std::int64_t>(bytes) * 1'000'000'000 /
                                                   static_cast<std::int64_t>(link_faults.bytes_per_s)};
-    way.free_at = start + passing;
-    auto when = way.free_at + random_.between(50us, std::max<Duration>(link_faults.delay, 51us));
+    direction.free_at = start + passing;
+    auto when = direction.free_at + random_.between(50us, std::max<Duration>(link_faults.delay, 51us));
     if (below(1000) < link_faults.loss_per_mille) {
         when += random_.between(200ms, 2s);
-        if (below(8) == 0) schedule_.at(when, [this, line] { close(*line, reset_noticed); });
+        if (below(8) == 0) schedule_.at(when, [this, connection] { close(*connection, reset_noticed); });
     }
-    const bool overtaken = below(1000) < link_faults.overtaken_per_mille && !in_order;
-    if (!overtaken) way.free_at = std::max(way.free_at, when - passing);
+    const bool overtaken = below(1000) < link_faults.reordered_per_mille && !in_order;
+    if (!overtaken) direction.free_at = std::max(direction.free_at, when - passing);
     if (overtaken) when += random_.between(1ms, 400ms);
-    schedule_.at(when, [this, line, forth, bytes, run = std::move(arriving)]() mutable {
-        arrive(line, forth, bytes, std::move(run));
+    schedule_.at(when, [this, connection, forth, bytes, run = std::move(arriving)]() mutable {
+        arrive(connection, forth, bytes, std::move(run));
     });
 }
 
 // A blocked message is retried, and later messages wait behind it.
-void Network::arrive(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run then) {
-    auto& stuck = (forth ? line->forth : line->back).stuck;
-    stuck.emplace_back(bytes, std::move(then));
-    if (stuck.size() == 1) push_on(line, forth);
+void Network::arrive(const Handle& connection, bool forth, std::uint64_t bytes, Schedule::Run then) {
+    auto& blocked = (forth ? connection->forth : connection->back).blocked;
+    blocked.emplace_back(bytes, std::move(then));
+    if (blocked.size() == 1) retry_blocked(connection, forth);
 }
 
-void Network::push_on(const Handle& line, bool forth) {
-    auto& stuck = (forth ? line->forth : line->back).stuck;
-    const auto from = forth ? line->client : line->server;
-    const auto to = forth ? line->server : line->client;
-    while (line->open && !stuck.empty()) {
-        const bool swallowed = stuck.front().first > large && holes_.count({from, to}) != 0;
-        if (line->dead || swallowed || !reaches(from, to)) {
-            schedule_.after(random_.between(200ms, 400ms), [this, line, forth] { push_on(line, forth); });
+void Network::retry_blocked(const Handle& connection, bool forth) {
+    auto& blocked = (forth ? connection->forth : connection->back).blocked;
+    const auto from = forth ? connection->client : connection->server;
+    const auto to = forth ? connection->server : connection->client;
+    while (connection->open && !blocked.empty()) {
+        const bool dropped = blocked.front().first > large && drops_large_.count({from, to}) != 0;
+        if (connection->dead || dropped || !reaches(from, to)) {
+            schedule_.after(random_.between(200ms, 400ms),
+                            [this, connection, forth] { retry_blocked(connection, forth); });
             return;
         }
-        const auto then = std::move(stuck.front().second);
-        stuck.pop_front();
+        const auto then = std::move(blocked.front().second);
+        blocked.pop_front();
         then();
     }
-    stuck.clear();
+    blocked.clear();
 }
 
-void Network::serve(const Handle& line, consensus::Exchange asked,
+void Network::serve(const Handle& connection, consensus::Exchange asked,
                     const std::shared_ptr<consensus::Message>& message) {
-    const auto life = ports_.life(line->server);
-    if (!life || (line->server_life != 0 && *life != line->server_life)) return close(*line, reset_noticed);
-    line->server_life = *life;
+    const auto incarnation = ports_.incarnation(connection->server);
+    if (!incarnation || (connection->server_incarnation != 0 && *incarnation != connection->server_incarnation))
+        return close(*connection, reset_noticed);
+    connection->server_incarnation = *incarnation;
     const consensus::Exchange served{next_exchange_++};
-    const auto waits = std::ranges::find_if(line->pending, [&](const Pending& one) {
+    const auto waits = std::ranges::find_if(connection->pending, [&](const Pending& one) {
         return one.asked == asked && one.served == consensus::Exchange{};
     });
-    if (waits != line->pending.end()) {
+    if (waits != connection->pending.end()) {
         waits->served = served;
-        served_.emplace(served, line);
+        served_.emplace(served, connection);
     }
     // A message that arrives once is not copied.
     auto content = message.use_count() == 1 ? std::move(*message) : *message;
-    ports_.give(line->server, *life,
-                consensus::Received{served, ports_.sender(line->client), std::move(content), line->id});
+    ports_.deliver(
+        connection->server, *incarnation,
+        consensus::Received{served, ports_.sender(connection->client), std::move(content), connection->id});
 }
 
-void Network::answer(MemberIndex /*from*/, consensus::OutgoingMessage&& envelope) {
-    const auto found = served_.find(envelope.exchange);
+void Network::answer(MemberIndex /*from*/, consensus::OutgoingMessage&& outgoing) {
+    const auto found = served_.find(outgoing.exchange);
     if (found == served_.end()) return;
-    const auto line = found->second.lock();
+    const auto connection = found->second.lock();
     served_.erase(found);
-    if (!line || !line->open) return;
-    for (auto& one : line->pending)
-        if (one.served == envelope.exchange) one.answer = std::move(envelope.message);
-    send_back(line);
+    if (!connection || !connection->open) return;
+    for (auto& one : connection->pending)
+        if (one.served == outgoing.exchange) one.answer = std::move(outgoing.message);
+    send_responses(connection);
 }
 
 // Answers leave in the order of the requests.
-void Network::send_back(const Handle& line) {
-    for (auto& one : line->pending) {
+void Network::send_responses(const Handle& connection) {
+    for (auto& one : connection->pending) {
         if (one.returning) continue;
         if (!one.answer) return;
         one.returning = true;
-        travel(line, false, 100, [this, line, asked = one.asked] { come_back(line, asked); });
+        travel(connection, false, 100,
+               [this, connection, asked = one.asked] { deliver_response(connection, asked); });
     }
 }
 
-void Network::come_back(const Handle& line, consensus::Exchange asked) {
+void Network::deliver_response(const Handle& connection, consensus::Exchange asked) {
     const auto found =
-        std::ranges::find_if(line->pending, [&](const Pending& one) { return one.asked == asked; });
-    if (found == line->pending.end()) return;
-    consensus::Received reply{asked, ports_.sender(line->server), std::move(*found->answer), {}};
-    line->pending.erase(found);
-    if (line->channel == snapshots) line->open = false;
-    ports_.give(line->client, line->client_life, std::move(reply));
+        std::ranges::find_if(connection->pending, [&](const Pending& one) { return one.asked == asked; });
+    if (found == connection->pending.end()) return;
+    consensus::Received reply{asked, ports_.sender(connection->server), std::move(*found->answer), {}};
+    connection->pending.erase(found);
+    if (connection->channel == snapshots) connection->open = false;
+    ports_.deliver(connection->client, connection->client_incarnation, std::move(reply));
 }
 
 void Network::close_connection(consensus::Exchange exchange) {
     const auto found = served_.find(exchange);
     if (found == served_.end()) return;
-    const auto line = found->second.lock();
+    const auto connection = found->second.lock();
     served_.erase(found);
-    if (line) close(*line, reset_noticed);
+    if (connection) close(*connection, reset_noticed);
 }
 
 void Network::reopen_bulk(MemberIndex from, MemberIndex to) {
-    if (auto& line = slot(from, to, bulk)) close(*line, reset_noticed);
+    if (auto& connection = slot(from, to, bulk)) close(*connection, reset_noticed);
 }
 
 void Network::lose(MemberIndex from, MemberIndex to, consensus::Exchange exchange) {
-    const auto life = ports_.life(from);
-    if (!life) return;
-    schedule_.after(reset_noticed, [this, from, to, life = *life, exchange] {
-        ports_.give(from, life, consensus::Unanswered{ports_.sender(to).id, exchange, "refused"});
+    const auto incarnation = ports_.incarnation(from);
+    if (!incarnation) return;
+    schedule_.after(reset_noticed, [this, from, to, incarnation = *incarnation, exchange] {
+        ports_.deliver(from, incarnation, consensus::Unanswered{ports_.sender(to).id, exchange, "refused"});
     });
 }
 
-void Network::close(Connection& line, Duration noticed) {
-    if (!line.open) return;
-    line.open = false;
-    for (const auto& one : line.pending) {
+void Network::close(Connection& connection, Duration noticed) {
+    if (!connection.open) return;
+    connection.open = false;
+    for (const auto& one : connection.pending) {
         served_.erase(one.served);
-        const consensus::Unanswered lost{ports_.sender(line.server).id, one.asked, "lost"};
-        schedule_.after(noticed, [this, member_index = line.client, life = line.client_life, lost] {
-            ports_.give(member_index, life, lost);
-        });
+        const consensus::Unanswered lost{ports_.sender(connection.server).id, one.asked, "lost"};
+        schedule_.after(noticed,
+                        [this, member_index = connection.client, incarnation = connection.client_incarnation,
+                         lost] { ports_.deliver(member_index, incarnation, lost); });
     }
-    line.pending.clear();
+    connection.pending.clear();
 }
 
-void Network::watch(const Handle& line) {
-    if (line->watched || line->pending.empty()) return;
-    line->watched = true;
-    schedule_.at(line->pending.front().until, [this, line] {
-        line->watched = false;
-        if (!line->open || line->pending.empty()) return;
-        if (line->pending.front().until <= schedule_.now()) return close(*line, reset_noticed);
-        watch(line);
+void Network::watch(const Handle& connection) {
+    if (connection->watched || connection->pending.empty()) return;
+    connection->watched = true;
+    schedule_.at(connection->pending.front().until, [this, connection] {
+        connection->watched = false;
+        if (!connection->open || connection->pending.empty()) return;
+        if (connection->pending.front().until <= schedule_.now()) return close(*connection, reset_noticed);
+        watch(connection);
     });
 }
 
 std::vector<Network::Handle> Network::open_at(MemberIndex member_index) const {
     std::vector<Handle> found;
-    for (const auto& line : table_)
-        if (line && line->open && (line->client == member_index || line->server == member_index))
-            found.push_back(line);
+    for (const auto& connection : table_)
+        if (connection && connection->open &&
+            (connection->client == member_index || connection->server == member_index))
+            found.push_back(connection);
     return found;
 }
 
 void Network::died(MemberIndex member_index, bool silent) {
-    for (const auto& line : open_at(member_index)) {
-        if (line->client == member_index) {
-            line->open = false;
+    for (const auto& connection : open_at(member_index)) {
+        if (connection->client == member_index) {
+            connection->open = false;
         } else if (silent) {
-            line->dead = true;
+            connection->dead = true;
         } else {
-            close(*line, reset_noticed);
+            close(*connection, reset_noticed);
         }
     }
 }

@@ -22,27 +22,27 @@ namespace conductor::sim {
 struct LinkFaults {
     unsigned loss_per_mille{0};
     Duration delay{std::chrono::microseconds{500}};  ///< of a message, at most
-    unsigned twice_per_mille{0};
-    unsigned overtaken_per_mille{0};
+    unsigned duplicates_per_mille{0};
+    unsigned reordered_per_mille{0};
     std::uint64_t bytes_per_s{1'000'000'000};
 };
 
 class Network {
 public:
     using MemberIndex = std::size_t;
-    using Life = std::uint64_t;
+    using Incarnation = std::uint64_t;
     /// The network's access to the members.
     struct Members {
-        std::function<std::optional<Life>(MemberIndex)> life;  ///< nothing: no process answers there
+        std::function<std::optional<Incarnation>(MemberIndex)> incarnation;  ///< empty if the member is down
         std::function<const consensus::Sender&(MemberIndex)> sender;
-        std::function<void(MemberIndex, Life, const consensus::Input&)> give;
+        std::function<void(MemberIndex, Incarnation, const consensus::Input&)> deliver;
     };
 
     Network(Schedule& schedule, std::size_t members, std::uint64_t seed, Members ports);
 
     /// Sends a request whose size on the wire is `bytes`.
-    void ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& envelope, std::uint64_t bytes);
-    void answer(MemberIndex from, consensus::OutgoingMessage&& envelope);
+    void ask(MemberIndex from, MemberIndex to, consensus::OutgoingMessage&& outgoing, std::uint64_t bytes);
+    void answer(MemberIndex from, consensus::OutgoingMessage&& outgoing);
     void close_connection(consensus::Exchange exchange);
     void reopen_bulk(MemberIndex from, MemberIndex to);
     /// Fails a request that cannot be sent.
@@ -52,10 +52,10 @@ public:
     void died(MemberIndex member_index, bool silent);
     void cut(MemberIndex from, MemberIndex to) { cuts_.insert({from, to}); }
     void restore_link(MemberIndex from, MemberIndex to) { cuts_.erase({from, to}); }
-    void swallow_large(MemberIndex from, MemberIndex to) { holes_.insert({from, to}); }
+    void drop_large(MemberIndex from, MemberIndex to) { drops_large_.insert({from, to}); }
     void reset_one(MemberIndex member_index);
     void half_open_one(MemberIndex member_index);
-    void heal() { cuts_.clear(), holes_.clear(); }
+    void heal() { cuts_.clear(), drops_large_.clear(); }
     [[nodiscard]] bool reaches(MemberIndex from, MemberIndex to) const { return cuts_.count({from, to}) == 0; }
     LinkFaults link_faults;
 
@@ -68,19 +68,19 @@ private:
         std::optional<consensus::Message> answer;
         bool returning{false};
     };
-    struct Way {
-        Instant free_at{};                                          ///< when earlier messages have passed
-        std::deque<std::pair<std::uint64_t, Schedule::Run>> stuck;  ///< size and arrival handler
+    struct Direction {
+        Instant free_at{};                                            ///< when earlier messages have passed
+        std::deque<std::pair<std::uint64_t, Schedule::Run>> blocked;  ///< size and arrival handler
     };
     struct Connection {
         consensus::Connection id;
         MemberIndex client;
         MemberIndex server;
-        Life client_life;
-        Life server_life;
+        Incarnation client_incarnation;
+        Incarnation server_incarnation;
         Channel channel;
         std::deque<Pending> pending;
-        Way forth, back;
+        Direction forth, back;
         bool open{true};
         bool dead{false};  ///< half open
         bool watched{false};
@@ -91,17 +91,17 @@ private:
     [[nodiscard]] Handle& slot(MemberIndex from, MemberIndex to, Channel channel) {
         return table_[(from * size_ + to) * channels + channel];
     }
-    /// `in_order`: nothing that leaves later arrives before it.
-    void travel(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run arrive,
+    /// With `in_order`, no later message overtakes this one.
+    void travel(const Handle& connection, bool forth, std::uint64_t bytes, Schedule::Run arrive,
                 bool in_order = false);
-    void arrive(const Handle& line, bool forth, std::uint64_t bytes, Schedule::Run then);
-    void push_on(const Handle& line, bool forth);
-    void serve(const Handle& line, consensus::Exchange asked,
+    void arrive(const Handle& connection, bool forth, std::uint64_t bytes, Schedule::Run then);
+    void retry_blocked(const Handle& connection, bool forth);
+    void serve(const Handle& connection, consensus::Exchange asked,
                const std::shared_ptr<consensus::Message>& message);
-    void send_back(const Handle& line);
-    void come_back(const Handle& line, consensus::Exchange asked);
-    void close(Connection& line, Duration noticed);
-    void watch(const Handle& line);
+    void send_responses(const Handle& connection);
+    void deliver_response(const Handle& connection, consensus::Exchange asked);
+    void close(Connection& connection, Duration noticed);
+    void watch(const Handle& connection);
     [[nodiscard]] std::vector<Handle> open_at(MemberIndex member_index) const;
     [[nodiscard]] std::uint64_t below(std::uint64_t limit) { return random_.next() % limit; }
 
@@ -112,7 +112,7 @@ private:
     std::vector<Handle> table_;
     std::map<consensus::Exchange, std::weak_ptr<Connection>> served_;
     std::set<std::pair<MemberIndex, MemberIndex>> cuts_;
-    std::set<std::pair<MemberIndex, MemberIndex>> holes_;
+    std::set<std::pair<MemberIndex, MemberIndex>> drops_large_;
     std::uint64_t next_connection_{1};
     std::uint64_t next_exchange_{1};
 };

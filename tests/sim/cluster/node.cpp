@@ -12,8 +12,8 @@ namespace conductor::sim {
 
 using namespace std::chrono_literals;
 
-Node::Node(NodeHost& world, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock)
-    : world_{world}, index_{member_index}, disk_{std::move(disk)}, clock_{clock} {
+Node::Node(Environment& env, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock)
+    : env_{env}, index_{member_index}, disk_{std::move(disk)}, clock_{clock} {
     sender_.id = ServerId{std::string(1, static_cast<char>('a' + member_index))};
     sender_.address = "10.0.0." + std::to_string(member_index + 1) + ":50050";
 }
@@ -22,11 +22,11 @@ Node::Node(NodeHost& world, MemberIndex member_index, std::unique_ptr<Disk> disk
 
 void Node::boot() {
     auto found = disk_->open();
-    ++life_;
+    ++incarnation_;
     frozen_until_ = {};
     armed_ = Instant::max();
     writes_.clear();
-    at_work_ = 0;
+    flushing_ = 0;
     stalled_ = false;
     promises_.clear();
     memory_.clear();
@@ -43,39 +43,39 @@ void Node::boot() {
     producing_ = false;
     leading_until_ = Instant::min();
     staged_snapshot_ = {};
-    asked_.clear();
+    sent_requests_.clear();
     contacts_.clear();
     members_ = {};
     members_index_ = {};
     staged_payload_ = found.snapshot_payload;
 
-    world_.checker.boots(index_, found.state.hard_state);
+    env_.checker.boots(index_, found.state.hard_state);
     if (found.state.snapshot) {
         staged_snapshot_ = found.state.snapshot->last;
         commit_ = applied_ = staged_snapshot_.index;
         if (!found.snapshot_payload.empty() && !head_.restore(found.snapshot_payload))
             throw Violation{"durability: a stored snapshot does not decode"};
     }
-    world_.checker.restores(index_, applied_, head_digest(), head_number());
-    for (const auto& entry : found.entries) world_.checker.finds(entry);
-    remember(found.state);
+    env_.checker.restores(index_, applied_, head_digest(), head_number());
+    for (const auto& entry : found.entries) env_.checker.finds(entry);
+    note_corruption(found.state);
     hide_damage(found.state);
     for (auto& entry : found.entries) memory_.emplace(entry.position.index, std::move(entry));
-    find_path();
+    find_former_heads();
     empty_at_boot = found.state.hard_state == consensus::HardState{} && found.state.entries.empty() &&
                     !found.state.snapshot;
 
-    auto settings = world_.plan.raft;
+    auto settings = env_.plan.raft;
     settings.self = sender_;
-    settings.seed = world_.random.next();
+    settings.seed = env_.random.next();
     raft_ = std::make_unique<consensus::Raft>(std::move(settings), std::move(found.state), local());
-    if ((world_.plan.fast_failover >> index_ & 1U) != 0) {
+    if ((env_.plan.fast_failover >> index_ & 1U) != 0) {
         std::set<ServerId> peers;
-        for (MemberIndex other = 0; other < world_.plan.voters + world_.plan.spares; ++other)
+        for (MemberIndex other = 0; other < env_.plan.voters + env_.plan.spares; ++other)
             if (other != index_) peers.emplace(std::string(1, static_cast<char>('a' + other)));
         raft_->set_fast_failover_peers(std::move(peers));
     }
-    world_.trace.line(world_.schedule.now(), sender_.id.text() + " starts");
+    env_.trace.line(env_.schedule.now(), sender_.id.text() + " starts");
     step(consensus::Tick{});
 }
 
@@ -84,37 +84,37 @@ void Node::crash(bool power, bool silent, bool failing) {
     std::vector<DiskWrite> under_way(std::make_move_iterator(writes_.begin()),
                                      std::make_move_iterator(writes_.end()));
     // Writes queued behind the running flush have not reached the disk.
-    under_way.resize(std::min(under_way.size(), at_work_));
+    under_way.resize(std::min(under_way.size(), flushing_));
     if (failing) {
-        disk_->fail(under_way, power, world_.random);
+        disk_->fail(under_way, power, env_.random);
     } else {
-        disk_->crash(under_way, power, world_.random);
+        disk_->crash(under_way, power, env_.random);
     }
     writes_.clear();
-    at_work_ = 0;
+    flushing_ = 0;
     raft_.reset();
-    ++life_;
+    ++incarnation_;
     on_death();
     leading_until_ = Instant::min();
-    world_.network.died(index_, silent);
-    world_.trace.line(world_.schedule.now(), sender_.id.text() + " ends");
+    env_.network.died(index_, silent);
+    env_.trace.line(env_.schedule.now(), sender_.id.text() + " ends");
 }
 
-void Node::give(std::uint64_t life, const consensus::Input& input) {
-    if (!running() || life != life_) return;
-    if (!awake()) return when_awake([this, life, input] { give(life, input); });
+void Node::deliver(std::uint64_t incarnation, const consensus::Input& input) {
+    if (!running() || incarnation != incarnation_) return;
+    if (!awake()) return when_awake([this, incarnation, input] { deliver(incarnation, input); });
     step(input);
 }
 
 // Events for a frozen process keep their order.
 void Node::when_awake(std::function<void()> what) {
-    asleep_.push_back(std::move(what));
-    if (asleep_.size() == 1) world_.schedule.at(frozen_until_, [this] { wake(); });
+    deferred_.push_back(std::move(what));
+    if (deferred_.size() == 1) env_.schedule.at(frozen_until_, [this] { wake(); });
 }
 
 void Node::wake() {
-    if (running() && !awake()) return world_.schedule.at(frozen_until_, [this] { wake(); });
-    for (const auto& one : std::exchange(asleep_, {})) one();
+    if (running() && !awake()) return env_.schedule.at(frozen_until_, [this] { wake(); });
+    for (const auto& one : std::exchange(deferred_, {})) one();
 }
 
 void Node::thaw() {
@@ -131,7 +131,7 @@ void Node::step(const consensus::Input& input) {
         members_ = raft_->latest_configuration();
         members_index_ = raft_->latest_configuration_index();
     }
-    const Voted before{raft_->last(), raft_->vote_hold() != consensus::VoteHold::none};
+    const VoterState before{raft_->last(), raft_->vote_hold() != consensus::VoteHold::none};
     const auto role = raft_->role();
     note_answer(input);
     auto out = raft_->step(local(), input);
@@ -143,21 +143,21 @@ void Node::step(const consensus::Input& input) {
         throw Violation{"held vote: the hold ends before the committed entries are stored"};
     if (raft_->latest_configuration_index() > raft_->last().index)
         throw Violation{"membership: a configuration counts that is not in the log"};
-    auto& trace = world_.trace;
+    auto& trace = env_.trace;
     trace.note(index_ * 31 + input.index());
     trace.note(raft_->term().value() << 32U ^ raft_->last().index.value());
-    trace.note(static_cast<std::uint64_t>(world_.schedule.now().time_since_epoch().count()));
+    trace.note(static_cast<std::uint64_t>(env_.schedule.now().time_since_epoch().count()));
     if (trace.enabled()) {
         std::ostringstream text;
         text << sender_.id << " input " << input.index();
         if (const auto* received = std::get_if<consensus::Received>(&input))
             text << " from " << received->from.id << ": " << received->message;
         text << '\n' << out;
-        trace.line(world_.schedule.now(), text.str());
+        trace.line(env_.schedule.now(), text.str());
     }
-    const auto life = life_;
+    const auto incarnation = incarnation_;
     perform(std::move(out));
-    if (life != life_) return;
+    if (incarnation != incarnation_) return;
     const bool lost = raft_->role() != consensus::Role::leader && !waiting_.empty();
     if (lost && !planted(Fault::waits_by_index_alone))
         throw Violation{"answers: the leader stepped down without failing its proposals"};
@@ -168,14 +168,14 @@ void Node::step(const consensus::Input& input) {
 
 void Node::read(LogIndex committed) {
     if (!awake() || raft_->role() != consensus::Role::leader || reads_.size() > 100) return;
-    const auto ask = next_ask();
-    reads_.emplace(ask, ReadBegun{committed, local()});
-    step(consensus::ReadIndexRequest{ask});
+    const auto request_id = next_request_id();
+    reads_.emplace(request_id, PendingRead{committed, local()});
+    step(consensus::ReadIndexRequest{request_id});
 }
 
 void Node::perform(consensus::Output&& out) {
     if (out.stepped_down) {
-        lose_waiters();
+        fail_waiters();
         on_stepped_down(out.stepped_down->term);
         confirming_.reset();
         confirmed_.reset();
@@ -189,17 +189,17 @@ void Node::perform(consensus::Output&& out) {
     if (out.write) {
         staged.emplace();
         stage(*out.write, *staged);
-        staged->what = std::move(*out.write);
+        staged->update = std::move(*out.write);
     }
-    for (const auto& peer : out.reconnect) world_.network.reopen_bulk(index_, letter_of(peer));
-    for (auto& envelope : out.send_now)
-        is_request(envelope.message) ? post(std::move(envelope)) : reply(std::move(envelope));
-    for (const auto exchange : out.close_connection) world_.network.close_connection(exchange);
+    for (const auto& peer : out.reconnect) env_.network.reopen_bulk(index_, index_of(peer));
+    for (auto& outgoing : out.send_now)
+        is_request(outgoing.message) ? post(std::move(outgoing)) : reply(std::move(outgoing));
+    for (const auto exchange : out.close_connection) env_.network.close_connection(exchange);
     answer(out);
     // `stepped_down` is not reported for an unannounced leadership, and the step that accepts an entry can
     // itself end leadership.
     const bool silent = planted(Fault::steps_down_without_an_answer);
-    if (raft_->role() != consensus::Role::leader && !silent) lose_waiters();
+    if (raft_->role() != consensus::Role::leader && !silent) fail_waiters();
     for (auto& promise : out.send_when_durable) {
         if (planted(Fault::answers_before_the_flush)) reply(consensus::OutgoingMessage{promise.reply});
         promises_.push_back(std::move(promise));
@@ -214,7 +214,7 @@ void Node::perform(consensus::Output&& out) {
     serve_confirmed();
     if (out.elected) on_elected(out.elected->term);
     if (out.elected && !controlled) {
-        confirming_ = next_ask();
+        confirming_ = next_request_id();
         step(consensus::ReadIndexRequest{*confirming_});
     }
 }
@@ -230,61 +230,61 @@ void Node::stage(const consensus::Write& write, DiskWrite& staged) {
             if (!head_.restore(*write.snapshot_payload)) throw Violation{"a snapshot does not decode"};
             commit_ = std::max(commit_, write.snapshot->last.index);
             applied_ = write.snapshot->last.index;
-            path_.clear();
-            world_.checker.restores(index_, applied_, head_digest(), head_number());
+            former_heads_.clear();
+            env_.checker.restores(index_, applied_, head_digest(), head_number());
         }
         staged.snapshot_payload = staged_payload_ = head_.snapshot();
         staged_snapshot_ = write.snapshot->last;
-        const auto covered = rotten_.upper_bound(staged_snapshot_.index);
-        covered_.insert(rotten_.begin(), covered);
+        const auto covered = corrupt_.upper_bound(staged_snapshot_.index);
+        covered_.insert(corrupt_.begin(), covered);
         covered_.erase(covered_.begin(), covered_.lower_bound(write.snapshot->first_kept));
-        rotten_.erase(rotten_.begin(), covered);
+        corrupt_.erase(corrupt_.begin(), covered);
         hidden_.erase(hidden_.begin(), hidden_.upper_bound(staged_snapshot_.index));
         memory_.erase(memory_.begin(), memory_.lower_bound(write.snapshot->first_kept));
     }
     for (const auto& entry : write.put_back) {
         memory_.insert_or_assign(entry.position.index, entry);
-        rotten_.erase(entry.position.index);
+        corrupt_.erase(entry.position.index);
     }
-    if (write.truncate) rotten_.erase(rotten_.lower_bound(*write.truncate), rotten_.end());
-    if (write.discard_log) rotten_.clear();
+    if (write.truncate) corrupt_.erase(corrupt_.lower_bound(*write.truncate), corrupt_.end());
+    if (write.discard_log) corrupt_.clear();
     if (write.entries.empty()) return;
     auto before = consensus::Position{Term{}, LogIndex{write.entries.front().position.index.value() - 1}};
     if (const auto known = memory_.find(before.index); known != memory_.end()) before = known->second.position;
     if (staged_snapshot_.index == before.index) before = staged_snapshot_;
-    world_.checker.writes(index_, before, write.entries);
+    env_.checker.writes(index_, before, write.entries);
     for (const auto& entry : write.entries) memory_.insert_or_assign(entry.position.index, entry);
 }
 
-void Node::post(consensus::OutgoingMessage&& envelope) {
-    const auto to = letter_of(envelope.to);
+void Node::post(consensus::OutgoingMessage&& outgoing) {
+    const auto to = index_of(outgoing.to);
     std::uint64_t bytes = 200;
-    check_sent(envelope.message);
-    note_request(envelope);
-    if (auto* append = std::get_if<consensus::AppendRequest>(&envelope.message)) {
-        if (world_.plan.announces_as_go && !append->heartbeat) append->commit = raft_->commit_index();
-        if (world_.plan.busy_as_go && append->count == 0) append->commit = {};
+    check_sent(outgoing.message);
+    note_request(outgoing);
+    if (auto* append = std::get_if<consensus::AppendRequest>(&outgoing.message)) {
+        if (env_.plan.announces_as_go && !append->heartbeat) append->commit = raft_->commit_index();
+        if (env_.plan.busy_as_go && append->count == 0) append->commit = {};
         for (auto index = append->first; append->entries.size() < append->count; index = index.next()) {
             const auto found = memory_.find(index);
             if (found == memory_.end() && damaged(index))
-                return world_.network.lose(index_, to, envelope.exchange);
+                return env_.network.lose(index_, to, outgoing.exchange);
             if (found == memory_.end()) throw Violation{"an append refers to a missing entry"};
             append->entries.push_back(found->second);
-            bytes += found->second.data.size() * world_.plan.bytes_declared;
+            bytes += found->second.data.size() * env_.plan.bytes_declared;
         }
     }
-    if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&envelope.message)) {
-        if (snapshot->last != staged_snapshot_) return world_.network.lose(index_, to, envelope.exchange);
+    if (auto* snapshot = std::get_if<consensus::SnapshotRequest>(&outgoing.message)) {
+        if (snapshot->last != staged_snapshot_) return env_.network.lose(index_, to, outgoing.exchange);
         snapshot->payload = staged_payload_;
-        bytes += staged_payload_.size() * world_.plan.bytes_declared;
+        bytes += staged_payload_.size() * env_.plan.bytes_declared;
         ++snapshots_sent_;
     }
-    world_.network.ask(index_, to, std::move(envelope), bytes);
+    env_.network.ask(index_, to, std::move(outgoing), bytes);
 }
 
-void Node::reply(consensus::OutgoingMessage&& envelope) {
-    check_sent(envelope.message);
-    world_.network.answer(index_, std::move(envelope));
+void Node::reply(consensus::OutgoingMessage&& outgoing) {
+    check_sent(outgoing.message);
+    env_.network.answer(index_, std::move(outgoing));
 }
 
 void Node::publish() {
@@ -311,10 +311,10 @@ void Node::apply_up_to(LogIndex commit) {
             throw Violation{"no invention: a committed command is not a payload"};
         applied_ = applied_.next();
         if (head_.head() && head_number() != number_before) {
-            path_[head_number()] = applied_;
+            former_heads_[head_number()] = applied_;
             on_head({head_number(), head_.head()->hash});
         }
-        world_.checker.applies(index_, raft_->term(), entry, head_digest(), head_number());
+        env_.checker.applies(index_, raft_->term(), entry, head_digest(), head_number());
         while (!waiting_.empty() && waiting_.begin()->first.first <= applied_) {
             const auto [place, commit_of] = std::move(*waiting_.begin());
             waiting_.erase(waiting_.begin());
@@ -328,8 +328,8 @@ void Node::apply_up_to(LogIndex commit) {
             if (2 * held <= voters)
                 std::tie(held, voters) = copies(raft_->latest_configuration(), entry.position);
             const auto& head = *head_.head();
-            world_.checker.acknowledges(index_, raft_->term(), entry.position, commit_of.block,
-                                        {head.number, head.hash, head.parent}, held, voters);
+            env_.checker.acknowledges(index_, raft_->term(), entry.position, commit_of.block,
+                                      {head.number, head.hash, head.parent}, held, voters);
             commit_of.done(true);
         }
     }
@@ -349,9 +349,9 @@ void Node::apply_up_to(LogIndex commit) {
 void Node::hide_damage(consensus::StoredState& found) {
     hidden_.clear();
     const bool plain = found.guessed.empty() && !found.corrupt.empty();
-    if (!plain || world_.random.next() % 2 == 0) return;
+    if (!plain || env_.random.next() % 2 == 0) return;
     for (const auto& entry : found.entries) {
-        const bool bad = rotten_.count(entry.position.index) != 0;
+        const bool bad = corrupt_.count(entry.position.index) != 0;
         if (bad && entry.type == consensus::EntryType::command)
             hidden_.emplace(entry.position.index, entry.position);
     }
@@ -359,9 +359,10 @@ void Node::hide_damage(consensus::StoredState& found) {
 }
 
 bool Node::damaged(LogIndex index) {
-    if (rotten_.count(index) == 0 && covered_.count(index) == 0) return false;
+    if (corrupt_.count(index) == 0 && covered_.count(index) == 0) return false;
     hidden_.erase(index);
-    world_.schedule.after(0ns, [this, life = life_, index] { give(life, consensus::Unreadable{index}); });
+    env_.schedule.after(
+        0ns, [this, incarnation = incarnation_, index] { deliver(incarnation, consensus::Unreadable{index}); });
     return true;
 }
 
@@ -402,19 +403,19 @@ void Node::produce(std::uint64_t salt) {
     block.parent = head ? head->hash : BlockHash{};
     const auto bytes = make_block(block.number, block.parent, salt);
     block.hash = payload::envelope_from_ssz(bytes)->hash;
-    world_.checker.proposes(digest(bytes));
-    const auto ask = next_ask();
-    proposals_.emplace(ask, Commit{block, [](bool) {}});
-    step(consensus::Proposed{ask, bytes});
+    env_.checker.proposes(digest(bytes));
+    const auto request_id = next_request_id();
+    proposals_.emplace(request_id, Commit{block, [](bool) {}});
+    step(consensus::Proposed{request_id, bytes});
 }
 
 void Node::repeat() {
     const bool leads = awake() && raft_->role() == consensus::Role::leader;
     if (controlled || !leads || stalled_ || producing_ || !waiting_.empty() || !head_.head()) return;
     const auto head = *head_.head();
-    const auto ask = next_ask();
-    proposals_.emplace(ask, Commit{{head.number, head.hash, head.parent}, [](bool) {}});
-    step(consensus::Proposed{ask, head.ssz});
+    const auto request_id = next_request_id();
+    proposals_.emplace(request_id, Commit{{head.number, head.hash, head.parent}, [](bool) {}});
+    step(consensus::Proposed{request_id, head.ssz});
 }
 
 std::uint64_t Node::head_digest() const {
@@ -436,18 +437,18 @@ std::optional<consensus::Position> Node::log_at(LogIndex index) const {
 void Node::arm() {
     const auto deadline = raft_->next_deadline();
     if (deadline == Instant::max()) return;
-    const auto when = std::max(clock_.world(deadline), world_.schedule.now());
+    const auto when = std::max(clock_.world(deadline), env_.schedule.now());
     if (when >= armed_) return;
     armed_ = when;
-    world_.schedule.at(when, [this, life = life_, when] {
-        if (life == life_ && armed_ == when) tick(life);
+    env_.schedule.at(when, [this, incarnation = incarnation_, when] {
+        if (incarnation == incarnation_ && armed_ == when) tick(incarnation);
     });
 }
 
-void Node::tick(std::uint64_t life) {
+void Node::tick(std::uint64_t incarnation) {
     armed_ = Instant::max();
     if (raft_->next_deadline() > local()) return arm();
-    give(life, consensus::Tick{});
+    deliver(incarnation, consensus::Tick{});
 }
 
 std::string Node::text() const {

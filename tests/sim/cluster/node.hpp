@@ -38,12 +38,12 @@ namespace conductor::sim {
 }
 
 /// Members are called a, b, c …
-[[nodiscard]] inline std::size_t letter_of(const ServerId& id) {
+[[nodiscard]] inline std::size_t index_of(const ServerId& id) {
     return static_cast<std::size_t>(id.text()[0] - 'a');
 }
 
 /// The parts of the simulation that all members share.
-struct NodeHost {
+struct Environment {
     Plan& plan;
     Schedule& schedule;
     Network& network;
@@ -63,29 +63,30 @@ struct DiskFaults {
 class Node {
 public:
     using MemberIndex = std::size_t;
-    Node(NodeHost& world, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock);
+    Node(Environment& env, MemberIndex member_index, std::unique_ptr<Disk> disk, NodeClock clock);
 
     void boot();
-    /// `power`: the machine dies too, and unflushed data is lost. `failing`: a disk error causes the crash.
+    /// `power`: the machine dies too, and unflushed data is lost. `silent`: its connections are not reset.
+    /// `failing`: a disk error causes the crash.
     void crash(bool power, bool silent, bool failing = false);
-    void freeze(Duration span) { frozen_until_ = std::max(frozen_until_, world_.schedule.now() + span); }
-    /// While the process is down: a new, empty disk.
+    void freeze(Duration span) { frozen_until_ = std::max(frozen_until_, env_.schedule.now() + span); }
+    /// Replaces the disk with an empty one. The process must be down.
     void wipe();
     /// Ends the process and damages its disk. Returns false if nothing was damaged.
     [[nodiscard]] bool crash_and_corrupt(consensus::Random& draw);
-    /// As far as the simulator knows: nothing on disk is unreadable, and nothing acknowledged is missing.
-    [[nodiscard]] bool whole() const;
+    /// Whether the member runs, can read all its entries, and has all entries that it acknowledged.
+    [[nodiscard]] bool is_intact() const;
     void thaw();
     /// Delivers an input to this run of the process. It is delayed while the process is frozen, and dropped if
     /// that run has ended.
-    void give(std::uint64_t life, const consensus::Input& input);
+    void deliver(std::uint64_t incarnation, const consensus::Input& input);
     void step(const consensus::Input& input);
-    /// Like give(), for work outside Raft.
-    void run(std::uint64_t life, std::function<void()> work);
+    /// Like deliver(), for work outside Raft.
+    void run(std::uint64_t incarnation, std::function<void()> work);
     void end_stall();
 
-    consensus::RequestId next_ask() { return consensus::RequestId{++last_ask_}; }
-    /// One more block on the head, if this node may commit now.
+    consensus::RequestId next_request_id() { return consensus::RequestId{++last_request_id_}; }
+    /// Proposes a block on top of the head, if this node may commit now.
     void produce(std::uint64_t salt);
     /// Proposes the head again, if this node is leader but has not confirmed that yet.
     void repeat();
@@ -105,8 +106,8 @@ public:
 
     [[nodiscard]] bool running() const noexcept { return raft_ != nullptr; }
     [[nodiscard]] Instant frozen_until() const noexcept { return frozen_until_; }
-    [[nodiscard]] bool awake() const { return running() && frozen_until_ <= world_.schedule.now(); }
-    [[nodiscard]] std::uint64_t life() const noexcept { return life_; }
+    [[nodiscard]] bool awake() const { return running() && frozen_until_ <= env_.schedule.now(); }
+    [[nodiscard]] std::uint64_t incarnation() const noexcept { return incarnation_; }
     [[nodiscard]] const consensus::Sender& sender() const noexcept { return sender_; }
     [[nodiscard]] const consensus::Raft& raft() const { return *raft_; }
     [[nodiscard]] Disk& disk() noexcept { return *disk_; }
@@ -150,32 +151,32 @@ private:
 
     void perform(consensus::Output&& out);
     void stage(const consensus::Write& write, DiskWrite& staged);
-    void post(consensus::OutgoingMessage&& envelope);
-    void reply(consensus::OutgoingMessage&& envelope);
+    void post(consensus::OutgoingMessage&& outgoing);
+    void reply(consensus::OutgoingMessage&& outgoing);
 
     // ---- node_rules.cpp ----
     /// The voter's state before a vote request.
-    struct Voted {
+    struct VoterState {
         consensus::Position last;
         bool held;
     };
-    struct ReadBegun {
+    struct PendingRead {
         LogIndex committed;  ///< the cluster's commit index before the request
         Instant at;
     };
-    struct Asked {
+    struct SentRequest {
         MemberIndex peer;
         Instant at;
     };
-    void check_ballot(const consensus::Input& input, const Voted& before, const consensus::Output& out);
+    void check_ballot(const consensus::Input& input, const VoterState& before, const consensus::Output& out);
     void check_membership_change(const consensus::Input& input, consensus::Role before);
     void check_sent(const consensus::Message& message);
     void check_commit(LogIndex index) const;
     void forget_replaced_entries(const consensus::Write& write);
     [[nodiscard]] bool had(consensus::Position position) const;
     void record_flushed_entries();
-    void remember(const consensus::StoredState& found);
-    void note_request(const consensus::OutgoingMessage& envelope);
+    void note_corruption(const consensus::StoredState& found);
+    void note_request(const consensus::OutgoingMessage& outgoing);
     void note_answer(const consensus::Input& input);
     [[nodiscard]] Instant quorum_heard(const consensus::Configuration& members) const;
     void check_lease(Instant until) const;
@@ -185,39 +186,39 @@ private:
     /// Whether the entry exists but is unreadable. If so, consensus is notified.
     [[nodiscard]] bool damaged(LogIndex index);
     void apply_up_to(LogIndex commit);
-    void lose_waiters();
+    void fail_waiters();
     void serve_confirmed();
-    [[nodiscard]] control::Confirmed standing() const;
-    void find_path();
-    [[nodiscard]] bool contradicts(const Checker::Block& block) const;
+    [[nodiscard]] control::Confirmed confirmed_state() const;
+    void find_former_heads();
+    [[nodiscard]] bool has_sibling(const Checker::Block& block) const;
     void publish();
     void answer(const consensus::Output& out);
     void flush();
-    void flushed(std::uint64_t life, std::size_t batch);
-    void watch_disk(std::uint64_t life);
-    void probe_disk(std::uint64_t life);
+    void flushed(std::uint64_t incarnation, std::size_t batch);
+    void watch_disk(std::uint64_t incarnation);
+    void probe_disk(std::uint64_t incarnation);
     void arm();
-    void tick(std::uint64_t life);
-    [[nodiscard]] Instant local() const { return clock_.local(world_.schedule.now()); }
+    void tick(std::uint64_t incarnation);
+    [[nodiscard]] Instant local() const { return clock_.local(env_.schedule.now()); }
     [[nodiscard]] std::uint64_t head_digest() const;
     [[nodiscard]] BlockNumber head_number() const;
 
-    NodeHost& world_;
+    Environment& env_;
     MemberIndex index_;
     consensus::Sender sender_;
     std::unique_ptr<Disk> disk_;
     NodeClock clock_;
     std::unique_ptr<consensus::Raft> raft_;
-    std::uint64_t life_{0};
+    std::uint64_t incarnation_{0};
     Instant frozen_until_{};
-    std::deque<std::function<void()>> asleep_;  ///< events that arrived while frozen, in order
+    std::deque<std::function<void()>> deferred_;  ///< events that arrived while frozen, in order
     void when_awake(std::function<void()> what);
     void wake();
     Instant armed_{Instant::max()};
 
     std::deque<DiskWrite> writes_;
-    std::size_t at_work_{0};  ///< how many of them are being flushed
-    Instant work_began_{};
+    std::size_t flushing_{0};  ///< how many of `writes_` are being flushed
+    Instant flush_began_{};
     std::uint64_t flush_{0};  ///< id of the running flush
     bool stalled_{false};
     std::deque<consensus::Promise> promises_;
@@ -228,11 +229,11 @@ private:
     payload::UnsafeHead head_;
     LogIndex commit_;
     LogIndex applied_;
-    std::map<BlockNumber, LogIndex> path_;  ///< log index of each former head
+    std::map<BlockNumber, LogIndex> former_heads_;  ///< log index of each former head
     bool applying_{false};
     std::map<std::pair<LogIndex, Term>, Commit> waiting_;
     std::map<consensus::RequestId, Commit> proposals_;
-    std::map<consensus::RequestId, ReadBegun> reads_;
+    std::map<consensus::RequestId, PendingRead> reads_;
     std::map<consensus::RequestId, Confirmed> confirms_;
     std::deque<std::pair<LogIndex, Confirmed>> confirmed_later_;
     std::map<consensus::RequestId, std::function<void(bool)>> transfers_;
@@ -242,16 +243,16 @@ private:
     Instant leading_until_{Instant::min()};
     consensus::Configuration members_;  ///< as they were before this step
     LogIndex members_index_;
-    consensus::Position kept_;    ///< the last position that was on disk and that no leader has replaced
-    LogIndex committed_at_wipe_;  ///< the cluster's commit index when this member lost its disk
-    Term granted_in_;             ///< term of the last granted vote
-    Instant changed_at_{};        ///< its last membership change as leader
-    std::set<LogIndex> rotten_;   ///< unreadable, and not put back yet
-    std::set<LogIndex> covered_;  ///< unreadable, but covered by a snapshot
+    consensus::Position acknowledged_end_;  ///< the last flushed position that no leader has replaced
+    LogIndex committed_at_wipe_;            ///< the cluster's commit index when this member lost its disk
+    Term granted_in_;                       ///< term of the last granted vote
+    Instant changed_at_{};                  ///< its last membership change as leader
+    std::set<LogIndex> corrupt_;            ///< unreadable, and not put back yet
+    std::set<LogIndex> covered_;            ///< unreadable, but covered by a snapshot
     std::map<LogIndex, consensus::Position> hidden_;  ///< unreadable, and not yet noticed
-    std::map<consensus::Exchange, Asked> asked_;
+    std::map<consensus::Exchange, SentRequest> sent_requests_;
     std::vector<Instant> contacts_;  ///< per member: send time of the last accepted request of this term
-    std::uint64_t last_ask_{0};
+    std::uint64_t last_request_id_{0};
     std::uint64_t steps_{0};
     std::uint64_t snapshots_sent_{0};
 };

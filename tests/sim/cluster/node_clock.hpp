@@ -15,7 +15,7 @@ public:
         const auto passed = world - world_;
         return local_ + passed + passed * drift_ppm_ / million;
     }
-    /// When it is `local` here, or a moment later.
+    /// The global time at which this clock shows `local`, rounded up.
     [[nodiscard]] Instant world(Instant local) const {
         const auto passed = local - local_;
         return world_ + passed - passed * drift_ppm_ / million + rounding;

@@ -7,14 +7,14 @@
 
 namespace conductor::sim {
 
-void Node::run(std::uint64_t life, std::function<void()> work) {
-    if (!running() || life != life_) return;
+void Node::run(std::uint64_t incarnation, std::function<void()> work) {
+    if (!running() || incarnation != incarnation_) return;
     if (awake()) return work();
-    when_awake([this, life, work = std::move(work)] { run(life, work); });
+    when_awake([this, incarnation, work = std::move(work)] { run(incarnation, work); });
 }
 
 // Whether the block is a sibling of the head that results from applying the whole log.
-bool Node::contradicts(const Checker::Block& block) const {
+bool Node::has_sibling(const Checker::Block& block) const {
     const auto beside = [&](const auto& other) {
         return other.number == block.number && other.parent == block.parent && other.hash != block.hash;
     };
@@ -28,26 +28,26 @@ bool Node::contradicts(const Checker::Block& block) const {
 }
 
 void Node::commit(const Checker::Block& block, const Bytes& bytes, std::function<void(bool)> done) {
-    if (!awake() || stalled_ || !raft_->holds_lease(local()) || contradicts(block)) return done(false);
-    world_.checker.proposes(digest(bytes));
-    const auto ask = next_ask();
-    proposals_.emplace(ask, Commit{block, std::move(done)});
-    step(consensus::Proposed{ask, bytes});
+    if (!awake() || stalled_ || !raft_->holds_lease(local()) || has_sibling(block)) return done(false);
+    env_.checker.proposes(digest(bytes));
+    const auto request_id = next_request_id();
+    proposals_.emplace(request_id, Commit{block, std::move(done)});
+    step(consensus::Proposed{request_id, bytes});
 }
 
 void Node::confirm(std::function<void(std::optional<control::Confirmed>)> done) {
-    const auto ask = next_ask();
-    confirms_.emplace(ask, std::move(done));
-    step(consensus::ReadIndexRequest{ask});
+    const auto request_id = next_request_id();
+    confirms_.emplace(request_id, std::move(done));
+    step(consensus::ReadIndexRequest{request_id});
 }
 
 void Node::transfer(const ServerId& target, std::function<void(bool)> done) {
-    const auto ask = next_ask();
-    transfers_.emplace(ask, std::move(done));
-    step(consensus::TransferLeadershipRequest{ask, target});
+    const auto request_id = next_request_id();
+    transfers_.emplace(request_id, std::move(done));
+    step(consensus::TransferLeadershipRequest{request_id, target});
 }
 
-void Node::lose_waiters() {
+void Node::fail_waiters() {
     if (planted(Fault::waits_by_index_alone)) return;
     for (auto& [place, lost] : std::exchange(waiting_, {})) lost.done(false);
 }
@@ -56,11 +56,11 @@ void Node::serve_confirmed() {
     while (!confirmed_later_.empty() && confirmed_later_.front().first <= applied_) {
         const auto done = std::move(confirmed_later_.front().second);
         confirmed_later_.pop_front();
-        done(standing());
+        done(confirmed_state());
     }
 }
 
-control::Confirmed Node::standing() const {
+control::Confirmed Node::confirmed_state() const {
     control::Confirmed now;
     now.term = raft_->term();
     const auto& head = head_.head();
@@ -78,20 +78,21 @@ std::optional<std::pair<Checker::Block, Bytes>> Node::payload(BlockNumber number
         return std::pair{Checker::Block{envelope.number, envelope.hash, envelope.parent}, envelope.ssz};
     };
     if (head_.head() && head_.head()->number == number) return of(*head_.head());
-    const auto place = path_.find(number);
-    const auto entry = place != path_.end() ? memory_.find(place->second) : memory_.end();
+    const auto place = former_heads_.find(number);
+    const auto entry = place != former_heads_.end() ? memory_.find(place->second) : memory_.end();
     if (entry == memory_.end()) return std::nullopt;
     return of(*payload::envelope_from_ssz(entry->second.data));
 }
 
 // Finds the ancestors of the snapshot's head among the retained entries.
-void Node::find_path() {
-    path_.clear();
+void Node::find_former_heads() {
+    former_heads_.clear();
     for (const auto& [index, entry] : memory_) {
         if (index > applied_) break;
         if (entry.type != consensus::EntryType::command) continue;
         const auto number = payload::envelope_from_ssz(entry.data)->number;
-        if (path_.empty() || path_.rbegin()->first < number) path_.emplace(number, index);
+        if (former_heads_.empty() || former_heads_.rbegin()->first < number)
+            former_heads_.emplace(number, index);
     }
 }
 

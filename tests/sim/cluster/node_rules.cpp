@@ -22,12 +22,13 @@ bool succeeded(const consensus::Message& message) {
 
 // A candidate with an older log gets no vote or pre-vote. Entries that the voter dropped after an unreadable
 // entry still count.
-void Node::check_ballot(const consensus::Input& input, const Voted& before, const consensus::Output& out) {
+void Node::check_ballot(const consensus::Input& input, const VoterState& before, const consensus::Output& out) {
     const auto* received = std::get_if<consensus::Received>(&input);
-    const auto* ask = received != nullptr ? std::get_if<consensus::VoteRequest>(&received->message) : nullptr;
-    if (ask == nullptr) return;
-    const auto is_grant = [](const consensus::OutgoingMessage& envelope) {
-        const auto* vote = std::get_if<consensus::VoteReply>(&envelope.message);
+    const auto* request =
+        received != nullptr ? std::get_if<consensus::VoteRequest>(&received->message) : nullptr;
+    if (request == nullptr) return;
+    const auto is_grant = [](const consensus::OutgoingMessage& outgoing) {
+        const auto* vote = std::get_if<consensus::VoteReply>(&outgoing.message);
         return vote != nullptr && vote->granted;
     };
     const bool granted = std::ranges::any_of(out.send_now, is_grant) ||
@@ -36,11 +37,11 @@ void Node::check_ballot(const consensus::Input& input, const Voted& before, cons
     if (!granted) return;
     if (before.held) throw Violation{"held vote: one is given"};
     // A repeated request gets the same response, even if the logs have changed.
-    const bool vote = ask->ballot == consensus::Ballot::vote;
+    const bool vote = request->ballot == consensus::Ballot::vote;
     const auto& on_disk = disk_->hard_state();
-    const bool given = on_disk.vote_term == ask->term && on_disk.vote_candidate == received->from.address;
-    const bool repeated = vote && (given || std::exchange(granted_in_, ask->term) == ask->term);
-    if (!repeated && ask->last < std::max(before.last, kept_))
+    const bool given = on_disk.vote_term == request->term && on_disk.vote_candidate == received->from.address;
+    const bool repeated = vote && (given || std::exchange(granted_in_, request->term) == request->term);
+    if (!repeated && request->last < std::max(before.last, acknowledged_end_))
         throw Violation{vote ? "vote: a log that is behind gets one"
                              : "pre-vote: a log that is behind wins one"};
 }
@@ -48,7 +49,7 @@ void Node::check_ballot(const consensus::Input& input, const Voted& before, cons
 // A new voter must be reachable, because the majority may depend on it. The change must not end the leadership
 // before any member could respond.
 void Node::check_membership_change(const consensus::Input& input, consensus::Role before) {
-    const auto now = world_.schedule.now();
+    const auto now = env_.schedule.now();
     if (raft_->role() != consensus::Role::leader) {
         const bool waited = std::holds_alternative<consensus::Tick>(input);
         if (before == consensus::Role::leader && waited && changed_at_ == now)
@@ -57,27 +58,28 @@ void Node::check_membership_change(const consensus::Input& input, consensus::Rol
     }
     if (raft_->latest_configuration_index() == members_index_) return;
     changed_at_ = now;
-    if (world_.plan.raft.add_voter_at_once) return;
+    if (env_.plan.raft.add_voter_at_once) return;
     for (const auto& server : raft_->latest_configuration().servers) {
-        const auto peer = letter_of(server.id);
+        const auto peer = index_of(server.id);
         const bool fresh = consensus::is_voter(raft_->latest_configuration(), server.id) &&
                            !consensus::is_voter(members_, server.id) && peer != index_;
         const auto heard = peer < contacts_.size() ? contacts_[peer] : Instant::min();
-        if (fresh && (heard == Instant::min() || local() - heard >= world_.plan.raft.lease_timeout))
+        if (fresh && (heard == Instant::min() || local() - heard >= env_.plan.raft.lease_timeout))
             throw Violation{"silent members get no vote: " + server.id.text() + " gets one"};
     }
 }
 
 // A message may depend only on state that would survive a crash now.
 void Node::check_sent(const consensus::Message& message) {
-    auto& checker = world_.checker;
+    auto& checker = env_.checker;
     const auto& on_disk = disk_->hard_state();
     auto term = Term{};
     if (const auto* append = std::get_if<consensus::AppendReply>(&message)) term = append->term;
     if (const auto* append = std::get_if<consensus::AppendRequest>(&message)) term = append->term;
     if (const auto* snapshot = std::get_if<consensus::SnapshotReply>(&message)) term = snapshot->term;
     if (const auto* vote = std::get_if<consensus::VoteRequest>(&message)) {
-        if (vote->last < kept_) throw Violation{"forgetful: a campaign without all acknowledged entries"};
+        if (vote->last < acknowledged_end_)
+            throw Violation{"forgetful: a campaign without all acknowledged entries"};
         if (raft_->vote_hold() != consensus::VoteHold::none) throw Violation{"held vote: a campaign"};
         if (stalled_) throw Violation{"failed store is mute: a campaign with a stalled disk"};
         if (vote->ballot == consensus::Ballot::vote) {
@@ -91,7 +93,7 @@ void Node::check_sent(const consensus::Message& message) {
         if (vote->granted)
             checker.votes(index_, term, on_disk.vote_term == term ? on_disk.vote_candidate : "no vote on disk");
     }
-    if (term != Term{}) checker.names(index_, term);
+    if (term != Term{}) checker.sends_term(index_, term);
     if (term > on_disk.term) throw Violation{"vote durability: a term is sent before it is on disk"};
 }
 
@@ -107,19 +109,21 @@ void Node::check_commit(LogIndex index) const {
 
 // A leader may replace entries. Entries that are dropped to repair an unreadable one stay acknowledged.
 void Node::forget_replaced_entries(const consensus::Write& write) {
-    if (write.truncate && *write.truncate <= kept_.index) {
+    if (write.truncate && *write.truncate <= acknowledged_end_.index) {
         const bool repair = !write.entries.empty() && had(write.entries.front().position);
         if (!repair) {
             const auto before = memory_.find(LogIndex{write.truncate->value() - 1});
-            kept_ = before != memory_.end() ? before->second.position : std::min(kept_, staged_snapshot_);
+            acknowledged_end_ = before != memory_.end() ? before->second.position
+                                                        : std::min(acknowledged_end_, staged_snapshot_);
         }
     }
-    const bool dropped = write.discard_log && write.snapshot && kept_.index > write.snapshot->last.index;
-    if (dropped && !had(write.snapshot->last)) kept_ = {};
+    const bool dropped =
+        write.discard_log && write.snapshot && acknowledged_end_.index > write.snapshot->last.index;
+    if (dropped && !had(write.snapshot->last)) acknowledged_end_ = {};
 }
 
 bool Node::had(consensus::Position position) const {
-    if (rotten_.count(position.index) != 0) return disk_->holds(position);
+    if (corrupt_.count(position.index) != 0) return disk_->holds(position);
     const auto found = memory_.find(position.index);
     return found != memory_.end() && found->second.position == position;
 }
@@ -127,32 +131,32 @@ bool Node::had(consensus::Position position) const {
 // Entries after a pending truncation count only once the truncation is on disk.
 void Node::record_flushed_entries() {
     const bool cut = std::ranges::any_of(
-        writes_, [](const DiskWrite& one) { return one.what.truncate || one.what.discard_log; });
-    if (!cut) kept_ = std::max(kept_, disk_->last());
+        writes_, [](const DiskWrite& one) { return one.update.truncate || one.update.discard_log; });
+    if (!cut) acknowledged_end_ = std::max(acknowledged_end_, disk_->last());
 }
 
-// kept_ survives a restart, even if entries have become unreadable.
-void Node::remember(const consensus::StoredState& found) {
-    rotten_ = {found.corrupt.begin(), found.corrupt.end()};
+// acknowledged_end_ survives a restart, even if entries have become unreadable.
+void Node::note_corruption(const consensus::StoredState& found) {
+    corrupt_ = {found.corrupt.begin(), found.corrupt.end()};
     covered_.clear();
 }
 
-bool Node::whole() const {
-    return running() && rotten_.empty() && raft_->last() >= kept_;
+bool Node::is_intact() const {
+    return running() && corrupt_.empty() && raft_->last() >= acknowledged_end_;
 }
 
 // ---- the lease ----
 
-void Node::note_request(const consensus::OutgoingMessage& envelope) {
-    if (is_replication(envelope.message))
-        asked_.emplace(envelope.exchange, Asked{letter_of(envelope.to), local()});
+void Node::note_request(const consensus::OutgoingMessage& outgoing) {
+    if (is_replication(outgoing.message))
+        sent_requests_.emplace(outgoing.exchange, SentRequest{index_of(outgoing.to), local()});
 }
 
 void Node::note_answer(const consensus::Input& input) {
-    if (const auto* lost = std::get_if<consensus::Unanswered>(&input)) asked_.erase(lost->exchange);
+    if (const auto* lost = std::get_if<consensus::Unanswered>(&input)) sent_requests_.erase(lost->exchange);
     const auto* received = std::get_if<consensus::Received>(&input);
     if (received == nullptr || is_request(received->message)) return;
-    const auto asked = asked_.extract(received->exchange);
+    const auto asked = sent_requests_.extract(received->exchange);
     if (!asked || !succeeded(received->message)) return;
     const auto peer = asked.mapped().peer;
     if (contacts_.size() <= peer) contacts_.resize(peer + 1, Instant::min());
@@ -166,7 +170,7 @@ Instant Node::quorum_heard(const consensus::Configuration& members) const {
     heard.reserve(members.servers.size());
     for (const auto& server : members.servers) {
         if (server.suffrage != consensus::Suffrage::voter) continue;
-        const auto peer = letter_of(server.id);
+        const auto peer = index_of(server.id);
         heard.push_back(peer == index_            ? Instant::max()
                         : peer < contacts_.size() ? contacts_[peer]
                                                   : Instant::min());
@@ -181,7 +185,7 @@ void Node::check_lease(Instant until) const {
     if (until == Instant::min()) return;
     const auto quorum = quorum_heard(raft_->latest_configuration());
     if (quorum == Instant::max()) return;
-    const auto most = quorum == Instant::min() ? quorum : quorum + world_.plan.raft.lease_timeout;
+    const auto most = quorum == Instant::min() ? quorum : quorum + env_.plan.raft.lease_timeout;
     if (until > most)
         throw Violation{"lease: it runs longer than from the request that a quorum answered, by " +
                         std::to_string((until - std::max(most, Instant{})).count()) + " ns"};
@@ -206,7 +210,7 @@ void Node::check_reads(const consensus::Output& out) {
 bool Node::claims_leadership() const {
     if (!awake()) return false;
     if (planted(Fault::answers_without_the_clock)) return raft_->role() == consensus::Role::leader;
-    return leading_until_ > world_.schedule.now();
+    return leading_until_ > env_.schedule.now();
 }
 
 bool Node::leads_alone() const {

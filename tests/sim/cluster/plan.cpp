@@ -11,11 +11,11 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct Named {
+struct TroubleKind {
     std::string_view name;
     unsigned one_seed_in;
 };
-constexpr std::array<Named, trouble_count> troubles{{
+constexpr std::array<TroubleKind, trouble_count> troubles{{
     {"loss", 3},          {"delay", 3},       {"duplicates", 4},  {"reordering", 5},  {"cuts", 2},
     {"slow_links", 6},    {"large_lost", 6},  {"resets", 4},      {"half_open", 5},   {"slow_disk", 4},
     {"stalls", 5},        {"disk_errors", 5}, {"crashes", 2},     {"crash_loops", 6}, {"lost_host", 4},
@@ -48,23 +48,23 @@ std::string Plan::text() const {
     return out.str();
 }
 
-std::string Cut::text() const {
+std::string Reduction::text() const {
     std::ostringstream out;
     out << "--span-ms " << std::chrono::duration_cast<std::chrono::milliseconds>(span).count();
-    auto lead = " --without ";
+    auto separator = " --without ";
     for (std::size_t i = 0; i < trouble_count; ++i) {
         if (!without[i]) continue;
-        out << std::exchange(lead, ",") << name_of(static_cast<Trouble>(i));
+        out << std::exchange(separator, ",") << name_of(static_cast<Trouble>(i));
     }
-    lead = " --skip ";
+    separator = " --skip ";
     for (const auto& [trouble, number] : skipped)
-        out << std::exchange(lead, ",") << name_of(trouble) << ':' << number;
+        out << std::exchange(separator, ",") << name_of(trouble) << ':' << number;
     if (voters) out << " --voters " << *voters;
     if (spares) out << " --spares " << *spares;
     return out.str();
 }
 
-Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
+Plan draw_plan(std::uint64_t seed, const Reduction& reduction, Control control) {
     consensus::Random draw{seed};
     const auto below = [&](std::uint64_t limit) { return draw.next() % limit; };
 
@@ -73,7 +73,7 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     constexpr std::array<unsigned, 8> sizes{3, 3, 3, 3, 5, 5, 7, 1};
     plan.voters = sizes[below(sizes.size())];
     plan.spares = static_cast<unsigned>(below(3));
-    plan.span = cut.span;
+    plan.span = reduction.span;
     plan.pace = draw.between(2s, 20s);
     plan.block_time = below(4) == 0 ? 200ms : draw.between(1s, 2s);
     plan.bytes_declared = below(2) == 0 ? 1 : 1 + below(4000);
@@ -92,8 +92,8 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     for (std::size_t i = 0; i < later; ++i)
         if (below(troubles[i].one_seed_in) == 0) plan.troubles.set(i);
     // Real control loops double the run time, so only some seeds have them.
-    const bool dear = control == Control::sometimes && below(4) != 0;
-    if (dear) plan.drop(Trouble::control);
+    const bool without_control = control == Control::sometimes && below(4) != 0;
+    if (without_control) plan.drop(Trouble::control);
     plan.raft.add_voter_at_once = below(3) == 0;
     // Drawn last, so that new faults do not change the meaning of existing seeds.
     for (std::size_t i = later; i < trouble_count; ++i)
@@ -101,10 +101,10 @@ Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control) {
     const bool busy = below(2) == 0 && plan.announces_as_go && plan.raft.max_append_entries >= 8;
     if (below(2) == 0) plan.fast_failover = below(3) == 0 ? draw.next() : ~std::uint64_t{0};
     if (control == Control::always) plan.troubles.set(static_cast<std::size_t>(Trouble::control));
-    plan.troubles &= ~cut.without;
-    plan.skipped = cut.skipped;
-    if (cut.voters) plan.voters = *cut.voters;
-    if (cut.spares) plan.spares = *cut.spares;
+    plan.troubles &= ~reduction.without;
+    plan.skipped = reduction.skipped;
+    if (reduction.voters) plan.voters = *reduction.voters;
+    if (reduction.spares) plan.spares = *reduction.spares;
     if (plan.voters < 3) plan.drop(Trouble::replacing);
     if (plan.has(Trouble::replacing))  // only the operator that removes a member may wipe it
         for (const auto other : {Trouble::membership, Trouble::wipe, Trouble::corrupt_entry}) plan.drop(other);

@@ -15,7 +15,7 @@
 namespace conductor::sim {
 
 enum class Trouble : std::uint8_t {
-    loss,         ///< a message comes late, as TCP repeats it; now and then its connection breaks
+    loss,         ///< TCP retransmits a message, so it is late; sometimes its connection breaks
     delay,        ///< up to seconds
     duplicates,   ///< a request arrives twice
     reordering,   ///< within one connection
@@ -30,8 +30,8 @@ enum class Trouble : std::uint8_t {
     crashes,      ///< of a process, restarted at once or later
     crash_loops,  ///< several crashes in a row, soon after each start
     lost_host,    ///< a crash without connection resets
-    pauses,       ///< a process is stopped for a while and goes on
-    drift,        ///< clocks run at different pace
+    pauses,       ///< a process is frozen for a while
+    drift,        ///< clocks run at different rates
     transfers,
     membership,     ///< operators add, demote and remove members
     eligibility,    ///< operators pause and resume
@@ -44,14 +44,14 @@ enum class Trouble : std::uint8_t {
     slow_node,      ///< a sequencer answers late, some calls after their deadline
     late_gossip,    ///< other sequencers get blocks late, or not before they are posted
     real_store,     ///< every member keeps its log in the real store, on a simulated disk
-    full_disk,      ///< for a while every write fails, and the process with it, as often as it is started
+    full_disk,      ///< for a while every write fails and ends the process, also after a restart
     bad_reads,      ///< for a while nothing on a disk can be opened
-    wall_jumps,  ///< the wall clock of a host jumps, up to ten seconds either way; needs control, as all below
-    lies,        ///< a member's RPC is silent, stale or wrong
-    overrides,   ///< operators override a member's leadership for a while
-    replacing,   ///< one member founded the cluster; members are added, taken out, wiped and added again
-    repeats,     ///< a sequencer repeats its last commit before the new leader is confirmed
-    away,        ///< a majority must recover alone first; not with control
+    wall_jumps,     ///< the wall clock of a host jumps by up to 10 s either way; needs control
+    lies,           ///< a member's RPC is silent, stale or wrong; needs control
+    overrides,      ///< operators override a member's leadership for a while; needs control
+    replacing,      ///< one member bootstraps the cluster; members are added, removed, wiped and added again
+    repeats,        ///< a sequencer repeats its last commit before the new leader is confirmed
+    away,           ///< a majority must recover alone first; not with control
     count
 };
 inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::count);
@@ -63,8 +63,8 @@ inline constexpr std::size_t trouble_count = static_cast<std::size_t>(Trouble::c
 using Event = std::pair<Trouble, std::uint64_t>;
 
 /// The parts that are removed from a seed's plan. The rest is unchanged.
-struct Cut {
-    Duration span{std::chrono::seconds{300}};  ///< of the part with troubles
+struct Reduction {
+    Duration span{std::chrono::seconds{300}};  ///< of the phase with troubles
     std::bitset<trouble_count> without;
     std::set<Event> skipped;
     std::optional<unsigned> voters;
@@ -77,8 +77,8 @@ struct Plan {
     std::uint64_t seed{0};
     unsigned voters{3};
     unsigned spares{0};  ///< empty members that are not added yet
-    Duration span{};     ///< of the part with troubles; a calm one follows
-    Duration pace{};     ///< between two troubles of one kind, about
+    Duration span{};     ///< of the phase with troubles; a calm phase follows
+    Duration pace{};     ///< the approximate time between two troubles of one kind
     Duration block_time{};
     bool announces_as_go{false};      ///< the commit index is not capped at the end of an append
     bool busy_as_go{false};           ///< only appends with entries announce a commit index
@@ -95,6 +95,7 @@ struct Plan {
 
 enum class Control : std::uint8_t { sometimes, often, always };
 /// `control`: how many seeds run the real control loops: one of twelve, of three, or each.
-[[nodiscard]] Plan draw_plan(std::uint64_t seed, const Cut& cut, Control control = Control::sometimes);
+[[nodiscard]] Plan draw_plan(std::uint64_t seed, const Reduction& reduction,
+                             Control control = Control::sometimes);
 
 }  // namespace conductor::sim

@@ -25,12 +25,12 @@ std::vector<storage::StoreWrite> stored(std::span<const DiskWrite> batch) {
     std::vector<storage::StoreWrite> writes;
     for (const auto& one : batch) {
         auto& write = writes.emplace_back();
-        write.hard_state = one.what.hard_state;
-        write.snapshot = one.what.snapshot;
+        write.hard_state = one.update.hard_state;
+        write.snapshot = one.update.snapshot;
         write.snapshot_payload = one.snapshot_payload;
-        write.discard_log = one.what.discard_log;
-        write.truncate = one.what.truncate;
-        for (const auto* entries : {&one.what.put_back, &one.what.entries})
+        write.discard_log = one.update.discard_log;
+        write.truncate = one.update.truncate;
+        for (const auto* entries : {&one.update.put_back, &one.update.entries})
             for (const auto& entry : *entries) write.entries.push_back(wire::encode_entry(entry));
     }
     return writes;
@@ -40,9 +40,9 @@ std::vector<storage::StoreWrite> stored(std::span<const DiskWrite> batch) {
 LogIndex changes_from(std::span<const DiskWrite> batch) {
     LogIndex from{~std::uint64_t{0}};
     for (const auto& one : batch) {
-        if (one.what.truncate) from = std::min(from, *one.what.truncate);
-        if (!one.what.entries.empty()) from = std::min(from, one.what.entries.front().position.index);
-        if (one.what.discard_log || one.what.snapshot) from = {};
+        if (one.update.truncate) from = std::min(from, *one.update.truncate);
+        if (!one.update.entries.empty()) from = std::min(from, one.update.entries.front().position.index);
+        if (one.update.discard_log || one.update.snapshot) from = {};
     }
     return from;
 }
@@ -53,7 +53,7 @@ std::string at(LogIndex index) {
 
 }  // namespace
 
-Disk::Found RealDisk::open() {
+Disk::Recovered RealDisk::open() {
     store_.reset();
     faulty_.reset();
     if (files_) image_ = files_->disk();
@@ -62,13 +62,13 @@ Disk::Found RealDisk::open() {
     faulty_ = std::make_unique<test::FaultyFiles>(*files_);
     auto opened = storage::LogStore::open(*faulty_, options());
     if (!opened) {
-        if (rotten_) throw Refused{opened.error().text};
+        if (corrupt_) throw Refused{opened.error().text};
         throw Violation{"durability: the store does not open: " + opened.error().text};
     }
     store_ = std::move(*opened);
-    began_.directories = files_->disk().directories;  // made in no operation that a crash could undo
+    began_.directories = files_->disk().directories;  // directories survive every crash
 
-    Found found;
+    Recovered found;
     found.state = store_->recovered();
     bool harmed = !found.state.corrupt.empty();
     for (const auto& facts : found.state.entries) {
@@ -80,7 +80,7 @@ Disk::Found RealDisk::open() {
             continue;
         }
         // Opening does not read closed segments, so their damage appears only now.
-        const bool rotted = rotten_ && entry.error().code == storage::StoreErrc::corrupt_record;
+        const bool rotted = corrupt_ && entry.error().code == storage::StoreErrc::corrupt_record;
         if (!rotted) throw Violation{"durability: the store lost an entry: " + entry.error().text};
         harmed = true;  // damage below a snapshot is harmless, but stays
         const bool counts = !found.state.snapshot || index > found.state.snapshot->last.index;
@@ -88,20 +88,20 @@ Disk::Found RealDisk::open() {
     }
     std::ranges::sort(found.state.corrupt);
     const auto payload = store_->snapshot_payload();
-    if (!payload && rotten_) throw Refused{payload.error().text};
+    if (!payload && corrupt_) throw Refused{payload.error().text};
     if (!payload) throw Violation{"durability: the store lost a snapshot: " + payload.error().text};
     found.snapshot_payload = *payload;
     compare(found);
 
     DiskWrite all;
-    all.what.hard_state = found.state.hard_state;
-    all.what.snapshot = found.state.snapshot;
+    all.update.hard_state = found.state.hard_state;
+    all.update.snapshot = found.state.snapshot;
     all.snapshot_payload = found.snapshot_payload;
-    all.what.discard_log = true;
-    all.what.entries = found.entries;
+    all.update.discard_log = true;
+    all.update.entries = found.entries;
     // An unreadable entry keeps its index. Below the snapshot the shadow may have dropped it, and earlier
     // entries are not needed.
-    auto& entries = all.what.entries;
+    auto& entries = all.update.entries;
     const auto snapshot = found.state.snapshot ? found.state.snapshot->last.index : LogIndex{};
     for (const auto& facts : found.state.entries) {
         const auto index = facts.position.index;
@@ -116,12 +116,12 @@ Disk::Found RealDisk::open() {
     }
     shadow_.write({&all, 1});
     in_doubt_ = false;
-    rotten_ = harmed;
+    corrupt_ = harmed;
     return found;
 }
 
 // No acknowledged entry may be missing or replaced.
-void RealDisk::compare(const Found& found) const {
+void RealDisk::compare(const Recovered& found) const {
     const auto& kept = shadow_.hard_state();
     const auto& read = found.state.hard_state;
     if (read.term < kept.term) throw Violation{"vote durability: the store forgot a term"};
@@ -140,7 +140,7 @@ void RealDisk::compare(const Found& found) const {
                 (found.state.entries.empty() ? "nothing" : at(found.state.entries[0].position.index)) +
                 (in_doubt_ ? ", in doubt from " + at(doubtful_from_) : "")};
     }
-    if (!rotten_ && !found.state.corrupt.empty())
+    if (!corrupt_ && !found.state.corrupt.empty())
         throw Violation{"durability: the store calls an entry corrupt that nothing has harmed: " +
                         at(found.state.corrupt.front())};
 }
@@ -156,7 +156,7 @@ void RealDisk::leave(std::size_t before, bool power, consensus::Random& draw) {
     const auto count = before + draw.next() % (files_->history().size() - before + 1);
     const test::CrashedDisk left{files_->history(), began_};
     std::mt19937_64 torn{draw.next()};
-    auto image = power ? left.image(count, torn) : left.whole(count);
+    auto image = power ? left.image(count, torn) : left.after_process_crash(count);
     store_.reset();  // writes of the destructor are not part of the image
     faulty_.reset();
     files_.reset();
@@ -196,30 +196,30 @@ void RealDisk::settle() {
     if (store_ && !store_->idle()) throw Violation{"the store refuses to settle"};
 }
 
-// One bit of one file: of the vote, of a segment, of the index. One of the two vote slots alone, since each
-// write fills both.
+// Flips one bit in the vote file, a segment or the index. That damages at most one of the two vote slots, and
+// each write fills both.
 bool RealDisk::corrupt_entry(consensus::Random& draw) {
     std::vector<std::string> paths;
     for (const auto& [path, inode] : image_.names)
         if (!image_.files[inode].empty() && path.find(".lock") == std::string::npos) paths.push_back(path);
     if (paths.empty()) return false;
-    // The vote is small and would hardly ever be hit.
+    // Prefers the vote file, which would otherwise rarely be chosen.
     auto chosen = paths[draw.next() % paths.size()];
     if (draw.next() % 4 == 0)
         for (const auto& path : paths)
             if (path.ends_with("/vote")) chosen = path;
     auto& bytes = *image_.find(chosen);
-    // Near the front, where the records are, as often as anywhere.
+    // Half of the flips hit the first 16 KiB, where the records are.
     const auto within = draw.next() % 2 == 0 ? bytes.size() : std::min<std::size_t>(bytes.size(), 16384);
     bytes[draw.next() % within] ^= static_cast<std::uint8_t>(1U << (draw.next() % 8));
-    rotten_ = true;
+    corrupt_ = true;
     return true;
 }
 
 void RealDisk::corrupt_vote(bool second) {
     for (const auto& [path, inode] : image_.names)
         if (path.ends_with("/vote")) image_.files[inode].at(second ? 4096 + 100 : 100) ^= 1U;
-    rotten_ = true;
+    corrupt_ = true;
 }
 
 void RealDisk::wipe() {
@@ -228,7 +228,7 @@ void RealDisk::wipe() {
     files_.reset();
     image_ = {};
     shadow_.wipe();
-    in_doubt_ = rotten_ = false;
+    in_doubt_ = corrupt_ = false;
 }
 
 }  // namespace conductor::sim

@@ -18,14 +18,14 @@ public:
 
     /// Throws Violation if the store has lost or changed data, and Refused if it does not open after
     /// corrupt_entry().
-    [[nodiscard]] Found open() override;
+    [[nodiscard]] Recovered open() override;
     void write(std::span<const DiskWrite> batch) override;
     void crash(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void fail(std::span<const DiskWrite> batch, bool power, consensus::Random& draw) override;
     void wipe() override;
     void settle() override;
     bool corrupt_entry(consensus::Random& draw) override;
-    /// One of the two slots of the vote turns bad while no process runs.
+    /// Corrupts one of the two slots of the vote file. The process must be down.
     void corrupt_vote(bool second);
     [[nodiscard]] consensus::Position last() const override { return shadow_.last(); }
     [[nodiscard]] bool holds(consensus::Position position) const override { return shadow_.holds(position); }
@@ -38,7 +38,7 @@ public:
 
 private:
     void leave(std::size_t before, bool power, consensus::Random& draw);
-    void compare(const Found& found) const;
+    void compare(const Recovered& found) const;
 
     std::uint64_t seed_;
     std::unique_ptr<test::CrashFiles> files_;
@@ -49,7 +49,7 @@ private:
     ModelDisk shadow_;       ///< the acknowledged state, for lookups without I/O
     bool in_doubt_{false};   ///< a write was under way when the process died
     LogIndex doubtful_from_;
-    bool rotten_{false};
+    bool corrupt_{false};
 };
 
 }  // namespace conductor::sim

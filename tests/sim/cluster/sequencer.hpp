@@ -13,13 +13,13 @@ namespace conductor::sim {
 
 class Sequencer {
 public:
-    struct Known {
+    struct FullBlock {
         Checker::Block block;
         Bytes bytes;
     };
 
     /// Accepts blocks in any order. The chain grows as far as they connect.
-    void take(const Known& known, Instant now) {
+    void take(const FullBlock& known, Instant now) {
         blocks_.emplace(known.block.hash, known);
         children_.emplace(known.block.parent, known.block.hash);
         for (auto child = children_.find(head.hash); child != children_.end();
@@ -29,7 +29,7 @@ public:
             moved_at = now;
         }
     }
-    /// The chain to this block, which it knows, takes the place of another branch: L1 decides in the end.
+    /// Switches to the branch that ends at `newest`, as derivation from L1 would. Ignores an unknown block.
     void derive(const BlockHash& newest, Instant now) {
         const auto* known = find(newest);
         if (known == nullptr || at(known->block.number) == peer_status::Head{known->block.number, newest})
@@ -44,7 +44,7 @@ public:
     void for_each(const Use& use) const {
         for (const auto& [hash, known] : blocks_) use(known);
     }
-    [[nodiscard]] const Known* find(const BlockHash& hash) const {
+    [[nodiscard]] const FullBlock* find(const BlockHash& hash) const {
         const auto found = blocks_.find(hash);
         return found == blocks_.end() ? nullptr : &found->second;
     }
@@ -64,14 +64,14 @@ public:
     peer_status::Head head{genesis()};
     bool active{false};
     bool up{true};
-    bool sick{false};
+    bool unhealthy{false};
     bool deaf{false};  ///< receives blocks only from its own conductor
     Duration slow{};   ///< an answer takes up to this long
     Instant moved_at{};
 
 private:
-    std::map<BlockHash, Known> blocks_;
-    std::map<BlockHash, BlockHash> children_;  ///< the first one seen of each
+    std::map<BlockHash, FullBlock> blocks_;
+    std::map<BlockHash, BlockHash> children_;  ///< the first child that was seen of each block
     std::map<BlockNumber, BlockHash> chain_;
 };
 

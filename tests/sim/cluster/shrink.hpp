@@ -13,7 +13,7 @@ namespace conductor::sim {
 
 /// The result of one run.
 struct Outcome {
-    std::optional<std::string> fault;  ///< nothing: it broke no rule
+    std::optional<std::string> fault;  ///< the violation; empty if the run passed
     Duration elapsed{};
     std::array<std::uint64_t, trouble_count> drawn{};  ///< troubles of each kind
     unsigned voters{0};
@@ -24,12 +24,13 @@ struct Outcome {
 /// The name of the broken rule: the text before the first colon.
 [[nodiscard]] std::string rule_of(const std::string& fault);
 
-struct Least {
-    Cut cut;
+struct ShrinkResult {
+    Reduction reduction;
     Outcome outcome;
     std::size_t runs{0};
 };
-/// `run` must fail with `from`. Never makes more than `most` runs.
-[[nodiscard]] Least shrink(const Cut& from, const std::function<Outcome(const Cut&)>& run, std::size_t most);
+/// `run` must fail with `from`. Never makes more than `max_runs` runs.
+[[nodiscard]] ShrinkResult shrink(const Reduction& from, const std::function<Outcome(const Reduction&)>& run,
+                                  std::size_t max_runs);
 
 }  // namespace conductor::sim

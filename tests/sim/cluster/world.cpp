@@ -12,10 +12,10 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr std::uint64_t busiest = 50'000;   // events within a millisecond
+constexpr std::uint64_t max_events_per_ms = 50'000;
 constexpr int calm_rounds = 10;             // election timeouts until blocks must flow again
 constexpr int calm_rounds_controlled = 60;  // sequencers must become healthy and catch up
-constexpr int catch_up_rounds = 30;         // until every member has them
+constexpr int catch_up_rounds = 30;         // election timeouts until every member must have caught up
 
 }  // namespace
 
@@ -36,15 +36,15 @@ World::World(Plan plan, std::ostream* trace_output)
                plan_.seed ^ 0x2e7ULL,
                {[this](MemberIndex member_index) -> std::optional<std::uint64_t> {
                     if (!nodes_[member_index]->running()) return std::nullopt;
-                    return nodes_[member_index]->life();
+                    return nodes_[member_index]->incarnation();
                 },
                 [this](MemberIndex member_index) -> const consensus::Sender& {
                     return nodes_[member_index]->sender();
                 },
-                [this](MemberIndex member_index, std::uint64_t life, const consensus::Input& input) {
-                    nodes_[member_index]->give(life, input);
+                [this](MemberIndex member_index, std::uint64_t incarnation, const consensus::Input& input) {
+                    nodes_[member_index]->deliver(incarnation, input);
                 }}},
-      around_{plan_, schedule_, network_, checker_, trace_, random_} {
+      environment_{plan_, schedule_, network_, checker_, trace_, random_} {
     if (trace_output != nullptr) trace_.write_to(*trace_output);
     for (MemberIndex member_index = 0; member_index < size_; ++member_index) {
         const bool drifts = plan_.has(Trouble::drift);
@@ -56,7 +56,7 @@ World::World(Plan plan, std::ostream* trace_output)
         } else {
             disk = std::make_unique<ModelDisk>();
         }
-        nodes_.push_back(std::make_unique<Node>(around_, member_index, std::move(disk), clock));
+        nodes_.push_back(std::make_unique<Node>(environment_, member_index, std::move(disk), clock));
         auto& made = *nodes_.back();
         made.on_step = [this](MemberIndex stepping) { stepped(stepping); };
         made.copies = [this](const consensus::Configuration& members, consensus::Position position) {
@@ -68,22 +68,22 @@ World::World(Plan plan, std::ostream* trace_output)
     }
     for (MemberIndex member_index = 0; plan_.has(Trouble::control) && member_index < size_; ++member_index) {
         node(member_index).controlled = true;
-        stations_.push_back(std::make_unique<Station>(around_, node(member_index)));
-        stations_[member_index]->on_block = [this, member_index](const Sequencer::Known& block) {
+        hosts_.push_back(std::make_unique<SequencerHost>(environment_, node(member_index)));
+        hosts_[member_index]->on_block = [this, member_index](const Sequencer::FullBlock& block) {
             gossip(member_index, block);
         };
-        node(member_index).on_death = [this, member_index] { stations_[member_index]->died(); };
+        node(member_index).on_death = [this, member_index] { hosts_[member_index]->died(); };
     }
     began_ = schedule_.now();
-    for (std::size_t i = 0; i < trouble_count; ++i) dice_.emplace_back(plan_.seed * 1000003 + i);
+    for (std::size_t i = 0; i < trouble_count; ++i) generators_.emplace_back(plan_.seed * 1000003 + i);
 }
 
 Result World::run() {
     try {
-        found_group();
+        bootstrap_cluster();
         start_faults();
         keep_producing();
-        if (!stations_.empty()) keep_polling();
+        if (!hosts_.empty()) keep_polling();
         run_for(plan_.span);
         calm();
     } catch (const std::exception& violation) {
@@ -101,7 +101,7 @@ Result World::run() {
     result.trace = trace_.hash();
     result.blocks = checker_.acknowledged();
     result.elections = checker_.elections();
-    result.troubles = troubles_made_;
+    result.troubles = troubles_injected_;
     for (const auto& one : nodes_) {
         result.steps += one->steps();
         result.snapshots += one->snapshots_sent();
@@ -111,7 +111,7 @@ Result World::run() {
 
 // All voters start with the same configuration. With Trouble::replacing only the first does, and adds the
 // others later.
-void World::found_group() {
+void World::bootstrap_cluster() {
     consensus::Entry first;
     first.position = {Term{1}, LogIndex{1}};
     first.type = consensus::EntryType::configuration;
@@ -122,9 +122,9 @@ void World::found_group() {
             {node(member_index).sender().id, node(member_index).sender().id.text() + ":1", {}});
     first.configuration = members;
     DiskWrite write;
-    write.what.hard_state = consensus::HardState{Term{1}, {}, {}};
-    write.what.entries = {first};
-    checker_.writes(0, {}, write.what.entries);
+    write.update.hard_state = consensus::HardState{Term{1}, {}, {}};
+    write.update.entries = {first};
+    checker_.writes(0, {}, write.update.entries);
     for (MemberIndex member_index = 0; member_index < founders; ++member_index) {
         (void)node(member_index).disk().open();
         node(member_index).disk().write({&write, 1});
@@ -146,22 +146,22 @@ void World::start(MemberIndex member_index) {
         replace_disk(member_index);
         node(member_index).boot();
     }
-    if (!stations_.empty()) {
-        stations_[member_index]->boot();
-        stations_[member_index]->see(view_of(member_index, false));
+    if (!hosts_.empty()) {
+        hosts_[member_index]->boot();
+        hosts_[member_index]->update_peers(view_of(member_index, false));
     }
     // The operator sets `raft.join=new` for a member that is new, or was removed before its disk was wiped.
     const bool asks = node(member_index).empty_at_boot && wiped_ == member_index;
     if (asks) node(member_index).step(consensus::VoteHoldChanged{consensus::VoteHold::asking});
     if (node(member_index).raft().vote_hold() != consensus::VoteHold::asking) return;
-    ask_about_vote(member_index, node(member_index).life());
+    ask_about_vote(member_index, node(member_index).incarnation());
 }
 
 // The query of docs/design/rejoin-after-disk-loss.md#transitions. Unlike the daemon, it always retries if no
 // member responds. A listed nonvoter is held too: a leader may have demoted it without a quorum.
-void World::ask_about_vote(MemberIndex member_index, std::uint64_t life) {
-    schedule_.after(random_.between(50ms, 300ms), [this, member_index, life] {
-        if (!node(member_index).running() || node(member_index).life() != life) return;
+void World::ask_about_vote(MemberIndex member_index, std::uint64_t incarnation) {
+    schedule_.after(random_.between(50ms, 300ms), [this, member_index, incarnation] {
+        if (!node(member_index).running() || node(member_index).incarnation() != incarnation) return;
         bool answered = size_ == 1;
         bool listed = false;
         for (MemberIndex other = 0; other < size_; ++other) {
@@ -173,12 +173,12 @@ void World::ask_about_vote(MemberIndex member_index, std::uint64_t life) {
             listed = listed || consensus::find_server(members, node(member_index).sender().id) != nullptr;
         }
         if (!answered) {
-            node(member_index).give(life, consensus::VoteHoldChanged{consensus::VoteHold::asking});
-            return ask_about_vote(member_index, life);
+            node(member_index).deliver(incarnation, consensus::VoteHoldChanged{consensus::VoteHold::asking});
+            return ask_about_vote(member_index, incarnation);
         }
         node(member_index)
-            .give(life,
-                  consensus::VoteHoldChanged{listed ? consensus::VoteHold::held : consensus::VoteHold::none});
+            .deliver(incarnation, consensus::VoteHoldChanged{listed ? consensus::VoteHold::held
+                                                                    : consensus::VoteHold::none});
     });
 }
 
@@ -191,7 +191,8 @@ void World::run_for(Duration span) {
             moment = schedule_.now();
             busy = 0;
         }
-        if (++busy > busiest) throw Violation{"bounded work: the cluster is busy without end at one moment"};
+        if (++busy > max_events_per_ms)
+            throw Violation{"bounded work: the cluster is busy without end at one moment"};
     }
 }
 
@@ -202,45 +203,45 @@ void World::keep_producing() {
         one->read(checker_.committed());
     }
     check_single_leader();
-    for (auto& one : stations_) one->produce();
+    for (auto& one : hosts_) one->produce();
     schedule_.after(plan_.block_time, [this] { keep_producing(); });
 }
 
-void World::gossip(MemberIndex from, const Sequencer::Known& block) {
+void World::gossip(MemberIndex from, const Sequencer::FullBlock& block) {
     for (MemberIndex to = 0; to < size_; ++to) {
         if (to == from) continue;
         const bool late = plan_.has(Trouble::late_gossip) && troubled_ && random_.next() % 3 == 0;
-        const auto most = random_.next() % 2 == 0 ? 10s : 90s;  // in the end other nodes hand it on
+        const auto most = random_.next() % 2 == 0 ? 10s : 90s;  // other nodes relay the block eventually
         schedule_.after(random_.between(5ms, late ? Duration{most} : 50ms),
-                        [this, to, block] { stations_[to]->gossiped(block); });
+                        [this, to, block] { hosts_[to]->gossiped(block); });
     }
 }
 
 // Finally all sequencers get all blocks, and L1 ends abandoned branches. No conductor can repair a branch that
 // was acknowledged below the head. This happens late, so that the conductors must do their part first.
 void World::share_blocks() {
-    for (const auto& from : stations_)
-        from->sequencer.for_each([this](const Sequencer::Known& block) {
+    for (const auto& from : hosts_)
+        from->sequencer.for_each([this](const Sequencer::FullBlock& block) {
             schedule_.after(random_.between(1s, 10s), [this, block] {
-                for (const auto& to : stations_) to->gossiped(block);
+                for (const auto& to : hosts_) to->gossiped(block);
             });
         });
     schedule_.after(40s, [this] {
-        for (const auto& station : stations_) station->derive();
+        for (const auto& host : hosts_) host->derive();
     });
 }
 
-// The peers' RPC: each host asks the others once a second.
+// Each host polls the status of the others once a second.
 void World::keep_polling() {
     for (MemberIndex member_index = 0; member_index < size_; ++member_index)
-        if (node(member_index).awake()) stations_[member_index]->see(view_of(member_index, true));
+        if (node(member_index).awake()) hosts_[member_index]->update_peers(view_of(member_index, true));
     schedule_.after(1s, [this] { keep_polling(); });
 }
 
 peer_status::View World::view_of(MemberIndex member_index, bool asked) const {
     peer_status::View view;
     for (const auto& server : nodes_[member_index]->raft().latest_configuration().servers) {
-        const auto other = letter_of(server.id);
+        const auto other = index_of(server.id);
         if (other == member_index) continue;
         auto& row = view.rows.emplace_back();
         row.member = {server.id, server.suffrage == consensus::Suffrage::voter, peer_status::Reach::configured};
@@ -249,7 +250,7 @@ peer_status::View World::view_of(MemberIndex member_index, bool asked) const {
                     network_.reaches(other, member_index);
         if (!row.known) continue;
         row.age = Duration{};
-        stations_[other]->answer(row);
+        hosts_[other]->answer(row);
     }
     return view;
 }
@@ -271,7 +272,7 @@ std::pair<std::size_t, std::size_t> World::copies(const consensus::Configuration
     for (const auto& server : members.servers) {
         if (server.suffrage != consensus::Suffrage::voter) continue;
         ++voters;
-        const auto& one = *nodes_[letter_of(server.id)];
+        const auto& one = *nodes_[index_of(server.id)];
         if (wiped_.has_value() || one.disk().holds(position)) ++held;
     }
     return {held, voters};
@@ -281,11 +282,11 @@ void World::stepped(MemberIndex member_index) {
     auto& one = node(member_index);
     const auto& raft = one.raft();
     if (const auto& obeyed = raft.leader().id; !obeyed.empty())
-        checker_.follows(member_index, raft.term(), letter_of(obeyed));
+        checker_.follows(member_index, raft.term(), index_of(obeyed));
     // Immediately, as in the daemon: a new voter may lead before the next poll.
-    if (!stations_.empty() && met_[member_index] != raft.latest_configuration().servers) {
-        met_[member_index] = raft.latest_configuration().servers;
-        stations_[member_index]->meet(view_of(member_index, false));
+    if (!hosts_.empty() && known_members_[member_index] != raft.latest_configuration().servers) {
+        known_members_[member_index] = raft.latest_configuration().servers;
+        hosts_[member_index]->update_members(view_of(member_index, false));
     }
     if (raft.role() != consensus::Role::leader) return;
     checker_.leads(member_index, raft.term(), [&](LogIndex index) { return one.log_at(index); });
@@ -319,17 +320,17 @@ void World::calm() {
         node(member_index).thaw();
         node(member_index).end_stall();
         start(member_index);
-        if (stations_.empty()) {
-            node(member_index).give(node(member_index).life(), consensus::EligibilityChanged{});
+        if (hosts_.empty()) {
+            node(member_index).deliver(node(member_index).incarnation(), consensus::EligibilityChanged{});
             continue;
         }
-        auto& sequencer = stations_[member_index]->sequencer;
+        auto& sequencer = hosts_[member_index]->sequencer;
         sequencer.up = true;
-        sequencer.sick = false;
+        sequencer.unhealthy = false;
         sequencer.slow = {};
-        stations_[member_index]->pause(false);
-        stations_[member_index]->override_leader(false);
-        stations_[member_index]->lie(Station::Lie::none, 0);
+        hosts_[member_index]->pause(false);
+        hosts_[member_index]->override_leader(false);
+        hosts_[member_index]->lie(SequencerHost::Lie::none, 0);
     }
     share_blocks();
     if (plan_.has(Trouble::away)) {
@@ -349,10 +350,10 @@ void World::calm() {
 
 // A bare majority gets the same time as the full cluster. Most of it is spent on half-open connections.
 bool World::blocks_flow() {
-    // A connection that carries nothing is given up after its deadline, and only then is another one made.
+    // A member replaces a half-open connection only after the timeout of its request.
     run_for(5s);
     const auto before = checker_.acknowledged();
-    const auto rounds = stations_.empty() ? calm_rounds : calm_rounds_controlled;
+    const auto rounds = hosts_.empty() ? calm_rounds : calm_rounds_controlled;
     for (int i = 0; i < rounds; ++i) {
         run_for(plan_.raft.election_timeout);
         if (checker_.acknowledged() >= before + 2) return true;

@@ -68,14 +68,15 @@ TEST_CASE("corruption never loses data silently", "[storage][corruption]") {
     for (std::uint64_t seed = 1; seed <= runs; ++seed) {
         CrashRun run{seed};
         REQUIRE(run.run_workload(16) == "");
-        CrashFiles files{run.whole(run.operations())};
+        CrashFiles files{run.after_process_crash(run.operations())};
         CrashRun::CheckResult before;
         {
             auto store = LogStore::open(files, CrashRun::options());
             REQUIRE(store.has_value());
             before = run.check_recovery(**store, run.operations());
             REQUIRE(before.fault == "");
-            REQUIRE((*store)->idle().has_value());  // the newest batch, too, has a record that calls it durable
+            REQUIRE(
+                (*store)->idle().has_value());  // the newest batch, too, gets a record that marks it as durable
         }
         const auto whole = files.disk();
         std::mt19937_64 draw{seed};

@@ -108,7 +108,7 @@ std::uint64_t every_crash_of(std::uint64_t seed, std::uint64_t limit) {
     for (std::size_t operation = 0; operation <= run.operations() && images < limit; ++operation) {
         std::mt19937_64 draw{seed * 1'000'003 + operation};
         INFO("operation " << operation << " of " << run.operations());
-        auto image = operation % 16 == 0 ? run.whole(operation) : run.crash(operation, draw);
+        auto image = operation % 16 == 0 ? run.after_process_crash(operation) : run.crash(operation, draw);
         damage(image, run.voting(operation), draw);
         const auto found = reopen(run, std::move(image), operation, draw());
         ++images;

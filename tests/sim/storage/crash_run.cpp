@@ -29,7 +29,7 @@ CrashRun::CrashRun(std::uint64_t seed, DiskImage disk, ModelLog log, consensus::
       files_{std::move(disk), seed},
       log_{std::move(log)},
       term_{std::max<std::uint64_t>({1, log_.last().term.value(), hard_state.term.value()})} {
-    moments_.push_back({0, 0, log_});
+    log_states_.push_back({0, 0, log_});
     votes_.push_back({0, 0, std::move(hard_state)});
 }
 
@@ -57,7 +57,7 @@ void CrashRun::add_entries(StoreWrite& write, std::size_t count) {
         }
         write.entries.push_back(wire::encode_entry(entry));
         log_.append(entry);
-        became(log_);
+        record_state(log_);
     }
 }
 
@@ -74,10 +74,11 @@ StoreWrite CrashRun::random_write() {
         votes_.push_back({begun_, unacknowledged, state});
     }
     const auto choice = pick(0, 11);
-    const auto reach = log_.snapshot ? log_.snapshot->last.index : LogIndex{0};
-    if (choice == 0 && log_.last().index > reach) {  // an own snapshot
+    const auto snapshot_index = log_.snapshot ? log_.snapshot->last.index : LogIndex{0};
+    if (choice == 0 && log_.last().index > snapshot_index) {  // an own snapshot
         consensus::SnapshotMark mark;
-        const auto covered = pick(std::max(reach.value() + 1, log_.first().value()), log_.last().index.value());
+        const auto covered =
+            pick(std::max(snapshot_index.value() + 1, log_.first().value()), log_.last().index.value());
         const auto& entry = log_.entries[covered - log_.first().value()];
         mark.last = entry.position;
         mark.configuration.servers.push_back({ServerId{"a"}, "host:1", consensus::Suffrage::voter});
@@ -86,7 +87,7 @@ StoreWrite CrashRun::random_write() {
         write.snapshot = mark;
         write.snapshot_payload = pick(0, 3) == 0 ? Bytes{} : bytes(pick(1, 5000));
         log_.take_snapshot(mark, write.snapshot_payload, false);
-        became(log_);
+        record_state(log_);
     } else if (choice == 1) {  // a received one
         ++term_;
         consensus::SnapshotMark mark;
@@ -96,15 +97,15 @@ StoreWrite CrashRun::random_write() {
         write.snapshot_payload = bytes(pick(1, 3000));
         write.discard_log = true;
         log_.take_snapshot(mark, write.snapshot_payload, true);
-        became(log_);
-    } else if (choice < 4 && log_.last().index > reach && !log_.entries.empty()) {  // a conflict
+        record_state(log_);
+    } else if (choice < 4 && log_.last().index > snapshot_index && !log_.entries.empty()) {  // a conflict
         ++term_;
-        const auto lowest = std::max(reach.value() + 1, log_.first().value());
+        const auto lowest = std::max(snapshot_index.value() + 1, log_.first().value());
         const LogIndex from{pick(lowest, log_.last().index.value())};
         if (choice == 2) {
             write.truncate = from;
             log_.truncate(from);
-            became(log_);
+            record_state(log_);
         } else {
             // As in the protocol: the new entries replace the old ones without a truncation record.
             log_.truncate(from);
@@ -135,14 +136,14 @@ std::string CrashRun::run_workload(std::size_t steps) {
         } else {
             std::vector<StoreWrite> batch;
             for (auto count = pick(1, 3); count > 0; --count) batch.push_back(random_write());
-            // The first segment is named beside the vote, which is written again with that.
+            // Creating the first segment rewrites the vote file.
             if ((*store)->stats().segments == 0)
                 votes_.push_back({begun_, unacknowledged, votes_.back().state});
             if (const auto done = (*store)->write(batch); !done) fault = done.error().text;
         }
         if (!fault.empty()) return fault;
         const auto now = files_.history().size();
-        for (auto& moment : moments_) moment.acked = std::min(moment.acked, now);
+        for (auto& log_state : log_states_) log_state.acked = std::min(log_state.acked, now);
         for (auto& vote : votes_) vote.acked = std::min(vote.acked, now);
     }
     return {};
@@ -155,15 +156,15 @@ DiskImage CrashRun::crash(std::size_t operation, std::mt19937_64& draw) const {
     return image;
 }
 
-DiskImage CrashRun::whole(std::size_t operation) const {
-    auto image = CrashedDisk{files_.history(), start_}.whole(operation);
+DiskImage CrashRun::after_process_crash(std::size_t operation) const {
+    auto image = CrashedDisk{files_.history(), start_}.after_process_crash(operation);
     for (const auto* const part : {"/data", "/data/a", "/data/a/segments", "/data/a/index"})
         image.directories.insert(part);
     return image;
 }
 
 bool CrashRun::voting(std::size_t operation) const {
-    return std::ranges::any_of(votes_, [&](const VoteMoment& vote) {
+    return std::ranges::any_of(votes_, [&](const VoteState& vote) {
         return vote.begun < operation && operation <= vote.acked && vote.acked > 0;
     });
 }
@@ -182,16 +183,16 @@ CrashRun::CheckResult CrashRun::check_recovery(LogStore& store, std::size_t oper
     }
     // Tries the states from the newest possible down to the newest acknowledged.
     std::string nearest;
-    for (std::size_t i = moments_.size(); i-- > 0;) {
-        const auto& moment = moments_[i];
-        if (moment.begun > operation) continue;
-        nearest = difference(store.recovered(), moment.log);
-        if (nearest.empty()) nearest = difference(store, moment.log);
+    for (std::size_t i = log_states_.size(); i-- > 0;) {
+        const auto& log_state = log_states_[i];
+        if (log_state.begun > operation) continue;
+        nearest = difference(store.recovered(), log_state.log);
+        if (nearest.empty()) nearest = difference(store, log_state.log);
         if (nearest.empty()) {
-            checked.log = moment.log;
+            checked.log = log_state.log;
             return checked;
         }
-        if (moment.acked <= operation) break;
+        if (log_state.acked <= operation) break;
     }
     checked.fault = "the log matches no allowed state; difference from the acknowledged one: " + nearest;
     return checked;

@@ -13,7 +13,7 @@ namespace conductor::test {
 
 class CrashRun {
 public:
-    /// Goes on from `disk`, where a store already holds `log` and `hard_state`.
+    /// Continues on `disk`, where a store already holds `log` and `hard_state`.
     CrashRun(std::uint64_t seed, DiskImage disk = {}, ModelLog log = {}, consensus::HardState hard_state = {});
 
     /// Opens a store and runs `steps` operations. Returns the error, or an empty string.
@@ -21,7 +21,7 @@ public:
 
     [[nodiscard]] std::size_t operations() const { return files_.history().size(); }
     [[nodiscard]] DiskImage crash(std::size_t operation, std::mt19937_64& draw) const;
-    [[nodiscard]] DiskImage whole(std::size_t operation) const;
+    [[nodiscard]] DiskImage after_process_crash(std::size_t operation) const;
     /// Whether term and vote were being written at that moment.
     [[nodiscard]] bool voting(std::size_t operation) const;
 
@@ -35,12 +35,12 @@ public:
     [[nodiscard]] static storage::StoreOptions options();
 
 private:
-    struct LogMoment {
+    struct LogState {
         std::size_t begun;  ///< operations before its write began
         std::size_t acked;  ///< operations when its write was acknowledged
         ModelLog log;
     };
-    struct VoteMoment {
+    struct VoteState {
         std::size_t begun;
         std::size_t acked;
         consensus::HardState state;
@@ -52,7 +52,7 @@ private:
     [[nodiscard]] Bytes bytes(std::size_t count);
     [[nodiscard]] storage::StoreWrite random_write();
     void add_entries(storage::StoreWrite& write, std::size_t count);
-    void became(ModelLog log) { moments_.push_back({begun_, unacknowledged, std::move(log)}); }
+    void record_state(ModelLog log) { log_states_.push_back({begun_, unacknowledged, std::move(log)}); }
 
     static constexpr std::size_t unacknowledged = SIZE_MAX;
 
@@ -62,8 +62,8 @@ private:
     ModelLog log_;
     std::uint64_t term_;
     std::size_t begun_{0};
-    std::vector<LogMoment> moments_;
-    std::vector<VoteMoment> votes_;
+    std::vector<LogState> log_states_;
+    std::vector<VoteState> votes_;
 };
 
 }  // namespace conductor::test

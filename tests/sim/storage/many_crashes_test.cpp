@@ -63,8 +63,8 @@ private:
         files_ = std::make_unique<CrashFiles>(std::move(image), draw_());
     }
 
-    // The first record of the newest batch that was flushed, where that is in the last segment and holds no
-    // snapshot, without which the log might have no beginning.
+    // The first record of the newest flushed batch. Empty unless that batch is in the last segment and holds no
+    // snapshot: without its snapshot the log might have no beginning.
     std::optional<std::pair<Inode, std::uint64_t>> newest_flushed() {
         auto& disk = files_->disk();
         const auto paths = disk.paths(".segment");
@@ -113,7 +113,7 @@ private:
         return storage::scan_segment(*disk.find(path), *name, storage::SegmentRole::sealed).records;
     }
 
-    // True: the process ended by itself, and a record calls everything durable.
+    // Returns true after a clean exit, when a seal marks all data as durable.
     bool run_workload() {
         FaultyFiles faulty{*files_};
         const bool crashes = pick(0, 3) != 0;
@@ -229,18 +229,18 @@ private:
             write.hard_state = state;
             votes_.push_back(state);
         }
-        const auto reach = log.snapshot ? log.snapshot->last.index : LogIndex{};
+        const auto snapshot_index = log.snapshot ? log.snapshot->last.index : LogIndex{};
         const auto choice = pick(0, 11);
-        if (choice < 2 && log.last().index > reach && !log.entries.empty()) {
-            own_snapshot(write, log, reach);
+        if (choice < 2 && log.last().index > snapshot_index && !log.entries.empty()) {
+            own_snapshot(write, log, snapshot_index);
         } else if (choice == 2) {
             received_snapshot(write, log);
         } else if (!lost_.empty()) {
             if (choice < 9) refetch(write, log);
         } else {
-            if (choice < 5 && log.last().index > reach && !log.entries.empty()) {  // a conflict
+            if (choice < 5 && log.last().index > snapshot_index && !log.entries.empty()) {  // a conflict
                 ++term_;
-                const auto lowest = std::max(reach.next(), log.first());
+                const auto lowest = std::max(snapshot_index.next(), log.first());
                 const LogIndex from{pick(lowest.value(), log.last().index.value())};
                 log.truncate(from);
                 if (choice == 3) {
@@ -267,8 +267,9 @@ private:
         logs_.push_back(log);
     }
 
-    void own_snapshot(StoreWrite& write, ModelLog& log, LogIndex reach) {
-        const auto covered = pick(std::max(reach.next(), log.first()).value(), log.last().index.value());
+    void own_snapshot(StoreWrite& write, ModelLog& log, LogIndex snapshot_index) {
+        const auto covered =
+            pick(std::max(snapshot_index.next(), log.first()).value(), log.last().index.value());
         consensus::SnapshotMark mark;
         mark.last = log.entries[covered - log.first().value()].position;
         if (guessed_.count(mark.last.index) != 0) return;
@@ -352,7 +353,7 @@ private:
         } else {
             std::fill_n(file.begin() + static_cast<std::ptrdiff_t>(at), width, std::uint8_t{0});
         }
-        // It was on the disk: a power cut does not heal it.
+        // The damage is durable, so a later power cut must not undo it.
         start_ = disk;
         files_ = std::make_unique<CrashFiles>(start_, draw_());
         newly_corrupted_ = ever_corrupted_ = true;

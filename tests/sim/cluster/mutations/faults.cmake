@@ -161,5 +161,5 @@ plant(passes_leadership_round control/transfer_rate_limit.cpp
   [[    if (transfers < free)]] [[    if (PLANTED || transfers < free)]])
 
 # ---- the simulated node loop ----
-plant_in_shell(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock
+plant_in_node_loop(waits_by_index_alone skips_a_flush answers_before_the_flush answers_without_the_clock
   steps_down_without_an_answer)

@@ -12,13 +12,13 @@
 
 namespace conductor::sim {
 
-/// Lies in the store, so every seed must use the real one.
-[[nodiscard]] bool lies_in_the_store(Fault fault) noexcept;
-/// Lies in the control loop, so every seed must run it.
-[[nodiscard]] bool lies_in_the_loop(Fault fault) noexcept;
+/// Whether the fault is in the store. Every seed must then use the real store.
+[[nodiscard]] bool is_store_fault(Fault fault) noexcept;
+/// Whether the fault is in the control loop. Every seed must then run that loop.
+[[nodiscard]] bool is_control_fault(Fault fault) noexcept;
 
-/// How many faults have lost their place in core; each is named.
-[[nodiscard]] int misplaced();
+/// Prints the faults whose original text is no longer found in core, and returns their number.
+[[nodiscard]] int report_misplaced();
 
 struct Hunt {
     std::uint64_t first{1};
@@ -27,7 +27,7 @@ struct Hunt {
 };
 /// `run` returns a seed's violation. Prints one row of the table in tests/sim/README.md per fault. Returns 0 if
 /// all were found.
-[[nodiscard]] int hunt(const Hunt& what,
+[[nodiscard]] int hunt(const Hunt& options,
                        const std::function<std::optional<std::string>(std::uint64_t seed)>& run);
 
 }  // namespace conductor::sim

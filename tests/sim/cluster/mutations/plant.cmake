@@ -1,9 +1,9 @@
-# A second build of modules of core, for the simulator alone, with one-line faults that are chosen at run time.
-# core knows nothing of it: each fault is a place in a source and what stands there instead. A place that is not
-# found any more is named by `sim --planted`, and its test fails.
+# Builds a second copy of some modules of core for the simulator, with one-line faults that are selected at run
+# time. The sources in core stay unchanged: each fault is a text replacement in the copy. If the original text is
+# no longer found, `sim --planted` names the fault and fails.
 #
-# plant(NAME FILE original planted): in FILE of core, `original`, which must occur once, becomes `planted`, in which
-# PLANTED is true while the fault NAME is chosen.
+# plant(NAME FILE original planted): replaces `original` with `planted` in core/FILE. `original` must occur exactly
+# once. In `planted`, PLANTED is true while the fault NAME is selected.
 set(planted_root ${CMAKE_CURRENT_BINARY_DIR}/planted)
 set(planted_names "")
 set(planted_misplaced "")
@@ -33,8 +33,8 @@ function(plant name file original planted)
   set(planted_misplaced "${planted_misplaced}" PARENT_SCOPE)
 endfunction()
 
-# Those that are written in the simulator's own node loop.
-macro(plant_in_shell)
+# Registers faults that are written directly in the simulator's own node loop.
+macro(plant_in_node_loop)
   list(APPEND planted_names ${ARGN})
 endmacro()
 
@@ -75,7 +75,7 @@ function(planted_library target)
   endforeach()
   add_library(${target} STATIC ${sources})
   conductor_unity(${target} 12)
-  # check.hpp of this folder throws where that of core ends the process.
+  # This check.hpp throws, whereas that of core aborts.
   target_include_directories(${target} BEFORE PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/mutations/checks)
   target_include_directories(${target} PUBLIC ${planted_root})
   target_link_libraries(${target} PUBLIC conductor_flags ${arg_LINK})

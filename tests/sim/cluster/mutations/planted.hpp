@@ -1,4 +1,4 @@
-// Faults that are planted on purpose, to see whether the simulator finds them. In its binary and in no other.
+// Faults that are planted on purpose, to test whether the simulator finds them. The daemon contains none.
 #pragma once
 
 #include <array>
@@ -14,8 +14,8 @@ enum class Fault : unsigned {
 };
 
 inline Fault planted_fault = Fault::none;
-/// Seeds are drawn as for this fault, though it is not at work.
-inline Fault planted_places = Fault::none;
+/// Plans are drawn as for this fault, although it is switched off.
+inline Fault planned_for_fault = Fault::none;
 [[nodiscard]] inline bool planted(Fault fault) noexcept {
     return planted_fault == fault;
 }

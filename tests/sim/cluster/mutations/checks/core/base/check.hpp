@@ -1,5 +1,5 @@
-// Stands in the place of core/base/check.hpp in the simulator's build: a check that fails is a finding of this
-// seed, not the end of the process.
+// Replaces core/base/check.hpp in the simulator's build. A failed check throws instead of aborting, so the
+// simulator reports it as a violation of the seed.
 #pragma once
 
 #include <stdexcept>

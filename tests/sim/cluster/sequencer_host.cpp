@@ -1,4 +1,4 @@
-#include "station.hpp"
+#include "sequencer_host.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -21,53 +21,52 @@ control::Failed failed(control::FailureKind kind, const char* text) {
 
 }  // namespace
 
-class Station::NodeCalls final : public control::CallPort {
+class SequencerHost::NodeCalls final : public control::CallPort {
 public:
-    explicit NodeCalls(Station& station) : station_{station} {}
+    explicit NodeCalls(SequencerHost& host) : host_{host} {}
     void make(const control::Action& action, std::function<void(control::Answer)> done) override {
         const bool starts = std::holds_alternative<control::StartSequencer>(action.task);
         const bool stops = std::holds_alternative<control::StopSequencer>(action.task);
         // A paused conductor sends no start or stop. A call that was sent before the pause may still arrive.
-        if (station_.conductor_->paused() && (starts || stops))
+        if (host_.conductor_->paused() && (starts || stops))
             throw Violation{starts ? "quiet pause: a paused member starts its sequencer"
                                    : "quiet pause: a paused member stops its sequencer"};
-        if (starts) station_.check_start();
-        auto& random = station_.world_.random;
-        const auto there = random.between(100us, 1ms + station_.sequencer.slow);
-        const auto back = random.between(100us, 1ms + station_.sequencer.slow);
-        if (!station_.sequencer.up)
-            return station_.later(there,
-                                  [done] { done(failed(control::FailureKind::unreachable, "refused")); });
+        if (starts) host_.check_start();
+        auto& random = host_.env_.random;
+        const auto there = random.between(100us, 1ms + host_.sequencer.slow);
+        const auto back = random.between(100us, 1ms + host_.sequencer.slow);
+        if (!host_.sequencer.up)
+            return host_.later(there, [done] { done(failed(control::FailureKind::unreachable, "refused")); });
         // The call takes effect on arrival, even if the caller has given up or lost leadership.
-        station_.later(there, [this, back, task = action.task, floor = station_.floor_, done] {
-            auto answer = station_.answer_of(task, floor);
-            station_.later(back, [done, answer = std::move(answer)] { done(answer); });
+        host_.later(there, [this, back, task = action.task, min_start_block = host_.min_start_block_, done] {
+            auto answer = host_.answer_of(task, min_start_block);
+            host_.later(back, [done, answer = std::move(answer)] { done(answer); });
         });
     }
     void abandon(control::Call) override {}
 
 private:
-    Station& station_;
+    SequencerHost& host_;
 };
 
-class Station::GroupCalls final : public control::CallPort {
+class SequencerHost::ClusterCalls final : public control::CallPort {
 public:
-    explicit GroupCalls(Station& station) : station_{station} {}
+    explicit ClusterCalls(SequencerHost& host) : host_{host} {}
     void make(const control::Action& action, std::function<void(control::Answer)> done) override {
-        station_.group_call(action, std::move(done));
+        host_.cluster_call(action, std::move(done));
     }
     void abandon(control::Call) override {}
 
 private:
-    Station& station_;
+    SequencerHost& host_;
 };
 
-Station::Station(NodeHost& world, Node& node)
-    : world_{world},
+SequencerHost::SequencerHost(Environment& env, Node& node)
+    : env_{env},
       node_{node},
       node_port_{std::make_unique<NodeCalls>(*this)},
-      group_port_{std::make_unique<GroupCalls>(*this)} {
-    sequencer.moved_at = world.schedule.now();
+      cluster_port_{std::make_unique<ClusterCalls>(*this)} {
+    sequencer.moved_at = env.schedule.now();
     node.on_elected = [this](Term term) {
         if (conductor_) conductor_->elected(term);
     };
@@ -82,85 +81,87 @@ Station::Station(NodeHost& world, Node& node)
     };
 }
 
-Station::~Station() = default;
+SequencerHost::~SequencerHost() = default;
 
-void Station::boot() {
+void SequencerHost::boot() {
     ++epoch_;
     control::PolicySettings policy;
     policy.self = node_.sender().id;
-    policy.backoff.seed = world_.random.next();
+    policy.backoff.seed = env_.random.next();
     control::HealthSchedulerSettings rounds;
     rounds.checks.resize(1);
     rounds.checks[0].settings.instance = "op-node";
     conductor_ = std::make_unique<control::ControlLoop>(
         policy, rounds,
-        control::ControlLoop::Dependencies{
-            *this,
-            *node_port_,
-            *group_port_,
-            *this,
-            {this},
-            [this](const control::Eligibility& e) {
-                node_.give(node_.life(), consensus::EligibilityChanged{e.eligible, e.other_eligible, e.why});
-            },
-            [] {}});
+        control::ControlLoop::Dependencies{*this,
+                                           *node_port_,
+                                           *cluster_port_,
+                                           *this,
+                                           {this},
+                                           [this](const control::Eligibility& e) {
+                                               node_.deliver(node_.incarnation(),
+                                                             consensus::EligibilityChanged{
+                                                                 e.eligible, e.other_eligible, e.why});
+                                           },
+                                           [] {}});
     conductor_->node_ready();
     if (overridden_) override_leader(true);
 }
 
-void Station::died() {
+void SequencerHost::died() {
     ++epoch_;
     ++alarm_;
     conductor_.reset();
     fetched_.reset();
     committing_ = false;
-    handed_over_.clear();  // the rate limit does not survive a restart
-    told_ = seen_ = seen_before_ = {};
+    transfer_times_.clear();  // the rate limit does not survive a restart
+    last_view_ = seen_ = seen_before_ = {};
 }
 
-// For this life of the process, once it is not frozen.
-void Station::later(Duration wait, std::function<void()> work) {
-    world_.schedule.after(wait, [this, epoch = epoch_, life = node_.life(), work = std::move(work)]() mutable {
-        node_.run(life, [this, epoch, work = std::move(work)] {
-            if (epoch == epoch_ && conductor_) work();
+// Runs `work` after `wait`, or later if the process is frozen. Drops it if the process has ended by then.
+void SequencerHost::later(Duration wait, std::function<void()> work) {
+    env_.schedule.after(
+        wait, [this, epoch = epoch_, incarnation = node_.incarnation(), work = std::move(work)]() mutable {
+            node_.run(incarnation, [this, epoch, work = std::move(work)] {
+                if (epoch == epoch_ && conductor_) work();
+            });
         });
-    });
 }
 
-Instant Station::now() const {
+Instant SequencerHost::now() const {
     return node_.local_now();
 }
-std::chrono::nanoseconds Station::wall() const {
-    return (now() + wall_ahead_).time_since_epoch();
+std::chrono::nanoseconds SequencerHost::wall() const {
+    return (now() + wall_offset_).time_since_epoch();
 }
 
-void Station::wake_at(Instant when, std::function<void()> work) {
+void SequencerHost::wake_at(Instant when, std::function<void()> work) {
     const auto name = ++alarm_;
-    const auto wait = std::max(node_.world_time(when) - world_.schedule.now(), Duration{});
+    const auto wait = std::max(node_.world_time(when) - env_.schedule.now(), Duration{});
     later(wait, [this, name, work = std::move(work)] {
         if (name == alarm_) work();
     });
 }
 
-void Station::write_log(const control::Line& line) {
-    if (!world_.trace.enabled()) return;
+void SequencerHost::write_log(const control::Line& line) {
+    if (!env_.trace.enabled()) return;
     std::ostringstream text;
     text << node_.sender().id << " logs: " << line.message;
     for (const auto& fact : line.facts) {
         text << ' ' << fact.key << '=';
         std::visit([&](const auto& value) { text << value; }, fact.value);
     }
-    world_.trace.line(world_.schedule.now(), text.str());
+    env_.trace.line(env_.schedule.now(), text.str());
 }
 
-void Station::judge(Duration, std::function<void(std::optional<control::Finding>)> done) {
-    later(world_.random.between(1ms, 20ms), [this, done = std::move(done)] {
+void SequencerHost::judge(Duration, std::function<void(std::optional<control::Finding>)> done) {
+    later(env_.random.between(1ms, 20ms), [this, done = std::move(done)] {
         control::Finding finding;
         finding.status = control::CheckStatus::healthy;
-        if (!sequencer.up || sequencer.sick) {
+        if (!sequencer.up || sequencer.unhealthy) {
             finding.status = control::CheckStatus::unhealthy;
             if (!sequencer.up) finding.fault = control::FaultClass::node_down;
-        } else if (world_.schedule.now() - sequencer.moved_at > too_old) {
+        } else if (env_.schedule.now() - sequencer.moved_at > too_old) {
             finding.status = control::CheckStatus::unhealthy;
             finding.fault = control::FaultClass::stale;
         }
@@ -170,59 +171,60 @@ void Station::judge(Duration, std::function<void(std::optional<control::Finding>
 
 // ---- the sequencer's answers ----
 
-control::Answer Station::answer_of(const control::Task& task, BlockNumber floor) {
+control::Answer SequencerHost::answer_of(const control::Task& task, BlockNumber min_start_block) {
     using control::FailureKind;
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{sequencer.active};
     if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{sequencer.head};
-    if (const auto* ask = std::get_if<control::AskBlock>(&task)) {
-        const auto block = sequencer.at(ask->number);
+    if (const auto* request = std::get_if<control::AskBlock>(&task)) {
+        const auto block = sequencer.at(request->number);
         if (!block) return failed(FailureKind::not_found, "not found");
         return control::HeadIs{*block};
     }
-    if (const auto* ask = std::get_if<control::PostPayload>(&task)) {
-        const auto block = node_.payload(ask->number);
+    if (const auto* request = std::get_if<control::PostPayload>(&task)) {
+        const auto block = node_.payload(request->number);
         if (!block) return failed(FailureKind::other, "not in the log");
-        sequencer.take({block->first, block->second}, world_.schedule.now());
+        sequencer.take({block->first, block->second}, env_.schedule.now());
         return control::Done{};
     }
-    if (const auto* ask = std::get_if<control::FetchPayload>(&task)) {
-        const auto* known = sequencer.find(ask->block.hash);
+    if (const auto* request = std::get_if<control::FetchPayload>(&task)) {
+        const auto* known = sequencer.find(request->block.hash);
         if (known == nullptr) return failed(FailureKind::not_found, "not found");
         fetched_ = *known;
         return control::Done{};
     }
-    if (const auto* ask = std::get_if<control::StartSequencer>(&task)) return started(ask->head, floor);
+    if (const auto* request = std::get_if<control::StartSequencer>(&task))
+        return started(request->head, min_start_block);
     const bool was = std::exchange(sequencer.active, false);
     return control::Done{!was, sequencer.head.hash};
 }
 
-control::Answer Station::started(const BlockHash& head, BlockNumber floor) {
+control::Answer SequencerHost::started(const BlockHash& head, BlockNumber min_start_block) {
     if (head != sequencer.head.hash) return failed(control::FailureKind::refused, "block hash does not match");
-    if (sequencer.head.number < floor)
+    if (sequencer.head.number < min_start_block)
         throw Violation{"fresh start: on block " + std::to_string(sequencer.head.number.value()) + ", and " +
-                        std::to_string(floor.value()) + " was out when leadership was confirmed"};
-    drawn_.reset();
+                        std::to_string(min_start_block.value()) + " was out when leadership was confirmed"};
+    uncommitted_.reset();
     const bool was = std::exchange(sequencer.active, true);
     return control::Done{was, head};
 }
 
 // ---- the cluster ----
 
-void Station::group_call(const control::Action& action, std::function<void(control::Answer)> done) {
+void SequencerHost::cluster_call(const control::Action& action, std::function<void(control::Answer)> done) {
     const auto answer = [this, done = std::move(done)](control::Answer what) {
         later({}, [done, what = std::move(what)] { done(what); });
     };
     if (std::holds_alternative<control::RankTargets>(action.task)) return answer(control::Ranked{});
     if (std::holds_alternative<control::ConfirmLead>(action.task)) {
-        const auto out = world_.checker.newest_block();
+        const auto out = env_.checker.newest_block();
         return node_.confirm([this, out, answer](std::optional<control::Confirmed> confirmed) {
             if (!confirmed) return answer(failed(control::FailureKind::not_leader, "node is not the leader"));
-            floor_ = out;
+            min_start_block_ = out;
             answer(*confirmed);
         });
     }
-    if (const auto* ask = std::get_if<control::TransferLead>(&action.task)) {
-        return node_.transfer(ask->target, [this, answer](bool handed) {
+    if (const auto* request = std::get_if<control::TransferLead>(&action.task)) {
+        return node_.transfer(request->target, [this, answer](bool handed) {
             if (handed) note_transfer();
             if (handed) return answer(control::Done{});
             answer(failed(control::FailureKind::other, "it did not work"));
@@ -237,38 +239,39 @@ void Station::group_call(const control::Action& action, std::function<void(contr
 
 // ---- producing ----
 
-void Station::produce() {
+void SequencerHost::produce() {
     if (!sequencer.up || !sequencer.active || committing_) return;
     // A failed commit is retried, sometimes with a sibling block.
-    const bool again = drawn_ && drawn_->block.parent == sequencer.head.hash && world_.random.next() % 4 != 0;
+    const bool again =
+        uncommitted_ && uncommitted_->block.parent == sequencer.head.hash && env_.random.next() % 4 != 0;
     if (!again) {
         Checker::Block block{sequencer.head.number.next(), {}, sequencer.head.hash};
-        const auto bytes = make_block(block.number, block.parent, world_.random.next());
+        const auto bytes = make_block(block.number, block.parent, env_.random.next());
         block.hash = payload::envelope_from_ssz(bytes)->hash;
-        drawn_ = Sequencer::Known{block, bytes};
+        uncommitted_ = Sequencer::FullBlock{block, bytes};
     }
     if (!node_.awake()) return;
     committing_ = true;
     const auto asked = ++commits_;
-    world_.schedule.after(commit_limit, [this, asked] {
+    env_.schedule.after(commit_limit, [this, asked] {
         if (asked == commits_) committing_ = false;
     });
-    node_.commit(drawn_->block, drawn_->bytes,
-                 [this, block = *drawn_, asked](bool stored) { committed(block, asked, stored); });
+    node_.commit(uncommitted_->block, uncommitted_->bytes,
+                 [this, block = *uncommitted_, asked](bool stored) { committed(block, asked, stored); });
 }
 
-void Station::committed(const Sequencer::Known& block, std::uint64_t asked, bool stored) {
+void SequencerHost::committed(const Sequencer::FullBlock& block, std::uint64_t asked, bool stored) {
     if (asked != commits_ || !committing_) return;  // the call has timed out
     committing_ = false;
     if (!stored) return;
-    sequencer.take(block, world_.schedule.now());
+    sequencer.take(block, env_.schedule.now());
     on_block(block);
 }
 
-void Station::derive() {
+void SequencerHost::derive() {
     const auto& head = node_.head();
     if (!head) return;
-    // The newest may have been committed and never answered: then no sequencer has it.
+    // If the newest block was committed but never acknowledged, no sequencer has it.
     auto hash = head->hash;
     for (auto number = head->number; sequencer.find(hash) == nullptr;
          number = BlockNumber{number.value() - 1}) {
@@ -276,49 +279,48 @@ void Station::derive() {
         if (!block || block->first.hash != hash) return;
         hash = block->first.parent;
     }
-    sequencer.derive(hash, world_.schedule.now());
+    sequencer.derive(hash, env_.schedule.now());
 }
 
-void Station::see(peer_status::View view) {
-    told_ = view;
+void SequencerHost::update_peers(peer_status::View view) {
+    last_view_ = view;
     later({}, [this, view = std::move(view)] {
         seen_before_ = std::exchange(seen_, view);
-        seen_at_ = world_.schedule.now();
+        seen_at_ = env_.schedule.now();
         conductor_->peers_seen(view);
     });
 }
 
-void Station::meet(peer_status::View members) {
+void SequencerHost::update_members(peer_status::View members) {
     for (auto& row : members.rows) {
-        const auto* before = told_.find(row.member.id);
+        const auto* before = last_view_.find(row.member.id);
         if (before == nullptr) continue;
         const auto member = std::exchange(row, *before).member;
         row.member = member;
     }
-    see(std::move(members));
+    update_peers(std::move(members));
 }
 
-void Station::override_leader(bool on) {
+void SequencerHost::override_leader(bool on) {
     overridden_ = on;
     later({}, [this, on] { conductor_->override_leader({on}, [](const std::string&) {}); });
 }
 
-void Station::lie(Lie how, std::uint64_t salt) {
+void SequencerHost::lie(Lie how, std::uint64_t salt) {
     lie_ = how;
     lie_salt_ = salt;
-    old_news_ = status();
+    stale_status_ = status();
 }
 
-void Station::answer(peer_status::PeerEntry& row) const {
-    row.status = lie_ == Lie::old_news ? old_news_ : status();
+void SequencerHost::answer(peer_status::PeerEntry& row) const {
+    row.status = lie_ == Lie::stale ? stale_status_ : status();
     if (lie_ == Lie::silence) {
         row.known = false;
         row.age.reset();
         row.status = {};
     }
     if (lie_ != Lie::invention) return;
-    consensus::Random draw{lie_salt_ +
-                           static_cast<std::uint64_t>(world_.schedule.now().time_since_epoch() / 5s)};
+    consensus::Random draw{lie_salt_ + static_cast<std::uint64_t>(env_.schedule.now().time_since_epoch() / 5s)};
     auto& status = row.status;
     status.health = static_cast<peer_status::Health>(draw.next() % 5);
     status.paused = static_cast<peer_status::Tristate>(draw.next() % 3);
@@ -333,14 +335,14 @@ void Station::answer(peer_status::PeerEntry& row) const {
 // ---- rules for starts and for the rate of transfers ----
 
 // A silent peer must not count as agreeing to a start. Checked at the call, against the member's peer table.
-void Station::check_start() const {
+void SequencerHost::check_start() const {
     const auto why = why_not_start(seen_);
     // The control loop may not yet have seen an update of this instant.
-    const bool now = seen_at_ == world_.schedule.now();
+    const bool now = seen_at_ == env_.schedule.now();
     if (why && (!now || why_not_start(seen_before_))) throw Violation{*why};
 }
 
-std::optional<std::string> Station::why_not_start(const peer_status::View& seen) const {
+std::optional<std::string> SequencerHost::why_not_start(const peer_status::View& seen) const {
     if (node_.voters() > 1 && seen.rows.empty())
         return "silence is not consent: a start, and no member was polled";
     const bool empty = !node_.has_head();
@@ -359,32 +361,32 @@ std::optional<std::string> Station::why_not_start(const peer_status::View& seen)
     return std::nullopt;
 }
 
-void Station::note_transfer() {
-    const auto now = world_.schedule.now();
-    if (std::exchange(out_then_, world_.checker.newest_block()) != world_.checker.newest_block())
-        handed_over_.clear();
-    while (!handed_over_.empty() && now - handed_over_.front() > 10s) handed_over_.pop_front();
-    handed_over_.push_back(now);
+void SequencerHost::note_transfer() {
+    const auto now = env_.schedule.now();
+    if (std::exchange(block_at_last_transfer_, env_.checker.newest_block()) != env_.checker.newest_block())
+        transfer_times_.clear();
+    while (!transfer_times_.empty() && now - transfer_times_.front() > 10s) transfer_times_.pop_front();
+    transfer_times_.push_back(now);
     // Allowed: one transfer per other voter, the same again after a late block, and those after the waits of 2
     // and 4 s.
-    if (handed_over_.size() > 2 * node_.voters() + 1)
+    if (transfer_times_.size() > 2 * node_.voters() + 1)
         throw Violation{"bounded work: one member hands leadership over " +
-                        std::to_string(handed_over_.size()) + " times in ten seconds without a block"};
+                        std::to_string(transfer_times_.size()) + " times in ten seconds without a block"};
 }
 
-void Station::pause(bool on) {
+void SequencerHost::pause(bool on) {
     later({}, [this, on] {
         on ? conductor_->pause({}, [](const std::string&) {}) : conductor_->resume([](const std::string&) {});
     });
 }
 
-peer_status::Status Station::status() const {
+peer_status::Status SequencerHost::status() const {
     peer_status::Status status;
     status.id = node_.sender().id;
     status.protocol = peer_status::Protocol::conductord;
-    status.health = !sequencer.up || sequencer.sick                        ? peer_status::Health::unhealthy
-                    : world_.schedule.now() - sequencer.moved_at > too_old ? peer_status::Health::stalled
-                                                                           : peer_status::Health::healthy;
+    status.health = !sequencer.up || sequencer.unhealthy                 ? peer_status::Health::unhealthy
+                    : env_.schedule.now() - sequencer.moved_at > too_old ? peer_status::Health::stalled
+                                                                         : peer_status::Health::healthy;
     status.paused = peer_status::tristate(conductor_ && conductor_->paused());
     status.overridden = peer_status::tristate(overridden_);
     status.active = peer_status::tristate(sequencer.active);
