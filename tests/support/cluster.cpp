@@ -56,7 +56,7 @@ void Cluster::run(Duration span, const Faults& faults) {
     faults_ = faults;
     ++run_;
     keep_proposing(run_);
-    keep_breaking(run_);
+    keep_injecting_faults(run_);
     pass(span);
     ++run_;
 }
@@ -78,22 +78,22 @@ void Cluster::keep_proposing(std::uint64_t run) {
     at(now_ + random_.between(5ms, 60ms), [this, run] { keep_proposing(run); });
 }
 
-void Cluster::keep_breaking(std::uint64_t run) {
+void Cluster::keep_injecting_faults(std::uint64_t run) {
     if (run != run_) return;
-    trouble();
-    at(now_ + random_.between(30ms, 400ms), [this, run] { keep_breaking(run); });
+    inject_fault();
+    at(now_ + random_.between(30ms, 400ms), [this, run] { keep_injecting_faults(run); });
 }
 
 // ---- start and crash ----
 
 void Cluster::boot(std::size_t member_index) {
     auto& member = members_[member_index];
-    const bool wipe = faults_.wipe && !wiped_ && members_.size() >= 3 && member.life > 1;
+    const bool wipe = faults_.wipe && !wiped_ && members_.size() >= 3 && member.incarnation > 1;
     if (wipe) {
         wiped_ = member_index;
         member.disk = {};
     }
-    ++member.life;
+    ++member.incarnation;
     member.running = true;
     member.frozen_until = {};
     member.stalled = false;
@@ -119,18 +119,19 @@ void Cluster::boot(std::size_t member_index) {
     for (const auto& [index, entry] : member.disk.log)
         stored.entries.push_back({entry.position, entry.type, entry.data.size(), entry.configuration});
 
-    const bool in_charge = members_.size() >= 3;  // another member must have the lost data
-    if (faults_.rot && in_charge && rotten_.empty() && !member.disk.log.empty() && below(2) == 0) {
+    const bool has_other_copies = members_.size() >= 3;  // another member must have the lost data
+    if (faults_.corruption && has_other_copies && corrupt_.empty() && !member.disk.log.empty() &&
+        below(2) == 0) {
         const auto found =
             std::next(member.disk.log.begin(), static_cast<std::ptrdiff_t>(below(member.disk.log.size())));
-        if (found->first > member.applied) rotten_[member_index] = found->first;
+        if (found->first > member.applied) corrupt_[member_index] = found->first;
     }
-    if (const auto bad = rotten_.find(member_index); bad != rotten_.end()) {
+    if (const auto bad = corrupt_.find(member_index); bad != corrupt_.end()) {
         if (bad->second > member.applied && member.disk.log.count(bad->second) != 0) {
             stored.corrupt.push_back(LogIndex{bad->second});
             member.memory.erase(bad->second);
         } else {
-            rotten_.erase(bad);
+            corrupt_.erase(bad);
         }
     }
 
@@ -158,9 +159,9 @@ void Cluster::crash(std::size_t member_index) {
     }
     member.running = false;
     member.machine.reset();
-    ++member.life;
-    std::erase_if(asked_, [&](const auto& item) {
-        return item.second.of == member_index && (lost(item.second, 1ms), true);
+    ++member.incarnation;
+    std::erase_if(pending_, [&](const auto& item) {
+        return item.second.server == member_index && (lost(item.second, 1ms), true);
     });
     at(now_ + random_.between(1ms, 3s), [this, member_index] {
         if (!members_[member_index].running) boot(member_index);
@@ -186,17 +187,17 @@ void Cluster::step(std::size_t member_index, const raft::Input& input) {
     auto& member = members_[member_index];
     if (!member.running) return;
     if (member.frozen_until > now_) {
-        at(member.frozen_until, [this, member_index, input, life = member.life] {
-            if (members_[member_index].life == life) step(member_index, input);
+        at(member.frozen_until, [this, member_index, input, incarnation = member.incarnation] {
+            if (members_[member_index].incarnation == incarnation) step(member_index, input);
         });
         return;
     }
     ++steps_;
     auto out = member.machine->step(now_, input);
-    if (tell_) {
+    if (observer_) {
         std::ostringstream line;
         line << out;
-        tell_(now_, member.id, input, line.str());
+        observer_(now_, member.id, input, line.str());
     }
     note(member_index);
     note(member.machine->term().value());
@@ -209,12 +210,12 @@ void Cluster::step(std::size_t member_index, const raft::Input& input) {
 void Cluster::perform(std::size_t member_index, raft::Output out) {
     auto& member = members_[member_index];
     if (out.write) mirror(member, *out.write);
-    for (auto& envelope : out.send_now) {
-        const bool reply = !std::holds_alternative<raft::AppendRequest>(envelope.message) &&
-                           !std::holds_alternative<raft::VoteRequest>(envelope.message) &&
-                           !std::holds_alternative<raft::SnapshotRequest>(envelope.message) &&
-                           !std::holds_alternative<raft::TimeoutNowRequest>(envelope.message);
-        reply ? answer(member_index, std::move(envelope)) : post(member_index, std::move(envelope));
+    for (auto& outgoing : out.send_now) {
+        const bool reply = !std::holds_alternative<raft::AppendRequest>(outgoing.message) &&
+                           !std::holds_alternative<raft::VoteRequest>(outgoing.message) &&
+                           !std::holds_alternative<raft::SnapshotRequest>(outgoing.message) &&
+                           !std::holds_alternative<raft::TimeoutNowRequest>(outgoing.message);
+        reply ? answer(member_index, std::move(outgoing)) : post(member_index, std::move(outgoing));
     }
     if (out.write) {
         const auto payload = out.write->snapshot_payload
@@ -228,11 +229,11 @@ void Cluster::perform(std::size_t member_index, raft::Output out) {
         member.promises.push_back(std::move(promise));
     }
     for (const auto exchange : out.close_connection) {
-        const auto asked = asked_.find(exchange);
-        if (asked == asked_.end()) fail("closed the connection of an unknown request");
-        connection_.erase({asked->second.by, member_index});
-        lost(asked->second, 1ms);
-        asked_.erase(asked);
+        const auto pending = pending_.find(exchange);
+        if (pending == pending_.end()) fail("closed the connection of an unknown request");
+        connection_.erase({pending->second.client, member_index});
+        lost(pending->second, 1ms);
+        pending_.erase(pending);
     }
     for (const auto& id : out.reconnect) {
         for (std::size_t to = 0; to < members_.size(); ++to)
@@ -269,8 +270,8 @@ void Cluster::mirror(Member& member, const raft::Write& write) {
     for (const auto& entry : entries) {
         const auto index = entry.position.index.value();
         member.memory[index] = entry;
-        const auto bad = rotten_.find(static_cast<std::size_t>(&member - members_.data()));
-        if (bad != rotten_.end() && bad->second == index) rotten_.erase(bad);
+        const auto bad = corrupt_.find(static_cast<std::size_t>(&member - members_.data()));
+        if (bad != corrupt_.end() && bad->second == index) corrupt_.erase(bad);
         // Log matching: entries with equal index and term are equal.
         const auto [known, fresh] =
             written_.emplace(std::pair{index, entry.position.term.value()}, content(entry));
@@ -286,7 +287,7 @@ void Cluster::apply(Member& member, Index commit) {
         if (found == member.memory.end())
             fail("commit " + std::to_string(index) + " without its entry at " + member.id.text());
         const std::pair what{found->second.position.term.value(), content(found->second)};
-        const auto [known, fresh] = agreed_.emplace(index, what);
+        const auto [known, fresh] = committed_entries_.emplace(index, what);
         committed_in_.emplace(index, member.machine->term().value());
         if (!fresh && known->second != what) fail("two entries are committed at " + std::to_string(index));
         if (found->second.type == raft::EntryType::command) {
@@ -303,9 +304,9 @@ void Cluster::schedule_flush(std::size_t member_index) {
     auto& member = members_[member_index];
     if (member.flush_scheduled || member.stalled || member.flushing.empty()) return;
     member.flush_scheduled = true;
-    at(now_ + upto(faults_.flush), [this, member_index, life = member.life] {
+    at(now_ + upto(faults_.flush), [this, member_index, incarnation = member.incarnation] {
         auto& m = members_[member_index];
-        if (m.life != life || !m.running) return;
+        if (m.incarnation != incarnation || !m.running) return;
         m.flush_scheduled = false;
         if (m.frozen_until > now_)
             return at(m.frozen_until, [this, member_index] { schedule_flush(member_index); });
@@ -334,9 +335,9 @@ void Cluster::schedule_alarm(std::size_t member_index) {
     if (when >= member.alarm && member.alarm > now_) return;
     if (when == Instant::max()) return;
     member.alarm = when;
-    at(when, [this, member_index, life = member.life] {
+    at(when, [this, member_index, incarnation = member.incarnation] {
         auto& m = members_[member_index];
-        if (m.life != life || !m.running) return;
+        if (m.incarnation != incarnation || !m.running) return;
         m.alarm = Instant::max();
         if (now_ >= m.machine->next_deadline() && now_ >= m.frozen_until) {
             step(member_index, raft::Tick{});
@@ -352,76 +353,76 @@ void Cluster::schedule_alarm(std::size_t member_index) {
 
 bool Cluster::passes(std::size_t from, std::size_t to, bool bulk) {
     if (cut_.count({from, to}) != 0) return false;
-    if (bulk && holes_.count(from) != 0) return false;
+    if (bulk && drops_bulk_.count(from) != 0) return false;
     return below(100) >= faults_.loss_percent;
 }
 
-void Cluster::post(std::size_t from, raft::OutgoingMessage envelope) {
+void Cluster::post(std::size_t from, raft::OutgoingMessage outgoing) {
     std::size_t to = 0;
-    while (to < members_.size() && members_[to].id != envelope.to) ++to;
+    while (to < members_.size() && members_[to].id != outgoing.to) ++to;
     if (to == members_.size()) fail("a message to an unknown member");
     auto& sender = members_[from];
-    const Asked asked{from, sender.life, envelope.exchange, to, members_[to].life};
+    const PendingRequest pending{from, sender.incarnation, outgoing.exchange, to, members_[to].incarnation};
 
     bool bulk = false;
-    if (auto* append = std::get_if<raft::AppendRequest>(&envelope.message)) {
+    if (auto* append = std::get_if<raft::AppendRequest>(&outgoing.message)) {
         bulk = append->count > 0;
         for (auto index = append->first.value(); append->entries.size() < append->count; ++index) {
             const auto found = sender.memory.find(index);
-            if (found == sender.memory.end()) return lost(asked, 1ms);
+            if (found == sender.memory.end()) return lost(pending, 1ms);
             append->entries.push_back(found->second);
         }
     }
-    if (auto* snapshot = std::get_if<raft::SnapshotRequest>(&envelope.message)) {
+    if (auto* snapshot = std::get_if<raft::SnapshotRequest>(&outgoing.message)) {
         bulk = true;
         if (sender.disk.snapshot->last != snapshot->last) fail("the snapshot on its way is not the newest");
         snapshot->payload = Bytes::copy_of(std::string_view{sender.disk.payload});
         ++snapshots_sent_;
     }
     if (!members_[to].running || !passes(from, to, bulk))
-        return lost(asked, members_[to].running ? 400ms : 2ms);
+        return lost(pending, members_[to].running ? 400ms : 2ms);
 
     const raft::Exchange exchange{(next_exchange_++) << 32U};
-    asked_.emplace(exchange, asked);
+    pending_.emplace(exchange, pending);
     auto& connection = connection_[{from, to}];
     if (connection == 0) connection = next_connection_++;
-    raft::Received received{exchange, sender.sender, std::move(envelope.message), raft::Connection{connection}};
+    raft::Received received{exchange, sender.sender, std::move(outgoing.message), raft::Connection{connection}};
     const auto arrival = std::max(now_ + upto(faults_.delay), members_[to].frozen_until);
     at(arrival, [this, to, received = std::move(received)] {
-        const auto found = asked_.find(received.exchange);
-        if (found == asked_.end()) return;
-        if (members_[to].life != found->second.of_life || !members_[to].running) {
+        const auto found = pending_.find(received.exchange);
+        if (found == pending_.end()) return;
+        if (members_[to].incarnation != found->second.server_incarnation || !members_[to].running) {
             lost(found->second, 1ms);
-            asked_.erase(found);
+            pending_.erase(found);
             return;
         }
         step(to, received);
     });
     at(now_ + 5s, [this, exchange] {
-        const auto found = asked_.find(exchange);
-        if (found == asked_.end()) return;
+        const auto found = pending_.find(exchange);
+        if (found == pending_.end()) return;
         lost(found->second, 1ms);
-        asked_.erase(found);
+        pending_.erase(found);
     });
 }
 
-void Cluster::answer(std::size_t from, raft::OutgoingMessage envelope) {
-    const auto found = asked_.find(envelope.exchange);
-    if (found == asked_.end()) return;
-    const auto asked = found->second;
-    asked_.erase(found);
-    if (!passes(from, asked.by, false)) return lost(asked, 400ms);
-    raft::Received received{asked.exchange, members_[from].sender, std::move(envelope.message), {}};
-    const auto arrival = std::max(now_ + upto(faults_.delay), members_[asked.by].frozen_until);
-    at(arrival, [this, asked, received = std::move(received)] {
-        if (members_[asked.by].life == asked.life) step(asked.by, received);
+void Cluster::answer(std::size_t from, raft::OutgoingMessage outgoing) {
+    const auto found = pending_.find(outgoing.exchange);
+    if (found == pending_.end()) return;
+    const auto pending = found->second;
+    pending_.erase(found);
+    if (!passes(from, pending.client, false)) return lost(pending, 400ms);
+    raft::Received received{pending.exchange, members_[from].sender, std::move(outgoing.message), {}};
+    const auto arrival = std::max(now_ + upto(faults_.delay), members_[pending.client].frozen_until);
+    at(arrival, [this, pending, received = std::move(received)] {
+        if (members_[pending.client].incarnation == pending.client_incarnation) step(pending.client, received);
     });
 }
 
-void Cluster::lost(const Asked& asked, Duration after) {
-    at(std::max(now_ + after, members_[asked.by].frozen_until), [this, asked] {
-        if (members_[asked.by].life == asked.life)
-            step(asked.by, raft::Unanswered{members_[asked.of].id, asked.exchange, "lost"});
+void Cluster::lost(const PendingRequest& pending, Duration after) {
+    at(std::max(now_ + after, members_[pending.client].frozen_until), [this, pending] {
+        if (members_[pending.client].incarnation == pending.client_incarnation)
+            step(pending.client, raft::Unanswered{members_[pending.server].id, pending.exchange, "lost"});
     });
 }
 

@@ -34,15 +34,15 @@ struct Faults {
     Duration delay{std::chrono::milliseconds{1}};  ///< of a message, at most
     Duration flush{std::chrono::milliseconds{1}};  ///< of a write, at most
     bool crashes{false};
-    bool cuts{false};        ///< of all links of a member, or one way between two
-    bool bulk_holes{false};  ///< heartbeats pass, entries do not
+    bool cuts{false};       ///< of all links of a member, or one way between two
+    bool bulk_loss{false};  ///< heartbeats pass, entries do not
     bool transfers{false};
     bool changes{false};  ///< of the membership
     bool stalls{false};
-    bool pauses{false};    ///< of whole processes, and of eligibility
-    bool rot{false};       ///< an entry turns unreadable while its member is down, one at a time
-    bool wipe{false};      ///< once, a member comes back empty under its old name
-    bool refusals{false};  ///< a dead leader's host refuses connections, and others notice
+    bool pauses{false};      ///< of whole processes, and of eligibility
+    bool corruption{false};  ///< an entry turns unreadable while its member is down, one at a time
+    bool wipe{false};        ///< once, a member comes back empty under its old name
+    bool refusals{false};    ///< a dead leader's host refuses connections, and others notice
 };
 /// Draws which faults a run has, so that rare mixes occur.
 [[nodiscard]] Faults draw_faults(raft::Random& random);
@@ -53,10 +53,10 @@ public:
     Cluster(std::uint64_t seed, unsigned voters, unsigned spares, const raft::Settings& settings);
 
     /// Called for each step with an output: time, member, input and output.
-    using Telling = std::function<void(Instant, const ServerId&, const raft::Input&, const std::string&)>;
-    void tell(Telling telling) { tell_ = std::move(telling); }
+    using StepObserver = std::function<void(Instant, const ServerId&, const raft::Input&, const std::string&)>;
+    void observe_steps(StepObserver observer) { observer_ = std::move(observer); }
 
-    /// Runs on under `faults`, proposing all the while.
+    /// Runs for `span` under `faults`, with a steady flow of proposals.
     void run(Duration span, const Faults& faults);
     /// Ends all faults; then a leader must be found and a new proposal committed everywhere.
     void settle(Duration limit);
@@ -85,7 +85,7 @@ private:
         ServerId id;
         raft::Sender sender;
         std::unique_ptr<raft::Raft> machine;
-        std::uint64_t life{0};
+        std::uint64_t incarnation{0};
         bool running{false};
         Instant frozen_until{};
         Disk disk;
@@ -96,16 +96,16 @@ private:
         std::vector<raft::Promise> promises;
         std::map<Index, raft::Entry> memory;
         Index applied{0};
-        std::string state;  ///< all commands applied, folded
+        std::string state;  ///< a hash of all applied commands
         bool has_head{false};
         Instant alarm{Instant::max()};
     };
-    struct Asked {
-        std::size_t by;
-        std::uint64_t life;
+    struct PendingRequest {
+        std::size_t client;
+        std::uint64_t client_incarnation;
         raft::Exchange exchange;
-        std::size_t of;
-        std::uint64_t of_life;
+        std::size_t server;
+        std::uint64_t server_incarnation;
     };
     struct Event {
         Instant at;
@@ -118,7 +118,7 @@ private:
 
     void pass(Duration span);
     void keep_proposing(std::uint64_t run);
-    void keep_breaking(std::uint64_t run);
+    void keep_injecting_faults(std::uint64_t run);
     void at(Instant when, std::function<void()> run);
     void boot(std::size_t member_index);
     void crash(std::size_t member_index);
@@ -126,12 +126,12 @@ private:
     void perform(std::size_t member_index, raft::Output out);
     void mirror(Member& member, const raft::Write& write);
     void apply(Member& member, Index commit);
-    void post(std::size_t from, raft::OutgoingMessage envelope);
-    void answer(std::size_t from, raft::OutgoingMessage envelope);
-    void lost(const Asked& asked, Duration after);
+    void post(std::size_t from, raft::OutgoingMessage outgoing);
+    void answer(std::size_t from, raft::OutgoingMessage outgoing);
+    void lost(const PendingRequest& pending, Duration after);
     void schedule_flush(std::size_t member_index);
     void schedule_alarm(std::size_t member_index);
-    void trouble();
+    void inject_fault();
     void propose();
     void check(std::size_t member_index);
     void fail(const std::string& what) const;
@@ -141,27 +141,27 @@ private:
     [[nodiscard]] std::optional<std::size_t> leader() const;
     void note(std::uint64_t what) { trace_ = (trace_ ^ what) * 0x100000001b3ULL; }
 
-    Telling tell_;
+    StepObserver observer_;
     raft::Random random_;
     raft::Settings settings_;
     std::vector<Member> members_;
     std::priority_queue<Event> events_;
     std::uint64_t order_{0};
-    std::uint64_t run_{0};  ///< ends the loops of the run before
+    std::uint64_t run_{0};  ///< a new value stops the proposals and faults of the previous run
     Instant now_{Instant{} + std::chrono::seconds{1000}};
     Faults faults_;
     std::set<std::pair<std::size_t, std::size_t>> cut_;
-    std::set<std::size_t> holes_;
-    std::map<std::size_t, Index> rotten_;
+    std::set<std::size_t> drops_bulk_;
+    std::map<std::size_t, Index> corrupt_;
     std::optional<std::size_t> wiped_;
     std::uint64_t next_exchange_{1};
-    std::map<raft::Exchange, Asked> asked_;
+    std::map<raft::Exchange, PendingRequest> pending_;
     std::map<std::pair<std::size_t, std::size_t>, std::uint64_t> connection_;
     std::uint64_t next_connection_{1};
-    std::uint64_t next_ask_{1};
+    std::uint64_t next_request_id_{1};
 
-    std::map<std::uint64_t, std::size_t> leaders_;                   ///< of each term
-    std::map<Index, std::pair<std::uint64_t, std::string>> agreed_;  ///< committed: term and content
+    std::map<std::uint64_t, std::size_t> leaders_;                              ///< of each term
+    std::map<Index, std::pair<std::uint64_t, std::string>> committed_entries_;  ///< term and content
     std::map<Index, std::uint64_t> committed_in_;  ///< term of the first member that committed it
     std::map<std::pair<Index, std::uint64_t>, std::string> written_;
     std::map<Index, std::string> states_;

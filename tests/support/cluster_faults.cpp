@@ -18,14 +18,14 @@ Faults draw_faults(raft::Random& random) {
     if (coin(2)) faults.flush = random.between(1ms, 100ms);
     faults.crashes = coin(2);
     faults.cuts = coin(2);
-    faults.bulk_holes = coin(6);
+    faults.bulk_loss = coin(6);
     faults.transfers = coin(3);
     faults.changes = coin(3);
     faults.stalls = coin(5);
     faults.pauses = coin(4);
     faults.refusals = coin(3);
-    if (!faults.changes) faults.rot = coin(4);
-    if (!faults.changes && !faults.rot) faults.wipe = coin(4);
+    if (!faults.changes) faults.corruption = coin(4);
+    if (!faults.changes && !faults.corruption) faults.wipe = coin(4);
     return faults;
 }
 
@@ -43,12 +43,13 @@ std::optional<std::size_t> Cluster::leader() const {
 void Cluster::propose() {
     const auto member_index = below(4) == 0 ? std::optional{below(members_.size())} : leader();
     if (!member_index || members_[*member_index].frozen_until > now_) return;
-    const raft::RequestId ask{next_ask_++};
-    if (below(5) == 0) return step(*member_index, raft::ReadIndexRequest{ask});
-    step(*member_index, raft::Proposed{ask, Bytes::copy_of(std::string_view{std::to_string(ask.value())})});
+    const raft::RequestId request_id{next_request_id_++};
+    if (below(5) == 0) return step(*member_index, raft::ReadIndexRequest{request_id});
+    step(*member_index,
+         raft::Proposed{request_id, Bytes::copy_of(std::string_view{std::to_string(request_id.value())})});
 }
 
-void Cluster::trouble() {
+void Cluster::inject_fault() {
     const auto member_index = below(members_.size());
     const auto other = below(members_.size());
     auto& member = members_[member_index];
@@ -70,18 +71,19 @@ void Cluster::trouble() {
         case 3:
         case 4:
             cut_.clear();
-            holes_.clear();
+            drops_bulk_.clear();
             break;
         case 5:
             if (faults_.transfers && leader() && members_[*leader()].frozen_until <= now_)
-                step(*leader(), raft::TransferLeadershipRequest{raft::RequestId{next_ask_++},
+                step(*leader(), raft::TransferLeadershipRequest{raft::RequestId{next_request_id_++},
                                                                 below(2) == 0 ? ServerId{} : member.id});
             break;
         case 6: {
             if (!faults_.changes || !leader() || members_[*leader()].frozen_until > now_) break;
             const auto change = static_cast<raft::Change>(below(4));
-            step(*leader(), raft::ConfChangeRequest{
-                                raft::RequestId{next_ask_++}, change, member.id, member.id.text() + ":1", {}});
+            step(*leader(),
+                 raft::ConfChangeRequest{
+                     raft::RequestId{next_request_id_++}, change, member.id, member.id.text() + ":1", {}});
             break;
         }
         case 7:
@@ -101,19 +103,19 @@ void Cluster::trouble() {
             break;
         case 9:
             if (!faults_.refusals || !awake) break;
-            for (const auto& chief : members_)
-                if (chief.id == member.machine->leader().id && !chief.running)
+            for (const auto& leading : members_)
+                if (leading.id == member.machine->leader().id && !leading.running)
                     return step(member_index, raft::LeaderGone{});
             break;
         default:
-            if (faults_.bulk_holes) holes_.insert(member_index);
+            if (faults_.bulk_loss) drops_bulk_.insert(member_index);
             break;
     }
 }
 
 void Cluster::settle(Duration limit) {
     cut_.clear();
-    holes_.clear();
+    drops_bulk_.clear();
     const auto end = now_ + limit;
     for (std::size_t i = 0; i < members_.size(); ++i) {
         if (!members_[i].running) boot(i);
@@ -130,11 +132,11 @@ void Cluster::settle(Duration limit) {
     const auto done = [&] {
         const auto lead = leader();
         if (!lead || !members_[*lead].machine->holds_lease(now_)) return false;
-        const auto& chief = *members_[*lead].machine;
-        if (chief.last().index != chief.commit_index()) return false;
+        const auto& leading = *members_[*lead].machine;
+        if (leading.last().index != leading.commit_index()) return false;
         return std::all_of(members_.begin(), members_.end(), [&](const Member& member) {
-            if (raft::find_server(chief.latest_configuration(), member.id) == nullptr) return true;
-            return member.applied == acknowledged_ && member.applied == chief.commit_index().value();
+            if (raft::find_server(leading.latest_configuration(), member.id) == nullptr) return true;
+            return member.applied == acknowledged_ && member.applied == leading.commit_index().value();
         });
     };
     while (now_ < end) {
@@ -157,7 +159,7 @@ void Cluster::check(std::size_t member_index) {
         if (!fresh && known->second != member_index) fail("two leaders in term " + std::to_string(term));
         // Leader completeness: every later leader has each committed entry.
         if (fresh) {
-            for (const auto& [index, what] : agreed_) {
+            for (const auto& [index, what] : committed_entries_) {
                 if (index <= member.applied || committed_in_[index] >= term) continue;
                 const auto found = member.memory.find(index);
                 if (found == member.memory.end() || found->second.position.term.value() != what.first)

@@ -13,51 +13,54 @@ using storage::OpenMode;
 
 class FaultyFiles::Handle final : public File {
 public:
-    Handle(FaultyFiles& files, std::unique_ptr<File> below) : files_{files}, below_{std::move(below)} {}
+    Handle(FaultyFiles& files, std::unique_ptr<File> wrapped) : files_{files}, wrapped_{std::move(wrapped)} {}
 
     FileResult<std::size_t> read(std::uint64_t offset, ByteSpace into) override {
-        if (const auto code = files_.strikes("read", path())) return FileError{code, "read", path()};
-        if (files_.is_spoilt(path(), offset, into.size())) return FileError{EIO, "read", path()};
-        return below_->read(offset, into);
+        if (const auto code = files_.injected_error("read", path())) return FileError{code, "read", path()};
+        if (files_.is_unreadable(path(), offset, into.size())) return FileError{EIO, "read", path()};
+        return wrapped_->read(offset, into);
     }
     FileResult<std::size_t> write(std::uint64_t offset, std::span<const ByteSpan> pieces) override {
-        if (const auto code = files_.strikes("write", path())) return FileError{code, "write", path()};
+        if (const auto code = files_.injected_error("write", path())) return FileError{code, "write", path()};
         auto limit = files_.write_limit_;
-        if (limit == 0) return below_->write(offset, pieces);
+        if (limit == 0) return wrapped_->write(offset, pieces);
         std::vector<ByteSpan> fewer;
         for (const auto piece : pieces) {
             if (limit == 0) break;
             fewer.push_back(piece.first(std::min(piece.size(), limit)));
             limit -= fewer.back().size();
         }
-        return below_->write(offset, fewer);
+        return wrapped_->write(offset, fewer);
     }
     FileResult<void> sync() override {
-        files_.pass_sync(path());
-        if (const auto code = files_.strikes("fdatasync", path())) return FileError{code, "fdatasync", path()};
-        return below_->sync();
+        files_.wait_if_sync_hangs(path());
+        if (const auto code = files_.injected_error("fdatasync", path()))
+            return FileError{code, "fdatasync", path()};
+        return wrapped_->sync();
     }
     FileResult<void> allocate(std::uint64_t offset, std::uint64_t bytes) override {
-        if (const auto code = files_.strikes("fallocate", path())) return FileError{code, "fallocate", path()};
-        return below_->allocate(offset, bytes);
+        if (const auto code = files_.injected_error("fallocate", path()))
+            return FileError{code, "fallocate", path()};
+        return wrapped_->allocate(offset, bytes);
     }
     FileResult<void> truncate(std::uint64_t bytes) override {
-        if (const auto code = files_.strikes("truncate", path())) return FileError{code, "truncate", path()};
-        return below_->truncate(bytes);
+        if (const auto code = files_.injected_error("truncate", path()))
+            return FileError{code, "truncate", path()};
+        return wrapped_->truncate(bytes);
     }
     FileResult<std::uint64_t> size() override {
-        if (const auto code = files_.strikes("stat", path())) return FileError{code, "stat", path()};
-        return below_->size();
+        if (const auto code = files_.injected_error("stat", path())) return FileError{code, "stat", path()};
+        return wrapped_->size();
     }
     FileResult<void> lock() override {
-        if (const auto code = files_.strikes("lock", path())) return FileError{code, "lock", path()};
-        return below_->lock();
+        if (const auto code = files_.injected_error("lock", path())) return FileError{code, "lock", path()};
+        return wrapped_->lock();
     }
-    const std::string& path() const override { return below_->path(); }
+    const std::string& path() const override { return wrapped_->path(); }
 
 private:
     FaultyFiles& files_;
-    std::unique_ptr<File> below_;
+    std::unique_ptr<File> wrapped_;
 };
 
 void FaultyFiles::plan(Fault fault) {
@@ -68,20 +71,21 @@ void FaultyFiles::plan(Fault fault) {
 void FaultyFiles::clear() {
     const std::lock_guard lock{mutex_};
     faults_.clear();
-    spoilt_.clear();
+    unreadable_blocks_.clear();
 }
 
-void FaultyFiles::spoil(std::string path_part, std::uint64_t block) {
+void FaultyFiles::make_unreadable(std::string path_part, std::uint64_t block) {
     const std::lock_guard lock{mutex_};
-    spoilt_.emplace_back(std::move(path_part), block);
+    unreadable_blocks_.emplace_back(std::move(path_part), block);
 }
 
-bool FaultyFiles::is_spoilt(const std::string& path, std::uint64_t offset, std::size_t bytes) {
+bool FaultyFiles::is_unreadable(const std::string& path, std::uint64_t offset, std::size_t bytes) {
     constexpr std::uint64_t block_bytes = 4096;
     const std::lock_guard lock{mutex_};
-    return std::ranges::any_of(spoilt_, [&](const auto& spoilt) {
-        const auto at = spoilt.second * block_bytes;
-        return path.find(spoilt.first) != std::string::npos && offset < at + block_bytes && at < offset + bytes;
+    return std::ranges::any_of(unreadable_blocks_, [&](const auto& unreadable) {
+        const auto at = unreadable.second * block_bytes;
+        return path.find(unreadable.first) != std::string::npos && offset < at + block_bytes &&
+               at < offset + bytes;
     });
 }
 
@@ -124,7 +128,7 @@ void FaultyFiles::await_hanging_sync() {
     changed_.wait(lock, [&] { return hanging_ > 0; });
 }
 
-void FaultyFiles::pass_sync(const std::string& path) {
+void FaultyFiles::wait_if_sync_hangs(const std::string& path) {
     std::unique_lock lock{mutex_};
     if (!hang_ || path.find(hanging_part_) == std::string::npos) return;
     ++hanging_;
@@ -133,7 +137,7 @@ void FaultyFiles::pass_sync(const std::string& path) {
     --hanging_;
 }
 
-int FaultyFiles::strikes(const std::string& operation, const std::string& path) {
+int FaultyFiles::injected_error(const std::string& operation, const std::string& path) {
     const std::lock_guard lock{mutex_};
     if (operation == counting_) ++counted_;
     for (auto fault = faults_.begin(); fault != faults_.end(); ++fault) {
@@ -152,37 +156,37 @@ int FaultyFiles::strikes(const std::string& operation, const std::string& path) 
 }
 
 FileResult<std::unique_ptr<File>> FaultyFiles::open(const std::string& path, OpenMode mode) {
-    if (const auto code = strikes("open", path)) return FileError{code, "open", path};
-    auto file = below_.open(path, mode);
+    if (const auto code = injected_error("open", path)) return FileError{code, "open", path};
+    auto file = wrapped_.open(path, mode);
     if (!file) return file.error();
     return std::unique_ptr<File>{std::make_unique<Handle>(*this, std::move(*file))};
 }
 
 FileResult<void> FaultyFiles::rename(const std::string& from, const std::string& to) {
-    if (const auto code = strikes("rename", from)) return FileError{code, "rename", from};
-    return below_.rename(from, to);
+    if (const auto code = injected_error("rename", from)) return FileError{code, "rename", from};
+    return wrapped_.rename(from, to);
 }
 FileResult<void> FaultyFiles::unlink(const std::string& path) {
-    if (const auto code = strikes("unlink", path)) return FileError{code, "unlink", path};
-    return below_.unlink(path);
+    if (const auto code = injected_error("unlink", path)) return FileError{code, "unlink", path};
+    return wrapped_.unlink(path);
 }
 FileResult<std::vector<std::string>> FaultyFiles::list(const std::string& directory) {
-    if (const auto code = strikes("list", directory)) return FileError{code, "list", directory};
-    return below_.list(directory);
+    if (const auto code = injected_error("list", directory)) return FileError{code, "list", directory};
+    return wrapped_.list(directory);
 }
 FileResult<void> FaultyFiles::make_directory(const std::string& directory) {
-    if (const auto code = strikes("mkdir", directory)) return FileError{code, "mkdir", directory};
-    return below_.make_directory(directory);
+    if (const auto code = injected_error("mkdir", directory)) return FileError{code, "mkdir", directory};
+    return wrapped_.make_directory(directory);
 }
 FileResult<void> FaultyFiles::remove_directory(const std::string& directory) {
-    return below_.remove_directory(directory);
+    return wrapped_.remove_directory(directory);
 }
 FileResult<void> FaultyFiles::sync_directory(const std::string& directory) {
-    if (const auto code = strikes("fsync", directory)) return FileError{code, "fsync", directory};
-    return below_.sync_directory(directory);
+    if (const auto code = injected_error("fsync", directory)) return FileError{code, "fsync", directory};
+    return wrapped_.sync_directory(directory);
 }
 FileResult<std::uint64_t> FaultyFiles::free_bytes(const std::string& directory) {
-    return below_.free_bytes(directory);
+    return wrapped_.free_bytes(directory);
 }
 
 }  // namespace conductor::test

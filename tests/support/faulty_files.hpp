@@ -23,11 +23,11 @@ struct Fault {
 
 class FaultyFiles final : public storage::FileSystem {
 public:
-    explicit FaultyFiles(storage::FileSystem& below) : below_{below} {}
+    explicit FaultyFiles(storage::FileSystem& wrapped) : wrapped_{wrapped} {}
 
     void plan(Fault fault);
     /// Makes this 4096-byte block unreadable in each file whose path contains `path_part`.
-    void spoil(std::string path_part, std::uint64_t block);
+    void make_unreadable(std::string path_part, std::uint64_t block);
     void clear();                              ///< removes all faults and unreadable blocks
     [[nodiscard]] std::size_t struck() const;  ///< the number of injected failures
     void count(std::string operation);         ///< starts to count this operation for counted()
@@ -47,20 +47,20 @@ public:
     [[nodiscard]] storage::FileResult<void> remove_directory(const std::string& directory) override;
     [[nodiscard]] storage::FileResult<void> sync_directory(const std::string& directory) override;
     [[nodiscard]] storage::FileResult<std::uint64_t> free_bytes(const std::string& directory) override;
-    [[nodiscard]] std::uint64_t owner() const override { return below_.owner(); }
-    [[nodiscard]] std::uint32_t entropy() override { return below_.entropy(); }
+    [[nodiscard]] std::uint64_t owner() const override { return wrapped_.owner(); }
+    [[nodiscard]] std::uint32_t entropy() override { return wrapped_.entropy(); }
 
 private:
     class Handle;
-    [[nodiscard]] int strikes(const std::string& operation, const std::string& path);
-    [[nodiscard]] bool is_spoilt(const std::string& path, std::uint64_t offset, std::size_t bytes);
-    void pass_sync(const std::string& path);
+    [[nodiscard]] int injected_error(const std::string& operation, const std::string& path);
+    [[nodiscard]] bool is_unreadable(const std::string& path, std::uint64_t offset, std::size_t bytes);
+    void wait_if_sync_hangs(const std::string& path);
 
-    storage::FileSystem& below_;
+    storage::FileSystem& wrapped_;
     mutable std::mutex mutex_;
     std::condition_variable changed_;
     std::vector<Fault> faults_;
-    std::vector<std::pair<std::string, std::uint64_t>> spoilt_;
+    std::vector<std::pair<std::string, std::uint64_t>> unreadable_blocks_;
     std::size_t struck_{0};
     std::string counting_;
     std::size_t counted_{0};

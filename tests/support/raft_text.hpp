@@ -87,8 +87,8 @@ inline std::ostream& operator<<(std::ostream& out, Role role) {
 inline std::ostream& operator<<(std::ostream& out, RejectReason why) {
     return out << client_text(why, {});
 }
-inline std::ostream& operator<<(std::ostream& out, VoteDecision verdict) {
-    return out << name_of(verdict);
+inline std::ostream& operator<<(std::ostream& out, VoteDecision decision) {
+    return out << name_of(decision);
 }
 inline std::ostream& operator<<(std::ostream& out, EntryType type) {
     return out << name_of(type);
@@ -135,8 +135,9 @@ inline std::ostream& operator<<(std::ostream& out, const Output& output) {
     if (output.elected) out << "elected in term " << output.elected->term << '\n';
     for (const auto exchange : output.close_connection) out << "hang up " << exchange << '\n';
     for (const auto& id : output.reconnect) out << "reconnect " << id << '\n';
-    for (const auto& no : output.votes_refused)
-        out << name_of(no.ballot) << " of " << no.candidate.id << " refused: " << name_of(no.why) << '\n';
+    for (const auto& refusal : output.votes_refused)
+        out << name_of(refusal.ballot) << " of " << refusal.candidate.id << " refused: " << name_of(refusal.why)
+            << '\n';
     for (const auto& id : output.lost_log) out << "forgetful " << id << '\n';
     return out;
 }

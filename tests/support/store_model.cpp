@@ -5,9 +5,9 @@
 
 namespace conductor::test {
 
-void ModelLog::take_snapshot(const consensus::SnapshotMark& mark, Bytes with, bool discard) {
+void ModelLog::take_snapshot(const consensus::SnapshotMark& mark, Bytes state, bool discard) {
     snapshot = mark;
-    payload = std::move(with);
+    payload = std::move(state);
     if (discard || last().index < mark.last.index) {
         entries.clear();
         base = mark.last;

@@ -18,7 +18,7 @@ struct ModelLog {
 
     [[nodiscard]] consensus::Position last() const { return entries.empty() ? base : entries.back().position; }
     [[nodiscard]] LogIndex first() const { return base.index.next(); }
-    void take_snapshot(const consensus::SnapshotMark& mark, Bytes with, bool discard);
+    void take_snapshot(const consensus::SnapshotMark& mark, Bytes state, bool discard);
     void truncate(LogIndex from);
     void append(const consensus::Entry& entry);
 };

@@ -10,8 +10,8 @@ using namespace conductor::consensus::test;
 
 namespace {
 
-ConfChangeRequest change(std::uint64_t ask, Change what, char name, std::uint64_t prev = 0) {
-    return {RequestId{ask}, what, id_of(name), server(name).address, LogIndex{prev}};
+ConfChangeRequest change(std::uint64_t request_id, Change kind, char name, std::uint64_t prev = 0) {
+    return {RequestId{request_id}, kind, id_of(name), server(name).address, LogIndex{prev}};
 }
 Node leader(const std::string& names = "abc") {
     Node node{'a', stored(names)};
@@ -19,9 +19,9 @@ Node leader(const std::string& names = "abc") {
     REQUIRE(node.raft.commit_index() == LogIndex{2});
     return node;
 }
-std::vector<OutgoingMessage> timeouts(const Output& out) {
+std::vector<OutgoingMessage> timeout_now_requests(const Output& out) {
     std::vector<OutgoingMessage> found;
-    for (const auto& [envelope, message] : sent<TimeoutNowRequest>(out)) found.push_back(envelope);
+    for (const auto& [outgoing, message] : sent<TimeoutNowRequest>(out)) found.push_back(outgoing);
     return found;
 }
 
@@ -35,9 +35,9 @@ TEST_CASE("a new voter is a nonvoter until it has the leader's no-op", "[consens
     settle(node, first, "bc");
     CHECK(node.raft.latest_configuration() == members("abcD"));
 
-    const auto probe = to(first, 'd', false);
+    const auto probe = append_to(first, 'd');
     CHECK(probe.second.prev.index.value() + 1 == probe.second.first.value());
-    const auto second = node.receive('d', taken(2, 0), probe.first.exchange);
+    const auto second = node.receive('d', append_ok(2, 0), probe.first.exchange);
     REQUIRE(second.accepted.size() == 1);
     CHECK(second.accepted[0].position == at(2, 4));
     CHECK(node.raft.latest_configuration() == members("abcd"));
@@ -87,7 +87,7 @@ TEST_CASE("the error of a failed promotion includes the member's response", "[co
     auto node = leader();
     auto out = node.step(change(1, Change::add_voter, 'd'));
     settle(node, out, "bc");
-    const auto asked = to(out, 'd', false);
+    const auto asked = append_to(out, 'd');
     (void)node.receive('d', ErrorReply{"no, thank you"}, asked.first.exchange);
     const auto start = node.now;
     while (node.now - start < 6s && node.refusals.empty()) settle(node, node.wake(), "bc");
@@ -105,7 +105,7 @@ TEST_CASE("compat: a voter is added in one entry", "[consensus][changes]") {
     CHECK(node.raft.latest_configuration() == members("abcd"));
 }
 
-TEST_CASE("compat: the second voter of a cluster has a lease's time to answer", "[consensus][changes]") {
+TEST_CASE("compat: the second voter of a cluster has one lease timeout to respond", "[consensus][changes]") {
     auto settings = settings_of('a');
     settings.add_voter_at_once = true;
     Node node{settings, stored("a")};
@@ -143,25 +143,26 @@ TEST_CASE("a second voter needs the whole log, because every commit depends on i
     node.wake();
     node.persist();
     node.persist();
-    for (std::uint64_t ask = 10; ask < 16; ++ask) {
-        node.step(Proposed{RequestId{ask}, Bytes::copy_of("block")});
+    for (std::uint64_t request_id = 10; request_id < 16; ++request_id) {
+        node.step(Proposed{RequestId{request_id}, Bytes::copy_of("block")});
         node.persist();
     }
     auto out = node.step(change(1, Change::add_voter, 'b'));
-    const auto probe = to(out, 'b', false);
+    const auto probe = append_to(out, 'b');
     node.persist();
-    out = node.receive('b', refused(probe.second.term.value(), 0), probe.first.exchange);
+    out = node.receive('b', append_rejected(probe.second.term.value(), 0), probe.first.exchange);
     const auto everything = node.raft.last().index.value();
     std::uint64_t match = 0;
-    const auto pace = GENERATE(0s, 2s);  // five answers: longer than a silent member is waited for
+    const auto pace = GENERATE(0s, 2s);  // five responses take longer than the wait for a silent member
     while (match < everything) {
         for (const auto until = node.now + pace; node.now < until;)
             for (const auto& [beat, append] : sent<AppendRequest>(node.wake()))
-                if (append.heartbeat) node.receive('b', taken(append.term.value(), everything), beat.exchange);
+                if (append.heartbeat)
+                    node.receive('b', append_ok(append.term.value(), everything), beat.exchange);
         CHECK(node.raft.latest_configuration() == members("aB"));
-        const auto [envelope, append] = to(out, 'b', false);
+        const auto [outgoing, append] = append_to(out, 'b');
         match = append.prev.index.value() + append.count;
-        out = node.receive('b', taken(append.term.value(), match), envelope.exchange);
+        out = node.receive('b', append_ok(append.term.value(), match), outgoing.exchange);
     }
     CHECK(node.refusals.empty());
     CHECK(node.raft.latest_configuration() == members("ab"));
@@ -171,21 +172,21 @@ TEST_CASE("a new voter needs the whole log if another voter is still catching up
           "[consensus][changes][C-89]") {
     Node node{'a', stored("abcD")};
     run(node, win(node), "bcd", 2);
-    std::vector<Output> unheard;
+    std::vector<Output> undelivered;
     for (std::uint64_t block = 10; block < 14; ++block) {
-        unheard.push_back(node.step(command(block)));
-        settle(node, unheard.back(), "b");
+        undelivered.push_back(node.step(command(block)));
+        settle(node, undelivered.back(), "b");
     }
     REQUIRE(node.raft.commit_index() == node.raft.last().index);
     for (const auto until = node.now + 1s; node.now < until;) {
         const auto out = node.wake();
-        beats_only(node, out, "cd");
+        answer_heartbeats(node, out, "cd");
         settle(node, out, "b");
     }
-    node.step(change(1, Change::add_voter, 'd'));  // of four voters three would have to commit
+    node.step(change(1, Change::add_voter, 'd'));  // a commit would need three of four voters
     node.step(Tick{});
     CHECK(node.raft.latest_configuration() == members("abcD"));
-    for (const auto& out : unheard) settle(node, out, "d");
+    for (const auto& out : undelivered) settle(node, out, "d");
     CHECK(node.raft.latest_configuration() == members("abcd"));
 }
 
@@ -195,17 +196,17 @@ TEST_CASE("a member whose latency exceeds the block time is promoted", "[consens
     configuration.servers[2].suffrage = Suffrage::staging;  // it lost acknowledged entries
     state.entries[0].configuration = std::make_shared<Configuration>(configuration);
     Node node{'a', state};
-    std::vector<Output> unheard;
+    std::vector<Output> undelivered;
     std::vector<Output> todo{win(node)};
     for (std::uint64_t block = 10; block < 20; ++block) {
-        const auto before = std::exchange(unheard, {});
+        const auto before = std::exchange(undelivered, {});
         todo.push_back(node.after(100ms, command(block)));
         while (!todo.empty()) {
             const auto out = std::move(todo.back());
             todo.pop_back();
             for (auto& next : serve(node, out, "b")) todo.push_back(std::move(next));
             if (out.write) todo.push_back(node.persist());
-            unheard.push_back(out);
+            undelivered.push_back(out);
         }
         for (const auto& out : before)
             for (auto& next : serve(node, out, "c")) todo.push_back(std::move(next));
@@ -241,8 +242,8 @@ TEST_CASE("a member that moves to an empty host gets as much time as a new one",
     auto moved = change(1, Change::add_voter, 'c');
     moved.address = "elsewhere.test:50050";
     auto out = node.step(moved);
-    std::uint64_t has = 0;
-    Instant free = node.now;  // its disk takes two seconds for a batch
+    std::uint64_t stored_index = 0;
+    Instant disk_free_at = node.now;  // its disk takes two seconds for a batch
     std::vector<std::pair<OutgoingMessage, AppendRequest>> asked;
     while (node.refusals.empty() && !is_voter(node.raft.latest_configuration(), id_of('c'))) {
         for (const auto& one : sent<AppendRequest>(out))
@@ -250,17 +251,18 @@ TEST_CASE("a member that moves to an empty host gets as much time as a new one",
         settle(node, out, "b");
         out = node.wake();
         const auto ready = std::find_if(asked.begin(), asked.end(), [&](const auto& one) {
-            return one.second.count == 0 || node.now >= free;
+            return one.second.count == 0 || node.now >= disk_free_at;
         });
         if (ready == asked.end()) continue;
         settle(node, out, "b");
-        const auto [envelope, append] = *ready;
+        const auto [outgoing, append] = *ready;
         asked.erase(ready);
-        const bool follows = append.heartbeat || append.prev.index.value() <= has;
-        const auto before = has;
-        if (append.count > 0) free = node.now + 2s;
-        if (follows && !append.heartbeat) has = std::max(has, append.prev.index.value() + append.count);
-        out = node.receive('c', follows ? taken(2, before) : refused(2, before), envelope.exchange);
+        const bool follows = append.heartbeat || append.prev.index.value() <= stored_index;
+        const auto before = stored_index;
+        if (append.count > 0) disk_free_at = node.now + 2s;
+        if (follows && !append.heartbeat)
+            stored_index = std::max(stored_index, append.prev.index.value() + append.count);
+        out = node.receive('c', follows ? append_ok(2, before) : append_rejected(2, before), outgoing.exchange);
     }
     CHECK(node.refusals.empty());
 }
@@ -282,20 +284,21 @@ TEST_CASE("a change waits for the no-op and for the previous change, until its t
     auto settings = settings_of('a');
     settings.change_timeout = 1s;
     Node node{settings, stored("abc")};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     CHECK(node.step(change(1, Change::add_nonvoter, 'd')).accepted.empty());
-    settle(node, lead, "bc");
+    settle(node, first_output, "bc");
     CHECK(node.raft.latest_configuration() == members("abcD"));
 
     CHECK(node.step(change(2, Change::add_nonvoter, 'e')).accepted.size() == 1);
     CHECK(node.step(change(3, Change::add_nonvoter, 'f')).accepted.empty());  // 2 is not committed
-    while (node.refusals.empty()) beats_only(node, node.wake(), "bc");
+    while (node.refusals.empty()) answer_heartbeats(node, node.wake(), "bc");
     CHECK(node.raft.role() == Role::leader);
     CHECK(node.refusals.at(0).request_id == RequestId{3});
     CHECK(client_text(node.refusals.at(0)) == "timed out enqueuing operation");
 }
 
-TEST_CASE("a change that names another version is refused with both", "[consensus][changes][C-71]") {
+TEST_CASE("a change that names another version is refused, and the error names both versions",
+          "[consensus][changes][C-71]") {
     auto node = leader();
     const auto out = node.step(change(1, Change::add_nonvoter, 'd', 9));
     CHECK(client_text(out.refused.at(0)) == "configuration changed since 9 (latest is 1)");
@@ -325,25 +328,25 @@ TEST_CASE("a membership change is sent only after it is on the leader's disk", "
     CHECK(sent<AppendRequest>(node.step(command(2))).empty());  // later entries wait too
 
     const auto out = node.persist();
-    CHECK(to(out, 'b', false).second.count == 2);
-    CHECK_FALSE(goes(out, 'c', false));  // the removed member must not be the only one with the entry
-    const auto committed = node.receive('b', taken(2, 2), to(out, 'b', false).first.exchange);
-    CHECK(to(committed, 'c', false).second.count == 2);  // and learns of it once
-    CHECK(to(committed, 'c', false).second.commit == LogIndex{4});
+    CHECK(append_to(out, 'b').second.count == 2);
+    CHECK_FALSE(sends_append_to(out, 'c'));  // the removed member must not be the only one with the entry
+    const auto committed = node.receive('b', append_ok(2, 2), append_to(out, 'b').first.exchange);
+    CHECK(append_to(committed, 'c').second.count == 2);  // and learns of it once
+    CHECK(append_to(committed, 'c').second.commit == LogIndex{4});
     for (int i = 0; i < 20; ++i)
-        for (const auto& envelope : node.wake().send_now) CHECK(envelope.to == id_of('b'));
+        for (const auto& outgoing : node.wake().send_now) CHECK(outgoing.to == id_of('b'));
 }
 
-TEST_CASE("a leader that removes itself commits it by the others, steps down and can return",
+TEST_CASE("a leader that removes itself commits the change with the other voters, steps down and can return",
           "[consensus][changes][C-75]") {
     auto node = leader();
     REQUIRE(node.step(change(1, Change::remove_server, 'a')).accepted.size() == 1);
     const auto asked = node.persist();
-    node.receive('b', taken(2, 2), to(asked, 'b', false).first.exchange);
+    node.receive('b', append_ok(2, 2), append_to(asked, 'b').first.exchange);
     CHECK(node.raft.role() == Role::leader);  // its own disk does not count
-    const auto out = node.receive('c', taken(2, 2), to(asked, 'c', false).first.exchange);
+    const auto out = node.receive('c', append_ok(2, 2), append_to(asked, 'c').first.exchange);
     CHECK(out.commit == LogIndex{3});
-    CHECK(to(out, 'b', false).second.commit == LogIndex{3});
+    CHECK(append_to(out, 'b').second.commit == LogIndex{3});
     REQUIRE(out.stepped_down);
     CHECK(std::string{out.stepped_down->why} == "no longer a voter");
     CHECK(sent<VoteRequest>(node.after(10s)).empty());
@@ -369,7 +372,7 @@ TEST_CASE("a leader that removed itself completes the change after a lost electi
     Node node{'a', state};
     CHECK(only<VoteRequest>(node.wake()).ballot == Ballot::pre_vote);
 
-    state.hard_state = {Term{5}, Term{4}, address_of('b')};  // another made it
+    state.hard_state = {Term{5}, Term{4}, address_of('b')};  // another leader appended the entry
     Node follower{'a', state};
     CHECK(follower.raft.next_deadline() == Instant::max());  // it never campaigns
 }
@@ -403,7 +406,7 @@ TEST_CASE("a transfer waits for the target, sends one TimeoutNow, and refuses wr
     auto node = leader();
     const auto pending = node.step(command(1));
     const auto asked = node.step(TransferLeadershipRequest{RequestId{2}, id_of('c')});
-    CHECK(timeouts(asked).empty());
+    CHECK(timeout_now_requests(asked).empty());
     CHECK(client_text(node.step(command(3)).refused.at(0)) == "leadership transfer in progress");
     CHECK(client_text(node.step(change(4, Change::remove_server, 'b')).refused.at(0)) ==
           "leadership transfer in progress");
@@ -411,9 +414,9 @@ TEST_CASE("a transfer waits for the target, sends one TimeoutNow, and refuses wr
           "leadership transfer in progress");
     CHECK(node.raft.holds_lease(node.now));
 
-    const auto output = node.receive('c', taken(2, 2), to(pending, 'c', false).first.exchange);
-    REQUIRE(timeouts(output).size() == 1);
-    CHECK(timeouts(output)[0].to == id_of('c'));
+    const auto output = node.receive('c', append_ok(2, 2), append_to(pending, 'c').first.exchange);
+    REQUIRE(timeout_now_requests(output).size() == 1);
+    CHECK(timeout_now_requests(output)[0].to == id_of('c'));
     CHECK_FALSE(node.raft.holds_lease(node.now));  // the target may win at any moment now
 
     const auto done = node.receive('c', VoteRequest{Ballot::vote, Term{3}, at(2, 3), true});
@@ -432,8 +435,8 @@ TEST_CASE("an invalid transfer target is reported, and the leader stays", "[cons
     CHECK(client_text(node.step(TransferLeadershipRequest{RequestId{3}, id_of('c')}).refused.at(0)) ==
           "node is not a voter");
     const auto out = node.step(TransferLeadershipRequest{RequestId{4}, id_of('b')});
-    const auto failed =
-        node.step(Unanswered{id_of('b'), timeouts(out).at(0).exchange, "dial tcp: connection refused"});
+    const auto failed = node.step(
+        Unanswered{id_of('b'), timeout_now_requests(out).at(0).exchange, "dial tcp: connection refused"});
     CHECK(client_text(failed.refused.at(0)) ==
           "failed to make TimeoutNow RPC to b: dial tcp: connection refused");
     CHECK(node.raft.role() == Role::leader);
@@ -453,15 +456,15 @@ TEST_CASE("writes resume at most 2E after a transfer began", "[consensus][transf
     auto out = node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')});
     while (node.now - start < 2100ms) {
         out = node.wake();
-        for (const auto& [envelope, append] : sent<AppendRequest>(out))
-            if (append.heartbeat) node.receive(envelope.to.text().at(0), taken(2, 2), envelope.exchange);
+        for (const auto& [outgoing, append] : sent<AppendRequest>(out))
+            if (append.heartbeat) node.receive(outgoing.to.text().at(0), append_ok(2, 2), outgoing.exchange);
     }
     REQUIRE(node.refusals.size() == 1);
     CHECK(client_text(node.refusals[0]) == "leadership transfer timeout");
     CHECK(node.step(command(2)).accepted.size() == 1);
 }
 
-// Seed 801620 of tests/sim with control loops: the order was obeyed after its sender led again.
+// Seed 801620 of tests/sim with control loops: the target obeyed TimeoutNow after its sender led again.
 TEST_CASE("after an abandoned transfer the lease resumes only when a new no-op is committed",
           "[consensus][transfer][C-80]") {
     auto node = leader();
@@ -471,14 +474,14 @@ TEST_CASE("after an abandoned transfer the lease resumes only when a new no-op i
     while (node.raft.last().index == LogIndex{2}) {
         REQUIRE(node.now - start < 1100ms);
         out = node.wake();
-        for (const auto& [envelope, append] : sent<AppendRequest>(out))
-            if (append.heartbeat) node.receive(envelope.to.text().at(0), taken(2, 2), envelope.exchange);
+        for (const auto& [outgoing, append] : sent<AppendRequest>(out))
+            if (append.heartbeat) node.receive(outgoing.to.text().at(0), append_ok(2, 2), outgoing.exchange);
     }
     CHECK(client_text(node.refusals.at(0)) == "leadership transfer timeout");
     CHECK(node.raft.last() == at(2, 3));
-    CHECK(to(out, 'b', false).second.count == 1);
+    CHECK(append_to(out, 'b').second.count == 1);
     CHECK_FALSE(node.raft.holds_lease(node.now));
-    CHECK_FALSE(node.receive('c', taken(2, 3), to(out, 'c', false).first.exchange).elected);
+    CHECK_FALSE(node.receive('c', append_ok(2, 3), append_to(out, 'c').first.exchange).elected);
     CHECK_FALSE(node.raft.holds_lease(node.now));  // one disk of three
     node.persist();
     CHECK(node.raft.holds_lease(node.now));
@@ -486,9 +489,11 @@ TEST_CASE("after an abandoned transfer the lease resumes only when a new no-op i
 
 TEST_CASE("a declined transfer needs no new no-op", "[consensus][transfer]") {
     auto node = leader();
-    const auto asked = timeouts(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
+    const auto asked =
+        timeout_now_requests(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
     const ErrorReply declined{"not eligible for leadership: paused"};
-    node.receive('b', declined, timeouts(node.receive('b', declined, asked.exchange)).at(0).exchange);
+    node.receive('b', declined,
+                 timeout_now_requests(node.receive('b', declined, asked.exchange)).at(0).exchange);
     CHECK(node.raft.holds_lease(node.now));
     CHECK(node.raft.last().index == LogIndex{2});
 }
@@ -497,18 +502,19 @@ TEST_CASE("an unsent TimeoutNow keeps the lease, and the next voter is tried if 
           "[consensus][transfer][C-79]") {
     auto node = leader();
     const bool named = GENERATE(true, false);
-    const auto order =
-        timeouts(node.step(TransferLeadershipRequest{RequestId{1}, named ? id_of('b') : ServerId{}})).at(0);
+    const auto timeout_now = timeout_now_requests(node.step(TransferLeadershipRequest{
+                                                      RequestId{1}, named ? id_of('b') : ServerId{}}))
+                                 .at(0);
     CHECK_FALSE(node.raft.holds_lease(node.now));
-    const auto out = node.step(Unanswered{id_of('b'), order.exchange, "connection refused", true});
+    const auto out = node.step(Unanswered{id_of('b'), timeout_now.exchange, "connection refused", true});
     CHECK(out.refused.size() == (named ? 1 : 0));
-    CHECK(timeouts(out).size() == (named ? 0 : 1));
+    CHECK(timeout_now_requests(out).size() == (named ? 0 : 1));
     CHECK(node.raft.holds_lease(node.now) == named);
 }
 
 TEST_CASE("a follower accepts TimeoutNow only from its leader", "[consensus][transfer]") {
     Node node{'a', stored("abc")};
-    node.receive('c', beat(2));
+    node.receive('c', heartbeat_of_term(2));
     const auto late = only<ErrorReply>(node.receive('b', TimeoutNowRequest{}, Exchange{2}));
     CHECK(late.text == "not eligible for leadership: another member leads");
     CHECK(node.raft.role() == Role::follower);
@@ -516,13 +522,13 @@ TEST_CASE("a follower accepts TimeoutNow only from its leader", "[consensus][tra
     CHECK(node.raft.role() == Role::candidate);
 }
 
-TEST_CASE("an order of a leader that was deposed is declined however long its successor is silent",
+TEST_CASE("TimeoutNow from a deposed leader is declined, however long its successor is silent",
           "[consensus][transfer]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     node.after(1s);
     SECTION("the successor was heard") {
-        node.receive('c', beat(3));
+        node.receive('c', heartbeat_of_term(3));
         node.wake();  // the election timeout expires, but others may still hear that leader
         CHECK(node.raft.leader().id.empty());
     }
@@ -532,7 +538,7 @@ TEST_CASE("an order of a leader that was deposed is declined however long its su
     node.persist();
     CHECK(sent<ErrorReply>(node.receive('b', TimeoutNowRequest{}, Exchange{2})).size() == 1);
     CHECK(node.raft.term() == Term{3});
-    node.receive('b', beat(4));
+    node.receive('b', heartbeat_of_term(4));
     node.persist();
     CHECK(sent<TimeoutNowReply>(node.receive('b', TimeoutNowRequest{}, Exchange{3})).size() == 1);
 }
@@ -540,25 +546,26 @@ TEST_CASE("an order of a leader that was deposed is declined however long its su
 TEST_CASE("a declining target is skipped, or asked twice if it was named", "[consensus][transfer]") {
     auto node = leader();
     const ErrorReply declined{"not eligible for leadership: paused"};
-    SECTION("chosen by us: the next one") {
-        const auto first = timeouts(node.step(TransferLeadershipRequest{RequestId{1}, {}})).at(0);
+    SECTION("the leader chose the target: it tries the next voter") {
+        const auto first = timeout_now_requests(node.step(TransferLeadershipRequest{RequestId{1}, {}})).at(0);
         CHECK(first.to == id_of('b'));
-        const auto second = timeouts(node.receive('b', declined, first.exchange)).at(0);
+        const auto second = timeout_now_requests(node.receive('b', declined, first.exchange)).at(0);
         CHECK(second.to == id_of('c'));
         const auto out = node.receive('c', declined, second.exchange);
         CHECK(client_text(out.refused.at(0)) ==
               "failed to make TimeoutNow RPC to c: not eligible for leadership: paused");
         CHECK(node.raft.holds_lease(node.now));
     }
-    SECTION("named: once more at once") {
-        const auto first = timeouts(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
-        const auto second = timeouts(node.receive('b', declined, first.exchange)).at(0);
+    SECTION("the caller named the target: the leader repeats the request at once") {
+        const auto first =
+            timeout_now_requests(node.step(TransferLeadershipRequest{RequestId{1}, id_of('b')})).at(0);
+        const auto second = timeout_now_requests(node.receive('b', declined, first.exchange)).at(0);
         CHECK(second.to == id_of('b'));
         CHECK(node.receive('b', declined, second.exchange).refused.size() == 1);
     }
 }
 
-TEST_CASE("TimeoutNow makes a voter a candidate without pre-vote, with the flag",
+TEST_CASE("TimeoutNow makes a voter a candidate without a pre-vote, and its requests carry the transfer flag",
           "[consensus][transfer][C-77]") {
     Node node{'a', stored("abc")};
     const auto out = node.receive('b', TimeoutNowRequest{});
@@ -579,7 +586,8 @@ TEST_CASE("TimeoutNow to a nonvoter raises no term and is answered with the reas
     CHECK(node.raft.term() == Term{1});
 }
 
-TEST_CASE("a paused node declines once, only if another is known eligible", "[consensus][transfer][C-88]") {
+TEST_CASE("a paused node declines once, and only if another member is known to be eligible",
+          "[consensus][transfer][C-88]") {
     Node node{'a', stored("abc")};
     node.step(EligibilityChanged{false, true, "paused 100%"});
     const auto first = node.receive('b', TimeoutNowRequest{});

@@ -46,7 +46,7 @@ Totals run_seed(std::uint64_t seed) {
     const auto spares = static_cast<unsigned>(draw.next() % 2);
     Cluster cluster{seed, voters, spares, settings()};
     if (std::getenv("CONDUCTOR_TRACE") != nullptr) {
-        cluster.tell(
+        cluster.observe_steps(
             [](Instant now, const ServerId& id, const consensus::Input& input, const std::string& out) {
                 std::cout << now.time_since_epoch().count() / 1000 << ' ' << id << " input " << input.index();
                 if (const auto* received = std::get_if<consensus::Received>(&input))

@@ -11,10 +11,10 @@ VoteRequest pre_vote(std::uint64_t term, Position last) {
     return {Ballot::pre_vote, Term{term}, last, false};
 }
 
-/// With the usual settings: 2E + L.
+/// How long a node with a held vote ignores leaders: 2E + L with the default settings.
 constexpr Duration ignore_time = 2500ms;
 
-/// An append whose predecessor is the entry `after` of the leader's term.
+/// An append whose predecessor has the index `after` and the leader's term.
 AppendRequest append_after(std::uint64_t term, std::uint64_t after, std::vector<Entry> entries,
                            std::uint64_t commit) {
     AppendRequest request;
@@ -36,7 +36,7 @@ TEST_CASE("a follower campaigns between T and 3T after it last heard the leader"
         settings.seed = static_cast<std::uint64_t>(seed);
         Node node{settings, stored("abc")};
         node.after(700ms);
-        node.receive('b', beat(2));
+        node.receive('b', heartbeat_of_term(2));
         const auto heard = node.now;
         const auto out = node.wake();
         CHECK(sent<VoteRequest>(out).size() == 2);
@@ -51,12 +51,12 @@ TEST_CASE("a pre-vote names the next term and costs neither a write nor a term",
     for (int round = 0; round < 40; ++round) {
         const auto out = node.wake();
         CHECK_FALSE(out.write);
-        for (const auto& [envelope, ask] : sent<VoteRequest>(out)) {
-            CHECK(ask.ballot == Ballot::pre_vote);
-            CHECK(ask.term == Term{2});
-            CHECK(ask.last == at(1, 2));
+        for (const auto& [outgoing, request] : sent<VoteRequest>(out)) {
+            CHECK(request.ballot == Ballot::pre_vote);
+            CHECK(request.term == Term{2});
+            CHECK(request.last == at(1, 2));
         }
-        for (const auto& envelope : out.send_now) node.step(Unanswered{envelope.to, envelope.exchange});
+        for (const auto& outgoing : out.send_now) node.step(Unanswered{outgoing.to, outgoing.exchange});
     }
     CHECK(node.now - Instant{} > 140s);
     CHECK(node.raft.term() == Term{1});
@@ -74,20 +74,20 @@ TEST_CASE("a candidate requests votes after its own is on disk, and wins with a 
 
     const auto round = node.persist();
     CHECK(sent<VoteRequest>(round).size() == 2);
-    const auto lead = node.answer('c', round, VoteReply{Ballot::vote, Term{2}, true});
+    const auto first_output = node.answer('c', round, VoteReply{Ballot::vote, Term{2}, true});
     CHECK(node.raft.role() == Role::leader);
-    CHECK(lead.write.value().entries.at(0).type == EntryType::noop);
+    CHECK(first_output.write.value().entries.at(0).type == EntryType::noop);
 }
 
 TEST_CASE(
-    "a vote is no lease: Elected waits for a quorum that has heard the new leader and holds its first entry",
+    "votes give no lease: Elected waits for a quorum that has heard the new leader and holds its first entry",
     "[consensus][election][lease]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
-    const auto lead = node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true});
-    CHECK_FALSE(lead.elected);
+    const auto first_output = node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true});
+    CHECK_FALSE(first_output.elected);
     CHECK_FALSE(node.raft.holds_lease(node.now));
-    const auto beats = sent<AppendRequest>(lead);
+    const auto beats = sent<AppendRequest>(first_output);
     REQUIRE(beats.size() == 4);  // a heartbeat and an append to each
     CHECK(beats[0].second.heartbeat);
     CHECK_FALSE(node.persist().elected);
@@ -111,8 +111,7 @@ TEST_CASE("a closed connection is a refusal, `unexpected command` is consent", "
     CHECK(node.raft.role() == Role::candidate);
 }
 
-TEST_CASE("voters have an election time-out to answer, however long the own vote took to reach the disk",
-          "[consensus][election]") {
+TEST_CASE("the election timeout starts when the candidate's own vote is on disk", "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.after(900ms, StoreChanged{});
@@ -136,7 +135,7 @@ TEST_CASE("a split vote is repeated soon once no pending response can decide it"
     CHECK(node.raft.next_deadline() - node.now >= 20ms);
     CHECK(node.raft.next_deadline() - node.now <= 220ms);
 
-    const auto again = node.wake();  // with a pre-vote first, as ever
+    const auto again = node.wake();  // again with a pre-vote first
     REQUIRE(sent<VoteRequest>(again).size() == 2);
     CHECK(sent<VoteRequest>(again)[0].second.ballot == Ballot::pre_vote);
     node.answer('b', again, VoteReply{Ballot::pre_vote, Term{3}, false});
@@ -147,7 +146,7 @@ TEST_CASE("a split vote is repeated soon once no pending response can decide it"
 TEST_CASE("a split vote is repeated soon, though the leader that has fallen silent does not answer",
           "[consensus][election]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(1));
+    node.receive('b', heartbeat_of_term(1));
     node.answer('c', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.answer('c', node.persist(), VoteReply{Ballot::vote, Term{2}, false});
     CHECK(node.raft.role() == Role::candidate);
@@ -156,14 +155,14 @@ TEST_CASE("a split vote is repeated soon, though the leader that has fallen sile
 
 TEST_CASE("an old leader that responds again gets the whole round to vote", "[consensus][election]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(1));
+    node.receive('b', heartbeat_of_term(1));
     const auto asked = node.wake();
     node.answer('b', asked, VoteReply{Ballot::pre_vote, Term{2}, true});
     const auto round = node.persist();
-    for (const auto& [envelope, ask] : sent<VoteRequest>(round))
-        if (envelope.to == id_of('c')) node.step(Unanswered{id_of('c'), envelope.exchange});
+    for (const auto& [outgoing, request] : sent<VoteRequest>(round))
+        if (outgoing.to == id_of('c')) node.step(Unanswered{id_of('c'), outgoing.exchange});
     CHECK(node.raft.next_deadline() - node.now >= 1s);
-    node.now += 900ms;  // a slow disk, or a long way
+    node.now += 900ms;  // a slow disk or a slow link
     node.answer('b', round, VoteReply{Ballot::vote, Term{2}, true});
     CHECK(node.raft.role() == Role::leader);
 }
@@ -190,7 +189,7 @@ TEST_CASE("an unknown candidate is rejected and its term ignored", "[consensus][
 TEST_CASE("a voter that hears a leader rejects candidates, except in a transfer",
           "[consensus][election][C-25][C-26][C-35]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     node.persist();
     const auto refused = node.receive('c', vote(5, at(2, 9)));
     CHECK(only<VoteReply>(refused).term == Term{2});
@@ -207,21 +206,21 @@ TEST_CASE("a voter that hears a leader rejects candidates, except in a transfer"
 
 TEST_CASE("a voter accepts candidates after T without contact", "[consensus][election]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     node.after(999ms, StoreChanged{});
     CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
     node.after(1ms, StoreChanged{});
     CHECK(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
 }
 
-// Seed 3002741 of tests/sim: it had answered the leader a moment before it was restarted.
+// Seed 3002741 of tests/sim: the voter had answered the leader just before its restart.
 TEST_CASE("a restarted voter rejects candidates while an old lease may run", "[consensus][election]") {
     auto state = stored("abc");
     state.hard_state = {Term{2}, Term{2}, address_of('c')};
     Node node{'a', std::move(state)};
     node.after(499ms, StoreChanged{});
     CHECK_FALSE(only<VoteReply>(node.receive('b', pre_vote(3, at(2, 9)))).granted);
-    CHECK(only<VoteReply>(node.receive('c', vote(2, at(2, 9)))).granted);  // as it was before
+    CHECK(only<VoteReply>(node.receive('c', vote(2, at(2, 9)))).granted);  // repeats the stored vote
     CHECK(only<VoteReply>(node.receive('b', vote(3, at(2, 9), true))).granted);
     node.after(1ms, StoreChanged{});
     CHECK(only<VoteReply>(node.receive('b', pre_vote(4, at(2, 9)))).granted);
@@ -231,7 +230,7 @@ TEST_CASE("a late answer with a higher term does not end the lease of the leader
           "[consensus][election]") {
     Node node{'a', stored("abc")};
     node.after(500ms, StoreChanged{});
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     node.persist();
     node.receive('c', AppendReply{Term{4}, LogIndex{1}, false, false});  // to a leader that this node once was
     CHECK(node.raft.term() == Term{4});
@@ -246,13 +245,13 @@ TEST_CASE("a late TimeoutNow does not let a third candidate win within the lease
           "[consensus][election][transfer]") {
     Node node{'a', stored("abc", {1})};
     node.after(500ms, StoreChanged{});
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     node.persist();
-    SECTION("by another voter, whose log is behind") {
+    SECTION("another voter, whose log is behind, obeys it") {
         const auto late = node.receive('c', vote(3, at(1, 1), true));
         CHECK(late.votes_refused.at(0).why == VoteDecision::log_behind);
     }
-    SECTION("by this one") {
+    SECTION("this node obeys it") {
         node.receive('b', TimeoutNowRequest{});
     }
     CHECK(node.raft.term() == Term{3});
@@ -336,7 +335,8 @@ TEST_CASE("a nonvoter's candidacy is refused, its term adopted", "[consensus][el
     CHECK(node.raft.term() == Term{4});
 }
 
-// Seeds 1148, 12137 and 12693 of tests/sim: an old configuration refused the only candidate there could be.
+// Seeds 1148, 12137 and 12693 of tests/sim: a voter with an old configuration refused the only possible
+// candidate.
 TEST_CASE("an unlisted candidate gets the vote if its log is newer and it still asks after 2E",
           "[consensus][election][C-24][C-27]") {
     const auto candidate = GENERATE('c', 'z');
@@ -353,7 +353,7 @@ TEST_CASE("an unlisted candidate gets the vote if its log is newer and it still 
         CHECK(only<VoteReply>(node.receive(candidate, vote(2, at(1, 2)))).granted);
     }
     SECTION("a leader has spoken") {
-        node.receive('b', beat(3));
+        node.receive('b', heartbeat_of_term(3));
         node.persist();
         node.after(1100ms, StoreChanged{});
         CHECK_FALSE(only<VoteReply>(node.receive(candidate, pre_vote(9, at(9, 9)))).granted);
@@ -372,7 +372,7 @@ TEST_CASE("a node without a vote or a configuration never campaigns", "[consensu
 TEST_CASE("refused connections shorten the timeout to L + 100 ms until the leader is heard again",
           "[consensus][election][C-91]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     const auto heard = node.now;
     node.after(200ms, LeaderGone{});
     CHECK(node.raft.next_deadline() - heard >= 600ms);
@@ -382,14 +382,14 @@ TEST_CASE("refused connections shorten the timeout to L + 100 ms until the leade
     node.after(300ms, Tick{});
     CHECK(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);  // 500 ms after it was heard
 
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     CHECK(node.raft.next_deadline() - node.now >= 1s);
     CHECK_FALSE(only<VoteReply>(node.receive('c', pre_vote(3, at(2, 9)))).granted);
 }
 
 TEST_CASE("a paused node waits 2T to 3T, never longer", "[consensus][election][C-37]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     const auto heard = node.now;
     node.step(EligibilityChanged{false, true, "paused"});
     CHECK(node.raft.next_deadline() - heard >= 2s);
@@ -398,7 +398,7 @@ TEST_CASE("a paused node waits 2T to 3T, never longer", "[consensus][election][C
     CHECK(node.raft.next_deadline() - heard <= 2s);
 }
 
-TEST_CASE("a hold-off lets the first time-out pass and campaigns at the second", "[consensus]") {
+TEST_CASE("after a step-down a node skips one election timeout and campaigns at the second", "[consensus]") {
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     node.answer('b', node.persist(), VoteReply{Ballot::vote, Term{2}, true});
@@ -426,14 +426,15 @@ TEST_CASE("a held vote survives a restart and ends when a leader's whole log is 
     again.after(ignore_time);
     again.receive('b', append_after(4, 0, {configuration_entry(1, 1, "abc"), entry(4, 2)}, 2));
     again.persist();
-    CHECK(again.raft.vote_hold() == VoteHold::held);  // more of it may be on its way
-    again.receive('b', append_after(4, 2, {}, 2));    // all of it is on the disk by now
+    CHECK(again.raft.vote_hold() == VoteHold::held);  // more entries may follow
+    again.receive('b', append_after(4, 2, {}, 2));    // the whole log is on disk now
     CHECK(again.raft.vote_hold() == VoteHold::none);
     CHECK(again.raft.term() == Term{4});
     again.persist();
     again.after(5s, StoreChanged{});
     CHECK_FALSE(only<VoteReply>(again.receive('c', vote(4, at(9, 9)))).granted);
-    // Nor to that leader (seed 904551 of tests/sim): it may have given this very vote to another.
+    // That leader gets no vote either: the node may have voted for another candidate in this term (seed 904551
+    // of tests/sim).
     CHECK_FALSE(only<VoteReply>(again.receive('b', vote(4, at(9, 9)))).granted);
     CHECK(only<VoteReply>(again.receive('c', vote(5, at(9, 9)))).granted);
 }
@@ -453,10 +454,10 @@ TEST_CASE("neither a snapshot nor a commit index of an earlier term ends the hol
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::held);
 
-    AppendRequest look =
+    AppendRequest probe =
         append_after(4, 7, {}, 7);  // the whole log of a leader that has not committed its Noop
-    look.prev = at(3, 7);
-    CHECK(only<AppendReply>(node.receive('b', look)).success);
+    probe.prev = at(3, 7);
+    CHECK(only<AppendReply>(node.receive('b', probe)).success);
     node.persist();
     CHECK(node.raft.vote_hold() == VoteHold::held);
 
@@ -476,7 +477,7 @@ TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + L", "[
     node.step(VoteHoldChanged{hold});
     node.persist();
     node.after(ignore_time - 1ms, StoreChanged{});
-    CHECK(node.receive('b', beat(2)).close_connection.size() == 1);
+    CHECK(node.receive('b', heartbeat_of_term(2)).close_connection.size() == 1);
     CHECK(
         node.receive('b', append_after(2, 0, {configuration_entry(1, 1, "abc")}, 1)).close_connection.size() ==
         1);
@@ -484,9 +485,9 @@ TEST_CASE("a node that may have forgotten a vote ignores leaders for 2E + L", "[
     CHECK(node.raft.term() == Term{});
     CHECK(node.raft.leader().id.empty());
     node.after(1ms, StoreChanged{});
-    CHECK(only<AppendReply>(node.receive('b', beat(2))).success);
-    node.step(VoteHoldChanged{VoteHold::held});  // the answer does not restart it
-    CHECK(only<AppendReply>(node.receive('b', beat(2))).success);
+    CHECK(only<AppendReply>(node.receive('b', heartbeat_of_term(2))).success);
+    node.step(VoteHoldChanged{VoteHold::held});  // the result of the query does not restart the wait
+    CHECK(only<AppendReply>(node.receive('b', heartbeat_of_term(2))).success);
 }
 
 TEST_CASE("a new member answers leaders at once, and a vote waits until it is known whether one was forgotten",
@@ -494,7 +495,7 @@ TEST_CASE("a new member answers leaders at once, and a vote waits until it is kn
     Node node{'a'};
     node.step(VoteHoldChanged{VoteHold::asking, false});
     node.persist();
-    CHECK(only<AppendReply>(node.receive('b', beat(1))).success);
+    CHECK(only<AppendReply>(node.receive('b', heartbeat_of_term(1))).success);
     node.persist();
     node.after(1100ms);
     const auto asked = node.receive('c', vote(2, {}), Exchange{7});
@@ -514,10 +515,10 @@ TEST_CASE("each restart ignores leaders again, unless no member lists this node"
     StoredState on_disk;
     on_disk.hard_state = {Term{3}, HardState::held, {}};
     Node node{'a', on_disk};
-    CHECK(node.receive('b', beat(3)).close_connection.size() == 1);
+    CHECK(node.receive('b', heartbeat_of_term(3)).close_connection.size() == 1);
     node.step(VoteHoldChanged{VoteHold::none});
     node.persist();
-    CHECK(only<AppendReply>(node.receive('b', beat(3))).success);
+    CHECK(only<AppendReply>(node.receive('b', heartbeat_of_term(3))).success);
 }
 
 // It has a term by then, so it does not look as if it had started empty.
@@ -527,7 +528,7 @@ TEST_CASE("the state asking survives a restart, also after the node adopted a te
     on_disk.hard_state = node.step(VoteHoldChanged{VoteHold::asking}).write.value().hard_state.value();
     node.persist();
     node.after(ignore_time);
-    on_disk.hard_state = node.receive('b', beat(3)).write.value().hard_state.value();
+    on_disk.hard_state = node.receive('b', heartbeat_of_term(3)).write.value().hard_state.value();
 
     Node again{'a', on_disk};
     CHECK(again.raft.vote_hold() == VoteHold::asking);
@@ -553,7 +554,7 @@ TEST_CASE("a candidate of the same term yields to the leader that won it", "[con
     Node node{'a', stored("abc")};
     node.answer('b', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, true});
     REQUIRE(node.raft.role() == Role::candidate);
-    node.receive('c', beat(2));
+    node.receive('c', heartbeat_of_term(2));
     CHECK(node.raft.role() == Role::follower);
     CHECK(node.raft.leader().id == id_of('c'));
     CHECK(sent<VoteRequest>(node.persist()).empty());
@@ -561,7 +562,7 @@ TEST_CASE("a candidate of the same term yields to the leader that won it", "[con
 
 TEST_CASE("an implausible term is ignored", "[consensus][total]") {
     Node node{'a', stored("abc")};
-    const auto out = node.receive('b', beat(~std::uint64_t{0}));
+    const auto out = node.receive('b', heartbeat_of_term(~std::uint64_t{0}));
     CHECK(out.close_connection.size() == 1);
     CHECK(node.raft.term() == Term{1});
 }

@@ -11,7 +11,7 @@ TEST_CASE("a short silence counts only if all voters are fast failover peers", "
     Node node{'a', stored(names)};
     node.raft.set_fast_failover_peers({id_of('b'), id_of('c')});
     node.after(700ms);
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     const auto wait = node.raft.next_deadline() - node.now;
     CHECK(wait >= (fast ? 600ms : 1000ms));
     CHECK(wait < (fast ? 650ms : 2000ms));
@@ -28,7 +28,7 @@ TEST_CASE("a failed early pre-vote does not delay the usual election", "[consens
     settings.seed = GENERATE(range(1U, 20U));
     Node node{settings, stored("abc")};
     node.raft.set_fast_failover_peers({id_of('b'), id_of('c')});
-    node.receive('b', beat(2));
+    node.receive('b', heartbeat_of_term(2));
     const auto heard = node.now;
     node.answer('c', node.wake(), VoteReply{Ballot::pre_vote, Term{2}, false});
     CHECK(sent<VoteRequest>(node.wake()).size() == 2);

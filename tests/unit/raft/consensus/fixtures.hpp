@@ -93,7 +93,7 @@ public:
         now += wait;
         return step(input);
     }
-    /// Sleeps until the machine wants to be woken, and wakes it.
+    /// Advances the clock to the next deadline and delivers a Tick.
     Output wake() {
         now = std::max(now, raft.next_deadline());
         return step(Tick{});
@@ -102,7 +102,7 @@ public:
     Output receive(char from, Message message, Exchange exchange = Exchange{900}, Connection connection = {}) {
         return step(Received{exchange, sender(from), std::move(message), connection});
     }
-    /// The answer of `from` to a request in `asked` that goes to it.
+    /// Delivers `message` as the response of `from` to its request in `asked`.
     Output answer(char from, const Output& asked, Message message) {
         for (const auto& sent : asked.send_now)
             if (sent.to == id_of(from)) return receive(from, std::move(message), sent.exchange);
@@ -113,15 +113,15 @@ public:
     Instant now{Instant{} + 100s};
     Raft raft;
     WriteTicket ticket;
-    std::vector<Refused> refusals;  ///< all so far
+    std::vector<Refused> refusals;  ///< of all steps so far
 };
 
 /// All messages of one kind that left in `out`, at once or after a write.
 template <class M>
 std::vector<std::pair<OutgoingMessage, M>> sent(const Output& out) {
     std::vector<std::pair<OutgoingMessage, M>> found;
-    for (const auto& envelope : out.send_now)
-        if (const auto* message = std::get_if<M>(&envelope.message)) found.emplace_back(envelope, *message);
+    for (const auto& outgoing : out.send_now)
+        if (const auto* message = std::get_if<M>(&outgoing.message)) found.emplace_back(outgoing, *message);
     for (const auto& promise : out.send_when_durable)
         if (const auto* message = std::get_if<M>(&promise.reply.message))
             found.emplace_back(promise.reply, *message);
@@ -135,7 +135,7 @@ M only(const Output& out) {
     return found.front().second;
 }
 
-inline AppendRequest beat(std::uint64_t term) {
+inline AppendRequest heartbeat_of_term(std::uint64_t term) {
     AppendRequest request;
     request.term = Term{term};
     request.heartbeat = true;
@@ -144,8 +144,8 @@ inline AppendRequest beat(std::uint64_t term) {
 inline VoteRequest vote(std::uint64_t term, Position last, bool transfer = false) {
     return {Ballot::vote, Term{term}, last, transfer};
 }
-inline Proposed command(std::uint64_t ask, const std::string& text = "block") {
-    return {RequestId{ask}, Bytes::copy_of(text)};
+inline Proposed command(std::uint64_t request_id, const std::string& text = "block") {
+    return {RequestId{request_id}, Bytes::copy_of(text)};
 }
 
 }  // namespace conductor::consensus::test

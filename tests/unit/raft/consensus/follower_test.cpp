@@ -51,7 +51,7 @@ TEST_CASE("a leader that sends only heartbeats for 2 s is reported once", "[cons
         int alarms = 0;
         for (const auto end = node.now + span; node.now < end;) {
             node.now += 100ms;
-            alarms += node.receive('b', beat(1)).starved ? 1 : 0;
+            alarms += node.receive('b', heartbeat_of_term(1)).starved ? 1 : 0;
         }
         return alarms;
     };
@@ -64,15 +64,14 @@ TEST_CASE("a leader that sends only heartbeats for 2 s is reported once", "[cons
 
 TEST_CASE("an overlong id or address closes the connection", "[consensus][follower]") {
     Node node{'a', stored("abc", {1})};
-    Sender long_winded{id_of('b'), std::string(1025, 'b')};
-    CHECK(node.step(Received{Exchange{1}, long_winded, vote(2, at(9, 9), true), {}}).close_connection.size() ==
-          1);
-    auto crowd = configuration_entry(1, 3, "abc");
+    Sender overlong{id_of('b'), std::string(1025, 'b')};
+    CHECK(node.step(Received{Exchange{1}, overlong, vote(2, at(9, 9), true), {}}).close_connection.size() == 1);
+    auto oversized = configuration_entry(1, 3, "abc");
     Configuration many;
     for (int i = 0; i < 1000; ++i)
         many.servers.push_back({ServerId{std::to_string(i)}, std::string(40, 'x'), {}});
-    crowd.configuration = std::make_shared<Configuration>(many);
-    CHECK(node.receive('b', append(1, at(1, 2), {crowd})).close_connection.size() == 1);
+    oversized.configuration = std::make_shared<Configuration>(many);
+    CHECK(node.receive('b', append(1, at(1, 2), {oversized})).close_connection.size() == 1);
     CHECK(node.raft.last() == at(1, 2));
 }
 
@@ -86,7 +85,7 @@ TEST_CASE("a conflicting tail is replaced, and the response waits for the disk",
     CHECK(out.write->entries[0].position == at(3, 4));
     const auto reply = only<AppendReply>(out);
     CHECK(reply.success);
-    CHECK(reply.last_log == LogIndex{4});  // as it was before
+    CHECK(reply.last_log == LogIndex{4});  // the last index before the request
     CHECK(out.send_now.empty());
     CHECK(out.send_when_durable.at(0).kept_by == out.write->ticket);
     CHECK(node.raft.last() == at(3, 4));
@@ -115,9 +114,9 @@ TEST_CASE("an older duplicate does not remove later entries", "[consensus][follo
 TEST_CASE("an append with an older term gets the current term and changes no leader",
           "[consensus][follower][C-43]") {
     Node node{'a', stored("abc")};
-    node.receive('b', beat(3));
+    node.receive('b', heartbeat_of_term(3));
     node.persist();
-    const auto request = GENERATE(append(2, at(1, 1)), beat(2));
+    const auto request = GENERATE(append(2, at(1, 1)), heartbeat_of_term(2));
     const auto reply = only<AppendReply>(node.receive('c', request));
     CHECK_FALSE(reply.success);
     CHECK(reply.term == Term{3});
@@ -138,7 +137,7 @@ TEST_CASE("the commit index does not pass the entries that the request verified"
     Node node{'a', stored("abc", {1, 1, 1})};
     CHECK(node.receive('b', append(2, at(1, 2), {}, 99)).commit == LogIndex{2});
     CHECK(node.receive('b', append(2, at(1, 2), {entry(1, 3)}, 99)).commit == LogIndex{3});
-    CHECK_FALSE(node.receive('b', beat(2)).commit);
+    CHECK_FALSE(node.receive('b', heartbeat_of_term(2)).commit);
     CHECK_FALSE(node.receive('b', append(2, at(1, 3), {}, 1)).commit);
 }
 
@@ -166,7 +165,7 @@ TEST_CASE("a rejection closes a connection that carried an accepted append, and 
     CHECK_FALSE(only<AppendReply>(node.receive('b', append(1, at(1, 9)), Exchange{3}, second)).success);
 
     SECTION("an old term is answered even there") {
-        node.receive('c', beat(4));
+        node.receive('c', heartbeat_of_term(4));
         node.persist();
         CHECK(only<AppendReply>(node.receive('b', append(1, at(1, 9)), Exchange{4}, first)).term == Term{4});
     }
@@ -175,7 +174,7 @@ TEST_CASE("a rejection closes a connection that carried an accepted append, and 
     }
     SECTION("a heartbeat does not count as an accepted append") {
         const Connection third{3};
-        node.receive('b', beat(1), Exchange{6}, third);
+        node.receive('b', heartbeat_of_term(1), Exchange{6}, third);
         CHECK_FALSE(only<AppendReply>(node.receive('b', append(1, at(1, 9)), Exchange{7}, third)).success);
     }
 }
@@ -204,7 +203,7 @@ TEST_CASE("entries without a predecessor must follow the committed ones", "[cons
 TEST_CASE("a heartbeat is answered at once while the disk works", "[consensus][follower][C-10]") {
     Node node{'a', stored("abc")};
     node.receive('b', append(1, at(1, 1), {entry(1, 2)}));
-    const auto out = node.receive('b', beat(1), Exchange{2});
+    const auto out = node.receive('b', heartbeat_of_term(1), Exchange{2});
     CHECK(out.send_now.size() == 1);
     CHECK(only<AppendReply>(out).success);
     CHECK(only<AppendReply>(out).last_log == LogIndex{2});
@@ -301,7 +300,7 @@ TEST_CASE("a cut at an entry of unknown term stores the acknowledged end", "[con
     REQUIRE(out.write);
     CHECK(out.write->put_back.empty());
     CHECK(out.write->truncate == LogIndex{2});
-    REQUIRE(out.write->hard_state);  // written first, so no crash leaves the one without the other
+    REQUIRE(out.write->hard_state);  // written first, so a crash cannot leave the cut without acked_end
     CHECK(out.write->hard_state->acked_end == at(1, 5));
     const auto kept = *out.write->hard_state;
 
@@ -332,7 +331,7 @@ TEST_CASE("a log whose last term is unknown counts as no older than any term thi
 
 namespace {
 
-/// Of three members; d joined by entry 3 and e by entry 4.
+/// A log that starts with the members a, b and c. Entry 3 adds d, and entry 4 adds e.
 StoredState with_two_joined() {
     auto state = stored("abc", {1, 1, 1, 1});
     for (const auto& [index, voter_ids] : {std::pair{3, "abcd"}, std::pair{4, "abcde"}}) {
@@ -349,14 +348,14 @@ TEST_CASE("membership changes after an unreadable entry survive its repair",
           "[consensus][follower][corrupt][membership]") {
     auto state = with_two_joined();
     state.corrupt.push_back(LogIndex{2});
-    SECTION("it was no change itself") {
+    SECTION("the unreadable entry is a command") {
         Node node{'a', state};
         REQUIRE(node.raft.latest_configuration() == members("abcde"));
         node.receive('b', append(2, at(1, 1), {entry(1, 2)}));
         CHECK(node.raft.latest_configuration() == members("abcde"));
         CHECK(node.raft.latest_configuration_index() == LogIndex{4});
     }
-    SECTION("it was the last of them") {
+    SECTION("the unreadable entry is the last membership change") {
         state.entries.at(4).type = EntryType::configuration;
         state.corrupt = {LogIndex{5}};
         Node node{'a', state};
@@ -411,7 +410,7 @@ TEST_CASE("a leader's snapshot covers committed entries that cannot be read",
         CHECK(node.raft.last() == at(1, 4));
         CHECK(node.raft.commit_index() == LogIndex{4});
     }
-    SECTION("of another log: its connection is closed") {
+    SECTION("a conflicting snapshot closes the connection") {
         const auto out = node.receive('b', snapshot(9, at(8, 3)), Exchange{77});
         CHECK(out.close_connection == std::vector{Exchange{77}});
         CHECK(node.raft.unreadable() == LogIndex{2});
@@ -435,7 +434,7 @@ TEST_CASE("a local snapshot covers an applied entry that cannot be read",
     CHECK_FALSE(node.step(Unreadable{LogIndex{4}}).write);
     CHECK(node.raft.first_index() == LogIndex{5});
     CHECK(node.raft.last() == at(1, 4));
-    CHECK_FALSE(node.step(Unreadable{LogIndex{2}}).write);  // long gone
+    CHECK_FALSE(node.step(Unreadable{LogIndex{2}}).write);  // already dropped
 }
 
 TEST_CASE("a snapshot that ends at an entry of unknown term replaces the log and keeps acked_end",
@@ -504,8 +503,7 @@ TEST_CASE("a snapshot of an old term, or with an unusable configuration, changes
     CHECK(node.raft.last() == at(3, 2));
 }
 
-TEST_CASE("entries that contradict a snapshot behind which the log is gone close the connection",
-          "[consensus][total]") {
+TEST_CASE("entries that contradict an installed snapshot close the connection", "[consensus][total]") {
     Node node{'a', stored("abc")};
     node.receive('b', snapshot(3, at(3, 5)));
     auto no_predecessor = append(3, {}, {entry(1, 6)});
@@ -516,7 +514,8 @@ TEST_CASE("entries that contradict a snapshot behind which the log is gone close
     CHECK(node.raft.last() == at(3, 5));
 }
 
-TEST_CASE("a snapshot of no bytes means no head, and none is taken of it", "[consensus][snapshot][C-60]") {
+TEST_CASE("a received snapshot of zero bytes is accepted and advances the commit index",
+          "[consensus][snapshot][C-60]") {
     Node node{'a', stored("abc")};
     auto empty = snapshot(2, at(2, 9));
     empty.payload = {};

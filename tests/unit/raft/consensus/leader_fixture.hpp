@@ -5,19 +5,19 @@
 
 namespace conductor::consensus::test {
 
-inline AppendReply taken(std::uint64_t term, std::uint64_t last) {
+inline AppendReply append_ok(std::uint64_t term, std::uint64_t last) {
     return {Term{term}, LogIndex{last}, true, false};
 }
-inline AppendReply refused(std::uint64_t term, std::uint64_t last) {
+inline AppendReply append_rejected(std::uint64_t term, std::uint64_t last) {
     return {Term{term}, LogIndex{last}, false, true};
 }
 
-inline bool goes(const Output& out, char name, bool heartbeat) {
-    for (const auto& [envelope, append] : sent<AppendRequest>(out))
-        if (envelope.to == id_of(name) && append.heartbeat == heartbeat) return true;
+inline bool sends_request_to(const Output& out, char name, bool heartbeat) {
+    for (const auto& [outgoing, append] : sent<AppendRequest>(out))
+        if (outgoing.to == id_of(name) && append.heartbeat == heartbeat) return true;
     return false;
 }
-inline std::pair<OutgoingMessage, AppendRequest> to(const Output& out, char name, bool heartbeat) {
+inline std::pair<OutgoingMessage, AppendRequest> request_to(const Output& out, char name, bool heartbeat) {
     INFO(out);
     for (const auto& found : sent<AppendRequest>(out))
         if (found.first.to == id_of(name) && found.second.heartbeat == heartbeat) return found;
@@ -25,24 +25,41 @@ inline std::pair<OutgoingMessage, AppendRequest> to(const Output& out, char name
     return {};
 }
 
+inline bool sends_append_to(const Output& out, char name) {
+    return sends_request_to(out, name, false);
+}
+
+inline bool sends_heartbeat_to(const Output& out, char name) {
+    return sends_request_to(out, name, true);
+}
+
+/// The first append in `out` for this member, heartbeats excluded. Fails the test if there is none.
+inline std::pair<OutgoingMessage, AppendRequest> append_to(const Output& out, char name) {
+    return request_to(out, name, false);
+}
+
+inline std::pair<OutgoingMessage, AppendRequest> heartbeat_to(const Output& out, char name) {
+    return request_to(out, name, true);
+}
+
 /// Wins pre-vote and vote, and returns the leader's first output. Its no-op is not on disk yet.
 inline Output win(Node& node, char voter = 'b') {
     const auto term = node.raft.term().next();
     node.answer(voter, node.wake(), VoteReply{Ballot::pre_vote, term, true});
-    auto lead = node.answer(voter, node.persist(), VoteReply{Ballot::vote, term, true});
+    auto first_output = node.answer(voter, node.persist(), VoteReply{Ballot::vote, term, true});
     REQUIRE(node.raft.role() == Role::leader);
-    return lead;
+    return first_output;
 }
 
 /// Accepts all appends in `out` for the named members. Returns the leader's next outputs.
 inline std::vector<Output> serve(Node& node, const Output& out, const std::string& names) {
     std::vector<Output> next;
-    for (const auto& [envelope, append] : sent<AppendRequest>(out)) {
-        const auto name = envelope.to.text().at(0);
+    for (const auto& [outgoing, append] : sent<AppendRequest>(out)) {
+        const auto name = outgoing.to.text().at(0);
         if (names.find(name) == std::string::npos) continue;
         const auto last =
             append.heartbeat ? node.raft.last().index.value() : append.prev.index.value() + append.count;
-        next.push_back(node.receive(name, taken(append.term.value(), last), envelope.exchange));
+        next.push_back(node.receive(name, append_ok(append.term.value(), last), outgoing.exchange));
     }
     return next;
 }
@@ -57,18 +74,18 @@ inline void settle(Node& node, Output out, const std::string& names) {
     }
     REQUIRE(todo.empty());
 }
-/// The same over `wakes` wake-ups.
+/// Calls settle() for `out`, and again for each of the next `wakes` deadlines.
 inline void run(Node& node, Output out, const std::string& names, int wakes) {
     settle(node, std::move(out), names);
     for (int i = 0; i < wakes; ++i) settle(node, node.wake(), names);
 }
-/// Heartbeats are answered, entries vanish.
-inline void beats_only(Node& node, const Output& out, const std::string& names) {
-    for (const auto& [envelope, append] : sent<AppendRequest>(out)) {
-        const auto name = envelope.to.text().at(0);
+/// The named members answer the heartbeats in `out`. Appends get no response.
+inline void answer_heartbeats(Node& node, const Output& out, const std::string& names) {
+    for (const auto& [outgoing, append] : sent<AppendRequest>(out)) {
+        const auto name = outgoing.to.text().at(0);
         if (append.heartbeat && names.find(name) != std::string::npos)
-            node.receive(name, taken(append.term.value(), node.raft.last().index.value() - 1),
-                         envelope.exchange);
+            node.receive(name, append_ok(append.term.value(), node.raft.last().index.value() - 1),
+                         outgoing.exchange);
     }
 }
 

@@ -46,31 +46,31 @@ TEST_CASE("the Noop comes first, and nothing of an older term is committed by co
     auto settings = settings_of('a');
     settings.max_append_entries = 1;
     Node node{settings, stored("abc", {1, 1})};
-    const auto lead = win(node);
-    const auto& noop = lead.write.value().entries.at(0);
+    const auto first_output = win(node);
+    const auto& noop = first_output.write.value().entries.at(0);
     CHECK(noop.type == EntryType::noop);
     CHECK(noop.data.empty());
     CHECK(noop.position == at(2, 4));
 
     // Entry 2 is on a quorum of disks, and that alone commits nothing.
     node.persist();
-    const auto next = node.receive('b', refused(2, 1), to(lead, 'b', false).first.exchange);
-    CHECK(to(next, 'b', false).second.first == LogIndex{2});
-    CHECK(to(next, 'b', false).second.count == 1);
-    auto rest = node.receive('b', taken(2, 1), to(next, 'b', false).first.exchange);
+    const auto next = node.receive('b', append_rejected(2, 1), append_to(first_output, 'b').first.exchange);
+    CHECK(append_to(next, 'b').second.first == LogIndex{2});
+    CHECK(append_to(next, 'b').second.count == 1);
+    auto rest = node.receive('b', append_ok(2, 1), append_to(next, 'b').first.exchange);
     CHECK_FALSE(rest.commit);
     for (std::uint64_t index = 3; index <= 4; ++index) {
         CHECK(node.raft.commit_index() == LogIndex{});
-        for (const auto& [envelope, append] : sent<AppendRequest>(rest))
-            if (append.first == LogIndex{index}) node.receive('b', taken(2, index - 1), envelope.exchange);
+        for (const auto& [outgoing, append] : sent<AppendRequest>(rest))
+            if (append.first == LogIndex{index}) node.receive('b', append_ok(2, index - 1), outgoing.exchange);
     }
     CHECK(node.raft.commit_index() == LogIndex{4});
 }
 
-TEST_CASE("heartbeats have exactly the shape that Go answers beside its main loop",
+TEST_CASE("heartbeats have the form that hashicorp/raft answers outside its main loop",
           "[consensus][leader][C-11]") {
     Node node{'a', stored("abc", {1, 1})};
-    const auto beat = to(win(node), 'b', true).second;
+    const auto beat = heartbeat_to(win(node), 'b').second;
     CHECK(beat.prev == Position{});
     CHECK(beat.count == 0);
     CHECK(beat.commit == LogIndex{});
@@ -79,21 +79,21 @@ TEST_CASE("heartbeats have exactly the shape that Go answers beside its main loo
 
 TEST_CASE("heartbeats leave every T/10 to 2T/10, one at a time", "[consensus][leader][C-56]") {
     Node node{'a', stored("abc")};
-    auto last = to(win(node), 'b', true);
+    auto last = heartbeat_to(win(node), 'b');
     for (int i = 0; i < 15; ++i) {
-        node.receive('b', taken(2, 1), last.first.exchange);
+        node.receive('b', append_ok(2, 1), last.first.exchange);
         const auto before = node.now;
         Output out;
         do {
             out = node.wake();
             serve(node, out, "c");
-        } while (!goes(out, 'b', true));
-        last = to(out, 'b', true);
+        } while (!sends_heartbeat_to(out, 'b'));
+        last = heartbeat_to(out, 'b');
         CHECK(node.now - before <= 200ms);
     }
 }
 
-TEST_CASE("two heartbeats fit into a lease, and no more than Go sends leave for a short one",
+TEST_CASE("two heartbeats fit into a lease, but the interval stays between T/10 and 2T/10",
           "[consensus][leader][C-56]") {
     const auto [lease, apart] =
         GENERATE(table<Duration, Duration>({{500ms, 200ms}, {400ms, 160ms}, {200ms, 100ms}}));
@@ -104,7 +104,7 @@ TEST_CASE("two heartbeats fit into a lease, and no more than Go sends leave for 
     std::vector<Instant> beats;
     while (beats.size() < 8) {
         const auto out = node.wake();
-        if (goes(out, 'b', true)) beats.push_back(node.now);
+        if (sends_heartbeat_to(out, 'b')) beats.push_back(node.now);
         settle(node, out, "bc");
     }
     for (std::size_t i = 3; i < beats.size(); ++i) CHECK(beats[i] - beats[i - 1] == apart);
@@ -114,16 +114,16 @@ TEST_CASE("heartbeats leave in rounds, and a member that answered late is back i
           "[consensus][leader][C-56]") {
     Node node{'a', stored("abc")};
     auto out = win(node);
-    auto held = to(out, 'b', true).first.exchange;
+    auto held = heartbeat_to(out, 'b').first.exchange;
     settle(node, out, "c");
     for (int i = 0; i < 4; ++i) settle(node, node.wake(), "c");  // c has had rounds of its own meanwhile
-    settle(node, node.receive('b', taken(2, 1), held), "bc");
+    settle(node, node.receive('b', append_ok(2, 1), held), "bc");
     int rounds = 0;
     int together = 0;
     for (int i = 0; i < 60; ++i) {
         out = node.wake();
-        const bool both = goes(out, 'b', true) && goes(out, 'c', true);
-        if (goes(out, 'b', true) || goes(out, 'c', true)) ++rounds;
+        const bool both = sends_heartbeat_to(out, 'b') && sends_heartbeat_to(out, 'c');
+        if (sends_heartbeat_to(out, 'b') || sends_heartbeat_to(out, 'c')) ++rounds;
         if (both) ++together;
         settle(node, out, "bc");
     }
@@ -136,9 +136,9 @@ TEST_CASE("two disks commit while the leader's own is slow", "[consensus][leader
     settle(node, win(node), "bc");
     auto out = node.step(command(1));  // never persisted here
     CHECK_FALSE(node.raft.commit_index() == LogIndex{3});
-    node.receive('b', taken(2, 2), to(out, 'b', false).first.exchange);
+    node.receive('b', append_ok(2, 2), append_to(out, 'b').first.exchange);
     CHECK(node.raft.commit_index() == LogIndex{2});
-    node.receive('c', taken(2, 2), to(out, 'c', false).first.exchange);
+    node.receive('c', append_ok(2, 2), append_to(out, 'c').first.exchange);
     CHECK(node.raft.commit_index() == LogIndex{3});
 }
 
@@ -148,10 +148,10 @@ TEST_CASE("a new commit index is announced at once, and an idle leader then anno
     settle(node, win(node), "bc");
     const auto out = node.step(command(1));
     node.persist();
-    const auto commit = node.receive('b', taken(2, 2), to(out, 'b', false).first.exchange);
+    const auto commit = node.receive('b', append_ok(2, 2), append_to(out, 'b').first.exchange);
     REQUIRE(commit.commit == LogIndex{3});
-    CHECK(to(commit, 'b', false).second.commit == LogIndex{3});
-    CHECK(to(commit, 'b', false).second.count == 0);
+    CHECK(append_to(commit, 'b').second.commit == LogIndex{3});
+    CHECK(append_to(commit, 'b').second.count == 0);
 }
 
 TEST_CASE("at most two requests are on their way to one member, and a batch is bounded by bytes and count",
@@ -161,43 +161,43 @@ TEST_CASE("at most two requests are on their way to one member, and a batch is b
     settings.max_append_bytes = 100;
     Node node{settings, stored("abc")};
     settle(node, win(node), "bc");
-    auto first = node.step(command(1, std::string(300, 'x')));  // larger than the bound: alone
-    CHECK(to(first, 'b', false).second.count == 1);
+    auto first = node.step(command(1, std::string(300, 'x')));  // exceeds the limit, so it is sent alone
+    CHECK(append_to(first, 'b').second.count == 1);
     auto second = node.step(command(2, std::string(40, 'x')));
-    CHECK(goes(second, 'b', false));
+    CHECK(sends_append_to(second, 'b'));
     for (std::uint64_t i = 3; i < 9; ++i)
-        CHECK_FALSE(goes(node.step(command(i, std::string(40, 'x'))), 'b', false));
-    auto third = node.receive('b', taken(2, 2), to(first, 'b', false).first.exchange);
-    CHECK(to(third, 'b', false).second.first == LogIndex{5});
-    CHECK(to(third, 'b', false).second.count == 2);
+        CHECK_FALSE(sends_append_to(node.step(command(i, std::string(40, 'x'))), 'b'));
+    auto third = node.receive('b', append_ok(2, 2), append_to(first, 'b').first.exchange);
+    CHECK(append_to(third, 'b').second.first == LogIndex{5});
+    CHECK(append_to(third, 'b').second.count == 2);
 
     for (std::uint64_t i = 9; i < 20; ++i) node.step(command(i, "x"));
-    node.receive('b', taken(2, 3), to(second, 'b', false).first.exchange);
-    auto last = node.receive('b', taken(2, 4), to(third, 'b', false).first.exchange);
-    CHECK(to(last, 'b', false).second.count == 4);
+    node.receive('b', append_ok(2, 3), append_to(second, 'b').first.exchange);
+    auto last = node.receive('b', append_ok(2, 4), append_to(third, 'b').first.exchange);
+    CHECK(append_to(last, 'b').second.count == 4);
 }
 
 TEST_CASE("a refusal moves the search to the hint, a lost request repeats it after a pause",
           "[consensus][leader][C-52]") {
     Node node{'a', stored("abc", {1, 1, 1, 1, 1, 1})};
-    const auto lead = win(node);
-    auto next = node.receive('b', refused(2, 3), to(lead, 'b', false).first.exchange);
-    CHECK(to(next, 'b', false).second.prev == at(1, 3));
-    CHECK(to(next, 'b', false).second.count == 5);
+    const auto first_output = win(node);
+    auto next = node.receive('b', append_rejected(2, 3), append_to(first_output, 'b').first.exchange);
+    CHECK(append_to(next, 'b').second.prev == at(1, 3));
+    CHECK(append_to(next, 'b').second.count == 5);
 
-    const auto lost = node.step(Unanswered{id_of('b'), to(next, 'b', false).first.exchange});
-    CHECK_FALSE(goes(lost, 'b', false));
+    const auto lost = node.step(Unanswered{id_of('b'), append_to(next, 'b').first.exchange});
+    CHECK_FALSE(sends_append_to(lost, 'b'));
     Output again;
     const auto before = node.now;
     do again = node.wake();
-    while (!goes(again, 'b', false));
+    while (!sends_append_to(again, 'b'));
     CHECK(node.now - before <= 20ms);
     // An empty probe comes before the entries are read and sent again.
-    CHECK(to(again, 'b', false).second.prev == at(1, 3));
-    CHECK(to(again, 'b', false).second.count == 0);
-    next = node.receive('b', taken(2, 3), to(again, 'b', false).first.exchange);
-    CHECK(to(next, 'b', false).second.count == 5);
-    node.receive('b', taken(2, 3), to(next, 'b', false).first.exchange);
+    CHECK(append_to(again, 'b').second.prev == at(1, 3));
+    CHECK(append_to(again, 'b').second.count == 0);
+    next = node.receive('b', append_ok(2, 3), append_to(again, 'b').first.exchange);
+    CHECK(append_to(next, 'b').second.count == 5);
+    node.receive('b', append_ok(2, 3), append_to(next, 'b').first.exchange);
     node.persist();
     CHECK(node.raft.commit_index() == LogIndex{8});
 }
@@ -208,14 +208,14 @@ TEST_CASE("a probe after a failure announces no commit index", "[consensus][lead
     settle(node, win(node), "bc");
     REQUIRE(node.raft.commit_index() == LogIndex{8});
     auto out = node.step(command(1));
-    node.step(Unanswered{id_of('b'), to(out, 'b', false).first.exchange});
+    node.step(Unanswered{id_of('b'), append_to(out, 'b').first.exchange});
     do out = node.wake();
-    while (!goes(out, 'b', false));
-    const auto question = to(out, 'b', false);
-    CHECK(question.second.count == 0);
-    CHECK(question.second.commit == LogIndex{});
-    const auto next = node.receive('b', taken(2, 8), question.first.exchange);
-    CHECK(to(next, 'b', false).second.commit == LogIndex{8});
+    while (!sends_append_to(out, 'b'));
+    const auto probe = append_to(out, 'b');
+    CHECK(probe.second.count == 0);
+    CHECK(probe.second.commit == LogIndex{});
+    const auto next = node.receive('b', append_ok(2, 8), probe.first.exchange);
+    CHECK(append_to(next, 'b').second.commit == LogIndex{8});
 }
 
 TEST_CASE("a leader with an answer outstanding sleeps", "[consensus][leader][idle]") {
@@ -237,7 +237,7 @@ TEST_CASE("the pause between lost requests never exceeds T/2", "[consensus][lead
     Duration longest{};
     auto failed = node.now;
     for (int i = 0; i < 15; ++i) {
-        node.step(Unanswered{id_of('b'), to(out, 'b', false).first.exchange});
+        node.step(Unanswered{id_of('b'), append_to(out, 'b').first.exchange});
         failed = node.now;
         int wakes = 0;
         do {
@@ -245,7 +245,7 @@ TEST_CASE("the pause between lost requests never exceeds T/2", "[consensus][lead
             serve(node, out, "c");
             REQUIRE(++wakes < 100);
             REQUIRE(node.raft.role() == Role::leader);
-        } while (!goes(out, 'b', false));
+        } while (!sends_append_to(out, 'b'));
         longest = std::max(longest, node.now - failed);
     }
     CHECK(longest == 500ms);
@@ -254,24 +254,23 @@ TEST_CASE("the pause between lost requests never exceeds T/2", "[consensus][lead
 TEST_CASE("a higher term in any response makes the leader step down", "[consensus][leader][C-53]") {
     const bool heartbeat = GENERATE(true, false);
     Node node{'a', stored("abc")};
-    const auto lead = win(node);
-    settle(node, lead, "c");
+    const auto first_output = win(node);
+    settle(node, first_output, "c");
     const auto out = node.receive('b', AppendReply{Term{9}, LogIndex{1}, false, false},
-                                  to(lead, 'b', heartbeat).first.exchange);
+                                  request_to(first_output, 'b', heartbeat).first.exchange);
     REQUIRE(out.stepped_down);
     CHECK(out.stepped_down->term == Term{2});
     CHECK(node.raft.term() == Term{9});
     CHECK(node.raft.role() == Role::follower);
 }
 
-TEST_CASE(
-    "a leader whose members answer after 300 ms keeps its lead, for heartbeats do not wait for each other",
-    "[consensus][leader][C-90]") {
+TEST_CASE("a leader whose members respond after 300 ms stays leader, because heartbeats are pipelined",
+          "[consensus][leader][C-90]") {
     Node node{'a', stored("abc")};
-    std::deque<std::pair<Instant, OutgoingMessage>> on_the_way;
+    std::deque<std::pair<Instant, OutgoingMessage>> in_flight;
     const auto post = [&](const Output& out) {
-        for (const auto& [envelope, append] : sent<AppendRequest>(out))
-            on_the_way.emplace_back(node.now + 300ms, envelope);
+        for (const auto& [outgoing, append] : sent<AppendRequest>(out))
+            in_flight.emplace_back(node.now + 300ms, outgoing);
     };
     post(win(node));
     node.persist();
@@ -279,36 +278,36 @@ TEST_CASE(
     std::size_t most = 0;
     while (node.now < start + 5s) {
         const auto wakes = node.raft.next_deadline();
-        if (on_the_way.front().first > wakes) {
+        if (in_flight.front().first > wakes) {
             post(node.wake());
         } else {
-            node.now = on_the_way.front().first;
-            const auto envelope = on_the_way.front().second;
-            on_the_way.pop_front();
-            post(node.receive(envelope.to.text().at(0), taken(2, 2), envelope.exchange));
+            node.now = in_flight.front().first;
+            const auto outgoing = in_flight.front().second;
+            in_flight.pop_front();
+            post(node.receive(outgoing.to.text().at(0), append_ok(2, 2), outgoing.exchange));
         }
         REQUIRE(node.raft.role() == Role::leader);
-        most = std::max(most, on_the_way.size());
+        most = std::max(most, in_flight.size());
     }
     CHECK(most <= 2 * (4 + 2));
 }
 
 TEST_CASE("the lease counts from the send time of the request", "[consensus][leader][C-90]") {
     Node node{'a', stored("abc")};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     const auto left = node.now;
     node.persist();
     node.now += 300ms;
-    node.receive('b', taken(2, 2), to(lead, 'b', false).first.exchange);
+    node.receive('b', append_ok(2, 2), append_to(first_output, 'b').first.exchange);
     CHECK(node.raft.holds_lease(left + 499ms));
     CHECK_FALSE(node.raft.holds_lease(left + 500ms));
 }
 
 TEST_CASE("a leader without responses from a quorum steps down within L + 50 ms", "[consensus][leader][C-54]") {
     Node node{'a', stored("abc")};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     node.persist();
-    node.receive('b', taken(2, 2), to(lead, 'b', false).first.exchange);
+    node.receive('b', append_ok(2, 2), append_to(first_output, 'b').first.exchange);
     const auto left = node.now;
     Output out;
     do out = node.wake();
@@ -331,8 +330,8 @@ TEST_CASE("a leader that was frozen rejects its first request", "[consensus][lea
 
 TEST_CASE("a rejected append does not extend the lease", "[consensus][lease]") {
     Node node{'a', stored("abc", {1, 1})};
-    const auto lead = win(node);
-    node.receive('b', refused(2, 1), to(lead, 'b', false).first.exchange);
+    const auto first_output = win(node);
+    node.receive('b', append_rejected(2, 1), append_to(first_output, 'b').first.exchange);
     CHECK_FALSE(node.raft.holds_lease(node.now));
 }
 
@@ -341,14 +340,15 @@ TEST_CASE("a read is confirmed only by responses to later requests", "[consensus
     settle(node, win(node), "bc");
     Output beat;
     do beat = node.wake();
-    while (!goes(beat, 'b', true));
+    while (!sends_heartbeat_to(beat, 'b'));
 
     const auto asked = node.step(ReadIndexRequest{RequestId{5}});
     CHECK(asked.reads.empty());
-    CHECK(node.receive('b', taken(2, 2), to(beat, 'b', true).first.exchange).reads.empty());  // left before
-    const auto fresh = to(asked, 'b', true);
-    CHECK(node.receive('b', refused(2, 2), fresh.first.exchange).reads.empty());
-    const auto ready = node.receive('c', taken(2, 2), to(asked, 'c', true).first.exchange);
+    CHECK(node.receive('b', append_ok(2, 2), heartbeat_to(beat, 'b').first.exchange)
+              .reads.empty());  // sent before the read
+    const auto fresh = heartbeat_to(asked, 'b');
+    CHECK(node.receive('b', append_rejected(2, 2), fresh.first.exchange).reads.empty());
+    const auto ready = node.receive('c', append_ok(2, 2), heartbeat_to(asked, 'c').first.exchange);
     REQUIRE(ready.reads.size() == 1);
     CHECK(ready.reads[0].index == LogIndex{2});
 }
@@ -357,22 +357,22 @@ TEST_CASE("a nonvoter confirms no read", "[consensus][read][C-92]") {
     Node node{'a', stored("abC")};
     settle(node, win(node), "bc");
     auto out = node.step(ReadIndexRequest{RequestId{5}});
-    const auto fresh = to(out, 'b', true);
-    while (!goes(out, 'c', true)) out = node.wake();
-    CHECK(node.receive('c', taken(2, 2), to(out, 'c', true).first.exchange).reads.empty());
-    CHECK(node.receive('b', taken(2, 2), fresh.first.exchange).reads.size() == 1);
+    const auto fresh = heartbeat_to(out, 'b');
+    while (!sends_heartbeat_to(out, 'c')) out = node.wake();
+    CHECK(node.receive('c', append_ok(2, 2), heartbeat_to(out, 'c').first.exchange).reads.empty());
+    CHECK(node.receive('b', append_ok(2, 2), fresh.first.exchange).reads.size() == 1);
 }
 
-TEST_CASE("reads that wait are refused when the lead is lost", "[consensus][read]") {
+TEST_CASE("waiting reads are refused when leadership is lost", "[consensus][read]") {
     Node node{'a', stored("abc")};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     node.step(ReadIndexRequest{RequestId{5}});
-    const auto out =
-        node.receive('b', AppendReply{Term{9}, LogIndex{1}, false, false}, to(lead, 'b', true).first.exchange);
+    const auto out = node.receive('b', AppendReply{Term{9}, LogIndex{1}, false, false},
+                                  heartbeat_to(first_output, 'b').first.exchange);
     CHECK(out.refused.at(0).why == RejectReason::leadership_lost);
 }
 
-TEST_CASE("heartbeats pass and entries do not: reconnect once, then step down and let others lead",
+TEST_CASE("if only heartbeats arrive, the leader reconnects once, then steps down and lets others lead",
           "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
@@ -383,7 +383,7 @@ TEST_CASE("heartbeats pass and entries do not: reconnect once, then step down an
     Output out;
     do {
         out = node.wake();
-        beats_only(node, out, "bc");
+        answer_heartbeats(node, out, "bc");
         if (!out.reconnect.empty()) {
             CHECK(out.reconnect.size() == 2);
             CHECK_FALSE(reconnected);
@@ -397,8 +397,7 @@ TEST_CASE("heartbeats pass and entries do not: reconnect once, then step down an
     CHECK(sent<VoteRequest>(node.wake()).empty());  // the hold-off
 }
 
-TEST_CASE("a member that refuses entries for ever does not keep a leader that cannot commit",
-          "[consensus][leader][C-93]") {
+TEST_CASE("a leader steps down if its members keep refusing entries", "[consensus][leader][C-93]") {
     Node node{'a', stored("abc")};
     settle(node, win(node), "bc");
     node.step(command(1));
@@ -406,11 +405,12 @@ TEST_CASE("a member that refuses entries for ever does not keep a leader that ca
     const auto start = node.now;
     while (node.raft.role() == Role::leader) {
         REQUIRE(node.now - start < 10s);
-        for (const auto& [envelope, append] : sent<AppendRequest>(node.wake())) {
-            const auto name = envelope.to.text().at(0);
-            AppendReply reply = taken(2, 2);
-            if (append.count > 0) reply = {Term{2}, LogIndex{2}, false, false};  // as Go's with a full disk
-            node.receive(name, reply, envelope.exchange);
+        for (const auto& [outgoing, append] : sent<AppendRequest>(node.wake())) {
+            const auto name = outgoing.to.text().at(0);
+            AppendReply reply = append_ok(2, 2);
+            if (append.count > 0)
+                reply = {Term{2}, LogIndex{2}, false, false};  // as hashicorp/raft responds on a full disk
+            node.receive(name, reply, outgoing.exchange);
         }
     }
     CHECK(node.now - start >= 2s);
@@ -422,24 +422,24 @@ TEST_CASE("a leader stays as long as a needed member is catching up", "[consensu
     for (std::uint64_t index = 2; index <= 640; ++index)
         behind.entries.push_back({at(1, index), EntryType::command, 1'000, nullptr});
     Node node{'a', behind};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     node.persist();
-    auto out = node.receive('b', refused(2, 1), to(lead, 'b', false).first.exchange);
+    auto out = node.receive('b', append_rejected(2, 1), append_to(first_output, 'b').first.exchange);
     int batches = 0;
     while (node.raft.commit_index() == LogIndex{}) {
         REQUIRE(++batches < 20);
-        const auto batch = to(out, 'b', false);
+        const auto batch = append_to(out, 'b');
         const auto arrives = node.now + 1500ms;
-        while (node.now < arrives) beats_only(node, node.wake(), "b");
+        while (node.now < arrives) answer_heartbeats(node, node.wake(), "b");
         REQUIRE(node.raft.role() == Role::leader);
-        out = node.receive('b', taken(2, batch.second.prev.index.value()), batch.first.exchange);
+        out = node.receive('b', append_ok(2, batch.second.prev.index.value()), batch.first.exchange);
     }
     CHECK(batches > 5);
 }
 
 namespace {
 
-Configuration b_waits_for_its_vote() {
+Configuration with_b_staging() {
     auto waiting = members("abc");
     waiting.servers.at(1).suffrage = Suffrage::staging;
     return waiting;
@@ -455,14 +455,14 @@ TEST_CASE("a member that lost acknowledged entries does not count until it has c
     do {
         beat = node.wake();
         serve(node, beat, "c");
-    } while (!goes(beat, 'b', true));
+    } while (!sends_heartbeat_to(beat, 'b'));
 
-    const auto alarm = node.receive('b', taken(2, 0), to(beat, 'b', true).first.exchange);
+    const auto alarm = node.receive('b', append_ok(2, 0), heartbeat_to(beat, 'b').first.exchange);
     CHECK(alarm.lost_log == std::vector{id_of('b')});
     REQUIRE(alarm.write);
-    CHECK(*alarm.write->entries.at(0).configuration == b_waits_for_its_vote());
+    CHECK(*alarm.write->entries.at(0).configuration == with_b_staging());
 
-    SECTION("by itself") {
+    SECTION("the leader promotes it again") {
         run(node, alarm, "bc", 40);
         CHECK(node.raft.latest_configuration() == members("abc"));
     }
@@ -487,8 +487,8 @@ TEST_CASE("an operator cannot promote a member that lost its log before it has c
     do {
         beat = node.wake();
         serve(node, beat, "c");
-    } while (!goes(beat, 'b', true));
-    settle(node, node.receive('b', taken(2, 0), to(beat, 'b', true).first.exchange), "c");
+    } while (!sends_heartbeat_to(beat, 'b'));
+    settle(node, node.receive('b', append_ok(2, 0), heartbeat_to(beat, 'b').first.exchange), "c");
     std::vector<Output> todo{
         node.step(ConfChangeRequest{RequestId{9}, Change::add_voter, id_of('b'), server('b').address, {}})};
     std::uint64_t match = 0;
@@ -497,12 +497,12 @@ TEST_CASE("an operator cannot promote a member that lost its log before it has c
         const auto out = std::move(todo.back());
         todo.pop_back();
         for (auto& more : serve(node, out, "c")) todo.push_back(std::move(more));
-        for (const auto& [envelope, append] : sent<AppendRequest>(out)) {
-            if (envelope.to != id_of('b') || append.heartbeat) continue;
+        for (const auto& [outgoing, append] : sent<AppendRequest>(out)) {
+            if (outgoing.to != id_of('b') || append.heartbeat) continue;
             match = append.prev.index.value() + append.count;
             const auto committed = node.raft.commit_index().value();
-            todo.push_back(node.receive('b', taken(append.term.value(), match), envelope.exchange));
-            if (match < committed) CHECK(node.raft.latest_configuration() == b_waits_for_its_vote());
+            todo.push_back(node.receive('b', append_ok(append.term.value(), match), outgoing.exchange));
+            if (match < committed) CHECK(node.raft.latest_configuration() == with_b_staging());
         }
         if (out.write) todo.push_back(node.persist());
     }
@@ -515,22 +515,22 @@ TEST_CASE("a member that lost its log is promoted only while it is reachable", "
     settle(node, win(node), "bc");
     Output beat;
     do beat = node.wake();
-    while (!goes(beat, 'b', true));
-    std::vector<Output> todo{node.receive('b', taken(2, 0), to(beat, 'b', true).first.exchange)};
+    while (!sends_heartbeat_to(beat, 'b'));
+    std::vector<Output> todo{node.receive('b', append_ok(2, 0), heartbeat_to(beat, 'b').first.exchange)};
     std::optional<OutgoingMessage> last;
     while (!last) {
         if (todo.empty()) todo.push_back(node.wake());
         const auto out = std::move(todo.back());
         todo.pop_back();
-        for (const auto& [envelope, append] : sent<AppendRequest>(out))
-            if (envelope.to == id_of('b') && append.first.value() + append.count == 4) last = envelope;
+        for (const auto& [outgoing, append] : sent<AppendRequest>(out))
+            if (outgoing.to == id_of('b') && append.first.value() + append.count == 4) last = outgoing;
         for (auto& more : serve(node, out, last ? "c" : "bc")) todo.push_back(std::move(more));
         if (out.write) todo.push_back(node.persist());
     }
     const auto late = node.now + 600ms;
     while (node.now < late) settle(node, node.wake(), "c");
-    node.receive('b', taken(2, 2), last->exchange);
-    CHECK(node.raft.latest_configuration() == b_waits_for_its_vote());
+    node.receive('b', append_ok(2, 2), last->exchange);
+    CHECK(node.raft.latest_configuration() == with_b_staging());
     run(node, node.wake(), "bc", 40);
     CHECK(node.raft.latest_configuration() == members("abc"));
 }
@@ -540,10 +540,10 @@ TEST_CASE("a delayed response is not mistaken for a lost log", "[consensus][lead
     settle(node, win(node), "bc");
     Output beat;
     do beat = node.wake();
-    while (!goes(beat, 'b', true));
+    while (!sends_heartbeat_to(beat, 'b'));
     const auto asked = node.step(command(1));
-    node.receive('b', taken(2, 2), to(asked, 'b', false).first.exchange);
-    CHECK(node.receive('b', taken(2, 2), to(beat, 'b', true).first.exchange).lost_log.empty());
+    node.receive('b', append_ok(2, 2), append_to(asked, 'b').first.exchange);
+    CHECK(node.receive('b', append_ok(2, 2), heartbeat_to(beat, 'b').first.exchange).lost_log.empty());
 }
 
 TEST_CASE("a lagging member gets the snapshot and later entries, and a conflicting tail is repaired",
@@ -553,33 +553,33 @@ TEST_CASE("a lagging member gets the snapshot and later entries, and a conflicti
     state.snapshot = SnapshotMark{at(1, 10), members("abc"), LogIndex{1}, LogIndex{11}};
     state.snapshot_has_payload = true;
     Node node{'a', state};
-    const auto lead = win(node);
+    const auto first_output = win(node);
     node.persist();
-    const auto snap = node.receive('b', refused(2, 3), to(lead, 'b', false).first.exchange);
+    const auto snap = node.receive('b', append_rejected(2, 3), append_to(first_output, 'b').first.exchange);
     const auto offered = only<SnapshotRequest>(snap);
     CHECK(offered.last == at(1, 10));
     CHECK(offered.configuration == members("abc"));
 
     const auto exchange = sent<SnapshotRequest>(snap).at(0).first.exchange;
     auto next = node.receive('b', SnapshotReply{Term{2}, true}, exchange);
-    CHECK(to(next, 'b', false).second.prev == at(1, 10));
+    CHECK(append_to(next, 'b').second.prev == at(1, 10));
     SECTION("it accepts the later entries") {
-        node.receive('b', taken(2, 10), to(next, 'b', false).first.exchange);
+        node.receive('b', append_ok(2, 10), append_to(next, 'b').first.exchange);
         CHECK(node.raft.commit_index() == LogIndex{11});
     }
     SECTION("it rejects the later entries (hashicorp/raft #697)") {
-        const auto heal = node.receive('b', refused(2, 14), to(next, 'b', false).first.exchange);
-        const auto request = to(heal, 'b', false).second;
+        const auto repair = node.receive('b', append_rejected(2, 14), append_to(next, 'b').first.exchange);
+        const auto request = append_to(repair, 'b').second;
         CHECK(request.prev == Position{});
         CHECK(request.first == LogIndex{11});
         CHECK(request.count == 1);
-        node.receive('b', taken(2, 14), to(heal, 'b', false).first.exchange);
+        node.receive('b', append_ok(2, 14), append_to(repair, 'b').first.exchange);
         CHECK(node.raft.commit_index() == LogIndex{11});
     }
     SECTION("a refused snapshot is offered again after a pause") {
         Node other{'a', state};
         const auto first = win(other);
-        const auto offer = other.receive('b', refused(2, 3), to(first, 'b', false).first.exchange);
+        const auto offer = other.receive('b', append_rejected(2, 3), append_to(first, 'b').first.exchange);
         const auto failed =
             other.receive('b', ErrorReply{"short read"}, sent<SnapshotRequest>(offer).at(0).first.exchange);
         CHECK(sent<SnapshotRequest>(failed).empty());
@@ -598,7 +598,7 @@ TEST_CASE("an empty snapshot is not sent to members that may be unable to restor
     auto settings = settings_of('a');
     settings.empty_snapshots = GENERATE(true, false);
     Node node{settings, state};
-    const auto lead = win(node);
-    const auto out = node.receive('b', refused(2, 3), to(lead, 'b', false).first.exchange);
+    const auto first_output = win(node);
+    const auto out = node.receive('b', append_rejected(2, 3), append_to(first_output, 'b').first.exchange);
     CHECK(sent<SnapshotRequest>(out).empty() != settings.empty_snapshots);
 }

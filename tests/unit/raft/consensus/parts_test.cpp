@@ -169,85 +169,85 @@ TEST_CASE("the order of the vote rules decides whether the term is adopted",
     const auto configuration = members("abC");
     HardState hard{Term{5}, Term{5}, address_of('a')};
     Voter voter{hard, configuration, at(5, 10), address_of('a'), false};
-    VoteRequest ask{ballot, Term{6}, at(5, 10), false};
+    VoteRequest request{ballot, Term{6}, at(5, 10), false};
     const bool vote = ballot == Ballot::vote;
 
     SECTION("an unknown candidate is rejected and its term ignored") {
-        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
-        CHECK_FALSE(adopts_term(voter, ask, VoteDecision::unknown_member));
+        CHECK(decide_vote(voter, sender('z'), request) == VoteDecision::unknown_member);
+        CHECK_FALSE(adopts_term(voter, request, VoteDecision::unknown_member));
     }
-    SECTION("a leader that is heard protects the term, except from the election it asked for") {
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::leader_alive);
-        CHECK_FALSE(adopts_term(voter, ask, VoteDecision::leader_alive));
-        ask.transfer = true;
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::granted);
-        CHECK(adopts_term(voter, ask, VoteDecision::granted) == vote);
+    SECTION("a voter that hears a leader keeps its term, except in a transfer") {
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::leader_alive);
+        CHECK_FALSE(adopts_term(voter, request, VoteDecision::leader_alive));
+        request.transfer = true;
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::granted);
+        CHECK(adopts_term(voter, request, VoteDecision::granted) == vote);
     }
-    SECTION("the leader itself may ask") {
-        CHECK(decide_vote(voter, sender('a'), ask) == VoteDecision::granted);
+    SECTION("the current leader may request a vote") {
+        CHECK(decide_vote(voter, sender('a'), request) == VoteDecision::granted);
     }
 
-    SECTION("a leader that is heard is guarded from newer logs too") {
-        ask.last = at(5, 11);
+    SECTION("a voter that hears a leader also rejects a newer log") {
+        request.last = at(5, 11);
         voter.retried = true;
-        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::leader_alive);
+        CHECK(decide_vote(voter, sender('z'), request) == VoteDecision::leader_alive);
     }
 
     voter.leader_address.clear();
     SECTION("a candidate that retries gets the vote if its log is newer") {
-        ask.last = at(5, 11);
-        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
-        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::not_a_voter);
+        request.last = at(5, 11);
+        CHECK(decide_vote(voter, sender('z'), request) == VoteDecision::unknown_member);
+        CHECK(decide_vote(voter, sender('c'), request) == VoteDecision::not_a_voter);
         voter.retried = true;
-        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::granted);
-        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('z'), request) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('c'), request) == VoteDecision::granted);
         hard.acked_end = at(5, 11);
-        CHECK(decide_vote(voter, sender('z'), ask) == VoteDecision::unknown_member);
+        CHECK(decide_vote(voter, sender('z'), request) == VoteDecision::unknown_member);
     }
     SECTION("an old term is refused") {
-        ask.term = Term{4};
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::stale_term);
+        request.term = Term{4};
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::stale_term);
     }
-    SECTION("a nonvoter never wins, but a vote of its higher term counts as seen") {
-        CHECK(decide_vote(voter, sender('c'), ask) == VoteDecision::not_a_voter);
-        CHECK(adopts_term(voter, ask, VoteDecision::not_a_voter) == vote);
+    SECTION("a nonvoter gets no vote, but its higher term is adopted") {
+        CHECK(decide_vote(voter, sender('c'), request) == VoteDecision::not_a_voter);
+        CHECK(adopts_term(voter, request, VoteDecision::not_a_voter) == vote);
     }
-    SECTION("unless one member has the only vote") {
+    SECTION("with a sole voter, a nonvoter's term is not adopted") {
         const auto alone = members("aBC");
         const Voter last{hard, alone, at(5, 10), {}, false};
-        CHECK(decide_vote(last, sender('c'), ask) == VoteDecision::not_a_voter);
-        CHECK_FALSE(adopts_term(last, ask, VoteDecision::not_a_voter));
+        CHECK(decide_vote(last, sender('c'), request) == VoteDecision::not_a_voter);
+        CHECK_FALSE(adopts_term(last, request, VoteDecision::not_a_voter));
     }
-    SECTION("one vote a term, and the same answer to the same question") {
-        ask.term = Term{5};
-        CHECK(decide_vote(voter, sender('a'), ask) == VoteDecision::granted);
-        CHECK(decide_vote(voter, sender('b'), ask) ==
+    SECTION("there is one vote per term, and a repeated request gets the same response") {
+        request.term = Term{5};
+        CHECK(decide_vote(voter, sender('a'), request) == VoteDecision::granted);
+        CHECK(decide_vote(voter, sender('b'), request) ==
               (vote ? VoteDecision::already_voted : VoteDecision::granted));
-        ask.last = at(1, 1);
-        CHECK(decide_vote(voter, sender('a'), ask) ==
+        request.last = at(1, 1);
+        CHECK(decide_vote(voter, sender('a'), request) ==
               (vote ? VoteDecision::granted : VoteDecision::log_behind));
     }
     SECTION("an older log is refused, by term first, then by index") {
-        ask.last = at(4, 99);
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
-        ask.last = at(5, 9);
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
-        ask.last = at(6, 1);
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::granted);
+        request.last = at(4, 99);
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::log_behind);
+        request.last = at(5, 9);
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::log_behind);
+        request.last = at(6, 1);
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::granted);
     }
     SECTION("acknowledged entries count even if they were cut") {
         hard.acked_end = at(5, 12);
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::log_behind);
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::log_behind);
     }
     SECTION("a held vote is refused, but the term is adopted") {
         voter.held = true;
-        CHECK(decide_vote(voter, sender('b'), ask) == VoteDecision::held);
-        CHECK(adopts_term(voter, ask, VoteDecision::held) == vote);
+        CHECK(decide_vote(voter, sender('b'), request) == VoteDecision::held);
+        CHECK(adopts_term(voter, request, VoteDecision::held) == vote);
     }
     SECTION("without a configuration any candidate is accepted") {
         const Configuration none;
         const HardState fresh;
         const Voter empty{fresh, none, {}, {}, false};
-        CHECK(decide_vote(empty, sender('z'), ask) == VoteDecision::granted);
+        CHECK(decide_vote(empty, sender('z'), request) == VoteDecision::granted);
     }
 }

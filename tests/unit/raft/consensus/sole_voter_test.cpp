@@ -61,7 +61,8 @@ TEST_CASE("a second bootstrap is refused and changes nothing", "[consensus][boot
     CHECK_FALSE(again.write);
 }
 
-TEST_CASE("bootstrap without oneself, or with an invalid set, is refused by name", "[consensus][bootstrap]") {
+TEST_CASE("a bootstrap without this node or without voters is refused with the reason",
+          "[consensus][bootstrap]") {
     Node node{'a'};
     const auto not_listed = node.step(Bootstrap{RequestId{1}, members("bc")});
     CHECK(client_text(not_listed.refused.at(0)) == "node is not a voter");
@@ -70,7 +71,7 @@ TEST_CASE("bootstrap without oneself, or with an invalid set, is refused by name
     CHECK(node.step(Bootstrap{RequestId{3}, members("a")}).accepted.size() == 1);
 }
 
-TEST_CASE("a bootstrap that a crash cut in two can be repeated", "[consensus][bootstrap]") {
+TEST_CASE("a bootstrap that a crash interrupted can be repeated", "[consensus][bootstrap]") {
     StoredState half;
     half.hard_state.term = Term{1};
     Node node{'a', half};
@@ -201,7 +202,7 @@ TEST_CASE("a snapshot is taken by size long before the interval is over", "[cons
     }
 }
 
-// The leader that gave its vote to us leads until this is committed, and we cannot know whether it is.
+// A leader that demoted itself leads until that entry is committed, and this node cannot know whether it is.
 TEST_CASE("a restarted new sole voter waits for the old leader's lease", "[consensus][membership]") {
     auto state = stored("ab", {1});
     state.entries.push_back(
@@ -214,7 +215,7 @@ TEST_CASE("a restarted new sole voter waits for the old leader's lease", "[conse
     CHECK(node.raft.role() == Role::leader);
 }
 
-TEST_CASE("a cluster that shrank to one voter and went on elects at once when it starts",
+TEST_CASE("a sole voter starts an election at once if a later change shows that the demotion is committed",
           "[consensus][membership]") {
     auto state = stored("ab", {1});
     for (const auto& [index, names] : {std::pair{3U, "aB"}, {4U, "a"}})
@@ -233,7 +234,7 @@ TEST_CASE("a sole voter answers other leaders with an error that has no term",
     heartbeat.heartbeat = true;
     AppendRequest append;
     append.term = Term{term};
-    append.prev = {Term{2}, LogIndex{2}};  // which it has, out of another history
+    append.prev = {Term{2}, LogIndex{2}};  // the node has this position, but from another cluster
     SnapshotRequest snapshot;
     snapshot.term = Term{term};
     snapshot.last = {Term{1}, LogIndex{9}};
@@ -271,9 +272,9 @@ TEST_CASE("a wiped bootstrap node does not elect itself from the first entries t
     Node node{'a'};
     CHECK(only<AppendReply>(node.receive('b', old)).success);
     node.persist();
-    CHECK(only<AppendReply>(node.receive('b', beat(3))).success);
+    CHECK(only<AppendReply>(node.receive('b', heartbeat_of_term(3))).success);
     CHECK(node.raft.next_deadline() > node.now);
-    node.after(1h);  // its leader has ended before it had all
+    node.after(1h);  // the leader stopped before it had sent the whole log
     CHECK(node.raft.role() == Role::follower);
     CHECK(node.raft.term() == Term{3});
 
@@ -283,7 +284,7 @@ TEST_CASE("a wiped bootstrap node does not elect itself from the first entries t
     CHECK(again.raft.next_deadline() > again.now);
     again.after(1h);
     CHECK(again.raft.term() == Term{3});
-    CHECK(only<AppendReply>(again.receive('b', beat(3))).success);
+    CHECK(only<AppendReply>(again.receive('b', heartbeat_of_term(3))).success);
 }
 
 TEST_CASE("a sole voter whose first election was interrupted leads under another address, too",

@@ -38,8 +38,8 @@ void Cluster::start(const std::string& id) {
 
     Options options;
     options.raft.self = {ServerId{id}, address(id)};
-    options.raft.heartbeat_timeout = settings_.time_limit;
-    options.raft.election_timeout = settings_.time_limit;
+    options.raft.heartbeat_timeout = settings_.election_timeout;
+    options.raft.election_timeout = settings_.election_timeout;
     options.raft.lease_timeout = settings_.lease;
     options.raft.snapshot_interval = 20ms;
     options.raft.snapshot_threshold = settings_.snapshot_threshold;
@@ -67,7 +67,7 @@ void Cluster::kill(const std::string& id) {
     members_.erase(id);
 }
 
-void Cluster::found(const std::vector<std::string>& ids) {
+void Cluster::bootstrap(const std::vector<std::string>& ids) {
     consensus::Configuration configuration;
     for (const auto& id : ids) start(id);
     for (const auto& id : ids)
@@ -82,31 +82,31 @@ void Cluster::run_for(std::chrono::milliseconds span) {
     (void)until([&] { return std::chrono::steady_clock::now() >= end; });
 }
 
-std::string Cluster::leading() {
+std::string Cluster::current_leader() {
     for (const auto& [id, member] : members_)
         if (member.raft_node->holds_lease()) return id;
     return {};
 }
 
 std::string Cluster::leader() {
-    (void)until([&] { return !leading().empty(); });
-    return leading();
+    (void)until([&] { return !current_leader().empty(); });
+    return current_leader();
 }
 
 std::string Cluster::follower() {
-    const auto leads = leader();
+    const auto leader_name = leader();
     for (const auto& [id, member] : members_)
-        if (id != leads && !member.failed) return id;
+        if (id != leader_name && !member.failed) return id;
     return {};
 }
 
 bool Cluster::commit(const payload::Envelope& block) {
     const auto end = std::chrono::steady_clock::now() + 30s;
     while (std::chrono::steady_clock::now() < end) {
-        const auto leads = leader();
-        if (leads.empty()) return false;
+        const auto leader_name = leader();
+        if (leader_name.empty()) return false;
         const Outcome outcome;
-        at(leads).raft_node->commit(block, outcome.done());
+        at(leader_name).raft_node->commit(block, outcome.done());
         if (!until([&] { return outcome.arrived(); })) return false;
         if (!outcome.good()) continue;
         acknowledged_.emplace(block.hash, block.number);

@@ -24,7 +24,7 @@ struct ClusterSettings {
     std::uint64_t cache_bytes{16ULL << 20U};
     std::uint64_t snapshot_threshold{8192};
     std::uint64_t trailing{10240};  ///< entries and payloads kept behind a snapshot
-    std::chrono::milliseconds time_limit{600};
+    std::chrono::milliseconds election_timeout{600};
     std::chrono::milliseconds lease{500};
     bool fast_failover{true};
 };
@@ -41,12 +41,12 @@ public:
     explicit Cluster(ClusterSettings settings = {}) : settings_{settings} {}
     ~Cluster();
 
-    /// Starts it (again), on the port that it had.
+    /// Starts or restarts the member. A restarted member keeps its port.
     void start(const std::string& id);
     /// Closes its connections before its store, so that it sends nothing more.
     void kill(const std::string& id);
     /// Bootstraps a cluster of these members and waits for a leader.
-    void found(const std::vector<std::string>& ids);
+    void bootstrap(const std::vector<std::string>& ids);
 
     [[nodiscard]] Member& at(const std::string& id) { return members_.at(id); }
     [[nodiscard]] MemoryDisk& disk(const std::string& id) { return disks_[id]; }
@@ -60,10 +60,10 @@ public:
     void run_for(std::chrono::milliseconds span);
 
     /// The current leader; empty if there is none.
-    [[nodiscard]] std::string leading();
+    [[nodiscard]] std::string current_leader();
     /// Waits for a leader.
     [[nodiscard]] std::string leader();
-    /// Another running member.
+    /// A running member that is not the leader.
     [[nodiscard]] std::string follower();
     /// Commits through the leader, with retries. Returns false on timeout.
     [[nodiscard]] bool commit(const payload::Envelope& block);
@@ -72,7 +72,7 @@ public:
     /// Returns "ok" or the error. An empty `where` means the member's own address.
     [[nodiscard]] std::string change(consensus::Change change, const std::string& id, std::string where = {});
 
-    /// The log of a disk; the member may run.
+    /// The log on the member's disk. The member may be running.
     [[nodiscard]] std::vector<consensus::Entry> log(const std::string& id);
     [[nodiscard]] std::optional<consensus::SnapshotMark> snapshot(const std::string& id);
     /// Waits until the member's log or snapshot covers all acknowledged blocks. A follower may learn of a

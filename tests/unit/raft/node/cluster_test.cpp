@@ -27,7 +27,7 @@ const consensus::Sender leader_b{ServerId{"b"}, "10.0.0.2:50050"};
 TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach every log",
           "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     std::uint64_t number = 0;
     for (const std::size_t bytes : {1UL << 10U, 64UL << 10U, 1UL << 20U, 5UL << 20U, 10UL << 20U})
         REQUIRE(cluster.commit(padded_block(++number, bytes)));
@@ -39,15 +39,16 @@ TEST_CASE("three members elect one leader, and blocks of 1 KB to 10 MB reach eve
         CHECK(cluster.until([&] { return cluster.log(id) == cluster.log("a"); }));  // time stamps are kept too
         CHECK(cluster.until([&] {
             const auto known = cluster.at(id).raft_node->leader();
-            const auto leads = cluster.leading();
-            return !leads.empty() && known.id == ServerId{leads} && known.address == cluster.address(leads);
+            const auto leader_name = cluster.current_leader();
+            return !leader_name.empty() && known.id == ServerId{leader_name} &&
+                   known.address == cluster.address(leader_name);
         }));
     }
 }
 
 TEST_CASE("a restarted follower catches up from the leader's disk, in order", "[raft_node][cluster]") {
     Cluster cluster{{.cache_bytes = 4096}};
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     const auto away = cluster.follower();
     cluster.kill(away);
     for (std::uint64_t number = 1; number <= 150; ++number) REQUIRE(cluster.commit(block(number)));
@@ -62,7 +63,7 @@ TEST_CASE("a restarted follower catches up from the leader's disk, in order", "[
 
 TEST_CASE("a follower that is too far behind gets the snapshot and the later entries", "[raft_node][cluster]") {
     Cluster cluster{{.snapshot_threshold = 5, .trailing = 1}};
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     const auto away = cluster.follower();
     cluster.kill(away);
     for (std::uint64_t number = 1; number <= 20; ++number) {
@@ -85,7 +86,7 @@ TEST_CASE("a follower that is too far behind gets the snapshot and the later ent
 
 TEST_CASE("when the leader dies another leads, and nothing acknowledged is missing", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     std::uint64_t number = 0;
     for (int round = 0; round < 3; ++round) {
         for (int i = 0; i < 5; ++i) REQUIRE(cluster.commit(block(++number)));
@@ -105,7 +106,7 @@ TEST_CASE("when the leader dies another leads, and nothing acknowledged is missi
 
 TEST_CASE("entries that only a dead leader had are replaced when it returns", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     REQUIRE(cluster.commit(block(1)));
     REQUIRE(cluster.all_reach(1));
     const auto dead = cluster.leader();
@@ -131,7 +132,7 @@ TEST_CASE("entries that only a dead leader had are replaced when it returns", "[
 
 TEST_CASE("a member is added as voter, counts, and is removed again", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a"});
+    cluster.bootstrap({"a"});
     for (std::uint64_t number = 1; number <= 70; ++number) REQUIRE(cluster.commit(block(number)));
     cluster.start("b");
     CHECK(cluster.change(consensus::Change::add_voter, "b") == "ok");
@@ -159,72 +160,74 @@ TEST_CASE("a member is added as voter, counts, and is removed again", "[raft_nod
 TEST_CASE("a member whose address leads back to the leader does not depose it, and never counts",
           "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b"});
+    cluster.bootstrap({"a", "b"});
     REQUIRE(cluster.commit(block(1)));
-    const auto leads = cluster.leader();
-    const auto port = cluster.address(leads).substr(cluster.address(leads).rfind(':'));
+    const auto leader_name = cluster.leader();
+    const auto port = cluster.address(leader_name).substr(cluster.address(leader_name).rfind(':'));
     CHECK(cluster.change(consensus::Change::add_nonvoter, "c", "0.0.0.0" + port) == "ok");
     REQUIRE(cluster.commit(block(2)));
     CHECK(cluster.change(consensus::Change::add_voter, "c", "0.0.0.0" + port)
-              .find("this is " + leads + " itself") != std::string::npos);
+              .find("this is " + leader_name + " itself") != std::string::npos);
     REQUIRE(cluster.commit(block(3)));
-    CHECK(cluster.leading() == leads);
+    CHECK(cluster.current_leader() == leader_name);
 }
 
 TEST_CASE("a member that is reached by two addresses does not count for two", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b"});
+    cluster.bootstrap({"a", "b"});
     REQUIRE(cluster.commit(block(1)));
-    const auto leads = cluster.leader();
-    const auto follows = cluster.follower();
-    const auto port = cluster.address(follows).substr(cluster.address(follows).rfind(':'));
-    CHECK(cluster.change(consensus::Change::add_voter, "c", "0.0.0.0" + port).find("this is " + follows) !=
-          std::string::npos);
+    const auto leader_name = cluster.leader();
+    const auto follower_name = cluster.follower();
+    const auto port = cluster.address(follower_name).substr(cluster.address(follower_name).rfind(':'));
+    CHECK(
+        cluster.change(consensus::Change::add_voter, "c", "0.0.0.0" + port).find("this is " + follower_name) !=
+        std::string::npos);
     REQUIRE(cluster.commit(block(2)));
-    CHECK(cluster.leading() == leads);
-    CHECK(cluster.at(leads).raft_node->membership().servers.size() == 2);
+    CHECK(cluster.current_leader() == leader_name);
+    CHECK(cluster.at(leader_name).raft_node->membership().servers.size() == 2);
 }
 
 TEST_CASE("a leader that removes itself reports success", "[raft_node][cluster][C-75]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     REQUIRE(cluster.commit(block(1)));
     const auto gone = cluster.leader();
     CHECK(cluster.change(consensus::Change::remove_server, gone) == "ok");
-    CHECK(cluster.until([&] { return !cluster.leading().empty() && cluster.leading() != gone; }));
+    CHECK(cluster.until([&] { return !cluster.current_leader().empty() && cluster.current_leader() != gone; }));
     REQUIRE(cluster.commit(block(2)));
 }
 
 TEST_CASE("leadership is transferred to a named member", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     REQUIRE(cluster.commit(block(1)));
     const auto target = cluster.follower();
-    std::optional<bool> handed;
+    std::optional<bool> transferred;
     cluster.at(cluster.leader()).raft_node->transfer(ServerId{target}, [&](const auto& result) {
-        handed = result.has_value();
+        transferred = result.has_value();
     });
-    REQUIRE(cluster.until([&] { return handed.has_value(); }));
-    CHECK(*handed);
-    CHECK(cluster.until([&] { return cluster.leading() == target; }));
+    REQUIRE(cluster.until([&] { return transferred.has_value(); }));
+    CHECK(*transferred);
+    CHECK(cluster.until([&] { return cluster.current_leader() == target; }));
     REQUIRE(cluster.commit(block(2)));
 }
 
 TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges nothing", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     REQUIRE(cluster.commit(block(1)));
     REQUIRE(cluster.all_reach(1));
-    const auto leads = cluster.leader();
+    const auto leader_name = cluster.leader();
     const auto slow = cluster.follower();
     for (const std::string id : {"a", "b", "c"})
-        if (id != leads && id != slow) cluster.kill(id);
+        if (id != leader_name && id != slow) cluster.kill(id);
     cluster.disk(slow).hang();
     const Outcome outcome;
-    cluster.at(leads).raft_node->commit(block(2), outcome.done());
+    cluster.at(leader_name).raft_node->commit(block(2), outcome.done());
     REQUIRE(cluster.until([&] { return cluster.disk(slow).hangs(); }));
 
-    CHECK_FALSE(cluster.until([&] { return !cluster.at(leads).raft_node->holds_lease(); }, 2s));  // four leases
+    CHECK_FALSE(
+        cluster.until([&] { return !cluster.at(leader_name).raft_node->holds_lease(); }, 2s));  // four leases
     CHECK_FALSE(outcome.arrived());
     cluster.disk(slow).resume();
     REQUIRE(cluster.commit(block(3)));
@@ -232,7 +235,7 @@ TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges noth
 
 TEST_CASE("a member with a failed disk stops responding, and the others continue", "[raft_node][cluster]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     REQUIRE(cluster.commit(block(1)));
     REQUIRE(cluster.all_reach(1));
     const auto broken = cluster.follower();
@@ -247,7 +250,7 @@ TEST_CASE("a member with a failed disk stops responding, and the others continue
 TEST_CASE("a member refetches its unreadable head from the leader and keeps running",
           "[raft_node][cluster][corrupt]") {
     Cluster cluster;
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     for (std::uint64_t number = 1; number <= 5; ++number) REQUIRE(cluster.commit(block(number)));
     REQUIRE(cluster.all_reach(5));
     REQUIRE(cluster.holds_all("a"));  // a leader may apply an entry before its own disk has it
@@ -274,18 +277,18 @@ TEST_CASE("a member refetches its unreadable head from the leader and keeps runn
 TEST_CASE("a leader that cannot read the entries for a follower sends its snapshot and stays leader",
           "[raft_node][cluster][corrupt]") {
     Cluster cluster{{.cache_bytes = 4096}};
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     const auto away = cluster.follower();
-    const auto leads = cluster.leader();
+    const auto leader_name = cluster.leader();
     cluster.kill(away);
     for (std::uint64_t number = 1; number <= 40; ++number) REQUIRE(cluster.commit(block(number)));
-    REQUIRE(cluster.leader() == leads);
-    cluster.disk(leads).corrupt(LogIndex{10});
+    REQUIRE(cluster.leader() == leader_name);
+    cluster.disk(leader_name).corrupt(LogIndex{10});
     cluster.start(away);
     REQUIRE(cluster.all_reach(40));
-    CHECK(cluster.leader() == leads);
-    CHECK_FALSE(cluster.at(leads).failed);
-    CHECK(cluster.snapshot(leads).has_value());
+    CHECK(cluster.leader() == leader_name);
+    CHECK_FALSE(cluster.at(leader_name).failed);
+    CHECK(cluster.snapshot(leader_name).has_value());
     REQUIRE(cluster.commit(block(41)));
     CHECK(cluster.all_reach(41));
 }
@@ -294,7 +297,7 @@ TEST_CASE("a member with a corrupt snapshot gets the leader's log or snapshot",
           "[raft_node][cluster][corrupt]") {
     const std::uint64_t trailing = GENERATE(3U, 10240U);
     Cluster cluster{{.snapshot_threshold = 10, .trailing = trailing}};
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     const auto broken = cluster.follower();
     for (std::uint64_t number = 1; number <= 40; ++number) REQUIRE(cluster.commit(block(number)));
     REQUIRE(cluster.all_reach(40));
@@ -316,18 +319,18 @@ TEST_CASE("a member with a corrupt snapshot gets the leader's log or snapshot",
 TEST_CASE("a leader with a corrupt snapshot still brings followers up to date",
           "[raft_node][cluster][corrupt]") {
     Cluster cluster{{.cache_bytes = 4096, .snapshot_threshold = 10, .trailing = 3}};
-    cluster.found({"a", "b", "c"});
+    cluster.bootstrap({"a", "b", "c"});
     const auto away = cluster.follower();
-    const auto leads = cluster.leader();
+    const auto leader_name = cluster.leader();
     cluster.kill(away);
     for (std::uint64_t number = 1; number <= 40; ++number) REQUIRE(cluster.commit(block(number)));
-    REQUIRE(cluster.until([&] { return cluster.snapshot(leads).has_value(); }));
-    REQUIRE(cluster.leader() == leads);
-    cluster.disk(leads).corrupt_snapshot();
+    REQUIRE(cluster.until([&] { return cluster.snapshot(leader_name).has_value(); }));
+    REQUIRE(cluster.leader() == leader_name);
+    cluster.disk(leader_name).corrupt_snapshot();
     cluster.start(away);
     CHECK(cluster.all_reach(40));
-    CHECK(cluster.leader() == leads);
-    CHECK_FALSE(cluster.at(leads).failed);
+    CHECK(cluster.leader() == leader_name);
+    CHECK_FALSE(cluster.at(leader_name).failed);
     REQUIRE(cluster.commit(block(41)));
     CHECK(cluster.all_reach(41));
 }
@@ -351,7 +354,7 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[ra
     };
 
     raft_node.receive({consensus::Exchange{1}, leader_b, snapshot_of(block(7).ssz), {}});
-    CHECK(links.hung_up == std::vector{consensus::Exchange{1}});  // the log is not even open
+    CHECK(links.closed == std::vector{consensus::Exchange{1}});  // the log is not even open
     REQUIRE(turn_until([&] { return ready; }));
 
     raft_node.receive({consensus::Exchange{2}, leader_b, snapshot_of(Bytes::copy_of("no payload")), {}});
@@ -405,8 +408,8 @@ TEST_CASE("a received snapshot becomes the head before it is acknowledged", "[ra
 namespace {
 
 /// Three voters whose election timeout exceeds all time limits of these tests.
-void three_patient_voters(Cluster& cluster) {
-    cluster.found({"a"});
+void start_three_voters(Cluster& cluster) {
+    cluster.bootstrap({"a"});
     for (const auto* id : {"b", "c"}) {
         cluster.start(id);
         REQUIRE(cluster.until([&] { return cluster.at(id).ready; }));
@@ -419,20 +422,20 @@ void three_patient_voters(Cluster& cluster) {
 
 TEST_CASE("a leader whose port refuses connections is replaced before the election timeout",
           "[raft_node][cluster][C-91]") {
-    Cluster cluster{{.time_limit = 60s, .lease = 3s}};
-    three_patient_voters(cluster);
+    Cluster cluster{{.election_timeout = 60s, .lease = 3s}};
+    start_three_voters(cluster);
     cluster.kill("a");
-    CHECK(cluster.until([&] { return !cluster.leading().empty(); }));
+    CHECK(cluster.until([&] { return !cluster.current_leader().empty(); }));
     CHECK(cluster.commit(block(2)));
-    CHECK(cluster.holds_all(cluster.leading()));
+    CHECK(cluster.holds_all(cluster.current_leader()));
 }
 
 TEST_CASE("without fast failover the followers of a killed leader wait for the election timeout",
           "[raft_node][cluster][C-91]") {
-    Cluster cluster{{.time_limit = 60s, .lease = 3s, .fast_failover = false}};
-    three_patient_voters(cluster);
+    Cluster cluster{{.election_timeout = 60s, .lease = 3s, .fast_failover = false}};
+    start_three_voters(cluster);
     cluster.kill("a");
     cluster.run_for(5s);
-    CHECK(cluster.leading().empty());
+    CHECK(cluster.current_leader().empty());
     for (const auto* id : {"b", "c"}) CHECK(cluster.at(id).raft_node->leader().id == ServerId{"a"});
 }

@@ -22,19 +22,19 @@ storage::StoreWrite entry_at(std::uint64_t index) {
 }
 
 /// A disk thread that blocks in a job until release(), so that later calls queue up.
-class Queue {
+class BlockedWorker {
 public:
-    Queue() {
+    BlockedWorker() {
         worker.run([this](auto&) -> DiskWorker::Completion {
             held_.get_future().wait();
             return {};
         });
     }
     void release() { held_.set_value(); }
-    void write(storage::StoreWrite what) {
-        worker.write(std::move(what), [](const auto& result) { CHECK(result.has_value()); });
+    void write(storage::StoreWrite data) {
+        worker.write(std::move(data), [](const auto& result) { CHECK(result.has_value()); });
     }
-    /// A job that notes how many entries were on disk when its turn came.
+    /// Queues a job that records in `seen` how many entries are on disk when it runs.
     void enqueue_job(std::function<void()> also = [] {}) {
         worker.run([this, also = std::move(also)](auto&) -> DiskWorker::Completion {
             also();
@@ -50,7 +50,7 @@ public:
 
     boost::asio::io_context core;
     MemoryDisk disk;
-    std::vector<std::size_t> seen;  ///< of the disk thread until drain()
+    std::vector<std::size_t> seen;  ///< only the disk thread uses it until drain() returns
     DiskWorker worker{core, disk.open()};
 
 private:
@@ -60,48 +60,48 @@ private:
 }  // namespace
 
 TEST_CASE("entries wait for one job at most, and a job for one batch", "[raft_node][disk]") {
-    Queue queue;
-    queue.enqueue_job([&] { queue.write(entry_at(3)); });
-    queue.enqueue_job([&] { queue.write(entry_at(4)); });
-    queue.enqueue_job();
-    queue.write(entry_at(1));
-    queue.write(entry_at(2));
-    queue.release();
-    queue.drain();
-    CHECK(queue.seen == std::vector<std::size_t>{2, 3, 4});
+    BlockedWorker blocked;
+    blocked.enqueue_job([&] { blocked.write(entry_at(3)); });
+    blocked.enqueue_job([&] { blocked.write(entry_at(4)); });
+    blocked.enqueue_job();
+    blocked.write(entry_at(1));
+    blocked.write(entry_at(2));
+    blocked.release();
+    blocked.drain();
+    CHECK(blocked.seen == std::vector<std::size_t>{2, 3, 4});
 }
 
 TEST_CASE("a write that removes entries, and later writes, wait for earlier reads", "[raft_node][disk]") {
-    Queue queue;
-    queue.write(entry_at(1));
-    queue.enqueue_job();
-    queue.write(entry_at(2));
-    queue.enqueue_job();
+    BlockedWorker blocked;
+    blocked.write(entry_at(1));
+    blocked.enqueue_job();
+    blocked.write(entry_at(2));
+    blocked.enqueue_job();
     auto cut = entry_at(2);
     cut.truncate = LogIndex{1};
-    queue.write(std::move(cut));
-    queue.write(entry_at(3));
-    queue.enqueue_job();
-    queue.release();
-    queue.drain();
-    CHECK(queue.seen == std::vector<std::size_t>{2, 2, 2});
-    CHECK(queue.disk.entries() == 2);
+    blocked.write(std::move(cut));
+    blocked.write(entry_at(3));
+    blocked.enqueue_job();
+    blocked.release();
+    blocked.drain();
+    CHECK(blocked.seen == std::vector<std::size_t>{2, 2, 2});
+    CHECK(blocked.disk.entries() == 2);
 }
 
 TEST_CASE("an abandoned disk thread posts no result", "[raft_node][disk]") {
-    Queue queue;
-    queue.release();
+    BlockedWorker blocked;
+    blocked.release();
     std::promise<void> begun;
     std::promise<void> hanging;
-    queue.worker.run([&](auto&) -> DiskWorker::Completion {
+    blocked.worker.run([&](auto&) -> DiskWorker::Completion {
         begun.set_value();
         hanging.get_future().wait();
         return [] { FAIL("the callback ran after abandon()"); };
     });
     begun.get_future().wait();
-    CHECK_FALSE(queue.worker.stop(10ms));
-    queue.worker.abandon();
+    CHECK_FALSE(blocked.worker.stop(10ms));
+    blocked.worker.abandon();
     hanging.set_value();
-    CHECK(queue.disk.closes());
-    CHECK(queue.core.poll() == 0);
+    CHECK(blocked.disk.closes());
+    CHECK(blocked.core.poll() == 0);
 }

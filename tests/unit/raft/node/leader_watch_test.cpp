@@ -18,17 +18,17 @@ namespace {
 const ServerId leader_id{"chief"};
 
 /// A watch with scripted dial results. After the script, all dials are refused.
-class Watched {
+class WatchFixture {
 public:
-    explicit Watched(std::vector<bool> refusals) : refusals_{std::move(refusals)} {}
-    ~Watched() {
+    explicit WatchFixture(std::vector<bool> refusals) : refusals_{std::move(refusals)} {}
+    ~WatchFixture() {
         bool stopped = false;
         boost::asio::co_spawn(core, watch.stop(), [&](const std::exception_ptr&) { stopped = true; });
         core.restart();
         core.run();
         CHECK(stopped);
     }
-    /// Until the watch has nothing more to do.
+    /// Runs until the watch is idle.
     void run() {
         core.restart();
         core.run_for(10s);
@@ -70,56 +70,56 @@ bool refuses(std::uint16_t port) {
 }  // namespace
 
 TEST_CASE("two refusals in a row prove that the leader is gone", "[raft_node][leader-watch][C-91]") {
-    Watched one{{true, true}};
-    one.watch.left(leader_id);
-    one.run();
-    CHECK(one.gone == std::vector{leader_id});
-    CHECK(one.dialled == std::vector<std::string>(2, "10.0.0.1:50050"));
+    WatchFixture fixture{{true, true}};
+    fixture.watch.left(leader_id);
+    fixture.run();
+    CHECK(fixture.gone == std::vector{leader_id});
+    CHECK(fixture.dialled == std::vector<std::string>(2, "10.0.0.1:50050"));
 }
 
 TEST_CASE("a dial that is not refused proves nothing, nor does one refusal",
           "[raft_node][leader-watch][C-91]") {
-    Watched one{{true, false, true, false, false, true, true}};
-    one.watch.left(leader_id);
-    one.run();
-    CHECK(one.gone == std::vector{leader_id});
-    CHECK(one.dialled.size() == 7);
+    WatchFixture fixture{{true, false, true, false, false, true, true}};
+    fixture.watch.left(leader_id);
+    fixture.run();
+    CHECK(fixture.gone == std::vector{leader_id});
+    CHECK(fixture.dialled.size() == 7);
 }
 
 TEST_CASE("a message, a new term or a new leader cancels the watch", "[raft_node][leader-watch][C-91]") {
-    const auto what = GENERATE(1, 2, 3);
-    Watched one{{true, true}};
-    one.on_dial = [&] {
-        if (one.dialled.size() < 2) return;
-        if (what == 1) one.suspects[leader_id].heard += 1ms;
-        if (what == 2) one.suspects[leader_id].term = Term{4};
-        if (what == 3) one.suspects.clear();
+    const auto cause = GENERATE(1, 2, 3);
+    WatchFixture fixture{{true, true}};
+    fixture.on_dial = [&] {
+        if (fixture.dialled.size() < 2) return;
+        if (cause == 1) fixture.suspects[leader_id].heard += 1ms;
+        if (cause == 2) fixture.suspects[leader_id].term = Term{4};
+        if (cause == 3) fixture.suspects.clear();
     };
-    one.watch.left(leader_id);
-    one.run();
-    CHECK(one.gone.empty());
-    CHECK(one.dialled.size() == 2);
+    fixture.watch.left(leader_id);
+    fixture.run();
+    CHECK(fixture.gone.empty());
+    CHECK(fixture.dialled.size() == 2);
 }
 
 TEST_CASE("a member that is not the leader is not dialled when it disconnects", "[raft_node][leader-watch]") {
-    Watched one{{}};
-    one.watch.left(ServerId{"somebody"});
-    one.run();
-    CHECK(one.dialled.empty());
-    CHECK(one.gone.empty());
+    WatchFixture fixture{{}};
+    fixture.watch.left(ServerId{"somebody"});
+    fixture.run();
+    CHECK(fixture.dialled.empty());
+    CHECK(fixture.gone.empty());
 }
 
 TEST_CASE("a leader that came back and left again is watched again", "[raft_node][leader-watch]") {
-    Watched one{{true, false}};
-    one.on_dial = [&] {
-        if (one.dialled.size() != 2) return;
-        one.suspects[leader_id].heard += 1ms;
-        one.watch.left(leader_id);
+    WatchFixture fixture{{true, false}};
+    fixture.on_dial = [&] {
+        if (fixture.dialled.size() != 2) return;
+        fixture.suspects[leader_id].heard += 1ms;
+        fixture.watch.left(leader_id);
     };
-    one.watch.left(leader_id);
-    one.run();
-    CHECK(one.gone == std::vector{leader_id});
-    CHECK(one.dialled.size() == 4);
+    fixture.watch.left(leader_id);
+    fixture.run();
+    CHECK(fixture.gone == std::vector{leader_id});
+    CHECK(fixture.dialled.size() == 4);
 }
 
 TEST_CASE("a closed port refuses, an open one does not", "[raft_node][leader-watch]") {

@@ -43,7 +43,7 @@ std::string transferred(ScriptedCluster& cluster, const std::string& to) {
 
 }  // namespace
 
-TEST_CASE("a write that hangs ends leadership also where the others commit without pause", "[raft_node]") {
+TEST_CASE("a write that hangs ends leadership even while the followers keep committing", "[raft_node]") {
     MemoryDisk disk;
     Options options;
     options.stall_timeout = 200ms;
@@ -129,7 +129,7 @@ TEST_CASE("leadership that ends while its first entries are applied is not annou
     ScriptedCluster cluster{disk, {}, 500ms};
     cluster.raft_node->receive(from_leader({entry_at(2, block(1).ssz)}, 1));
 
-    // The leader of term 1 is silent from now on; the process stands still for longer than a lease.
+    // The leader of term 1 is silent from now on; this process pauses for longer than a lease.
     cluster.on_applied = [] { std::this_thread::sleep_for(700ms); };
     REQUIRE(cluster.until([&] { return !cluster.role_changes.empty(); }));
     CHECK(cluster.role_changes == std::vector<std::string>{"stepped down"});

@@ -11,7 +11,7 @@
 
 namespace conductor::test {
 
-/// Shared by the test's thread and the disk thread; every member locks.
+/// Shared by the test's thread and the disk thread; every method takes the mutex.
 class MemoryDisk {
 public:
     ~MemoryDisk();

@@ -34,7 +34,7 @@ public:
     [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(acceptor_.port()); }
     /// Claims an empty log, so the vote is refused.
     void ask_for_vote(Term term, bool transfer = false) {
-        link_.send(consensus::Exchange{++asked_},
+        link_.send(consensus::Exchange{++last_exchange_},
                    consensus::VoteRequest{consensus::Ballot::vote, term, {}, transfer});
     }
 
@@ -50,14 +50,14 @@ private:
             if (const auto* append = std::get_if<consensus::AppendRequest>(&message))
                 return acceptor_.reply(exchange,
                                        consensus::AppendReply{append->term, append->prev.index, true, false});
-            const auto* ask = std::get_if<consensus::VoteRequest>(&message);
-            REQUIRE(ask != nullptr);
-            if (ask->ballot == consensus::Ballot::pre_vote) {
+            const auto* request = std::get_if<consensus::VoteRequest>(&message);
+            REQUIRE(request != nullptr);
+            if (request->ballot == consensus::Ballot::pre_vote) {
                 ++pre_votes;
                 return silent ? void() : acceptor_.close_connection(exchange);
             }
             ++votes;
-            acceptor_.reply(exchange, consensus::VoteReply{ask->ballot, ask->term, true});
+            acceptor_.reply(exchange, consensus::VoteReply{request->ballot, request->term, true});
         };
         return events;
     }
@@ -71,7 +71,7 @@ private:
     Cluster& cluster_;
     transport::Acceptor acceptor_;
     transport::PeerLink link_;
-    std::uint64_t asked_{0};
+    std::uint64_t last_exchange_{0};
 };
 
 }  // namespace
@@ -92,7 +92,7 @@ TEST_CASE("a closed connection refuses a pre-vote, unless that voter campaigns w
 
     old.silent = GENERATE(false, true);
     old.ask_for_vote(Term{2});
-    const auto leads = cluster.until([&] { return cluster.leading() == "a"; }, old.silent ? 4s : 20s);
+    const auto leads = cluster.until([&] { return cluster.current_leader() == "a"; }, old.silent ? 4s : 20s);
     CHECK(leads != old.silent);
     CHECK(old.votes == (old.silent ? 0 : 1));
 }

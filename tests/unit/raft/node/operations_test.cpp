@@ -138,7 +138,7 @@ TEST_CASE("a sole voter has no target for a leadership transfer", "[raft_node][r
     CHECK(node.raft_node->holds_lease());
 }
 
-TEST_CASE("a change of the members is answered when it is committed, and moves the version",
+TEST_CASE("a membership change is answered when it is committed, and increases the version",
           "[raft_node][requests]") {
     MemoryDisk disk;
     Node node{disk};

@@ -55,14 +55,14 @@ struct OutboxFixture {
         REQUIRE(until([&] { return disk.hangs(); }));
     }
     void append(std::uint64_t exchange, std::uint64_t first, std::uint64_t count) {
-        consensus::AppendRequest ask;
-        ask.first = LogIndex{first};
-        ask.count = count;
-        outbox.post({follower, consensus::Exchange{exchange}, ask});
+        consensus::AppendRequest request;
+        request.first = LogIndex{first};
+        request.count = count;
+        outbox.post({follower, consensus::Exchange{exchange}, request});
     }
     std::vector<std::uint64_t> posted() const {
         std::vector<std::uint64_t> exchanges;
-        for (const auto& envelope : links.posted) exchanges.push_back(envelope.exchange.value());
+        for (const auto& outgoing : links.posted) exchanges.push_back(outgoing.exchange.value());
         return exchanges;
     }
 
@@ -82,97 +82,97 @@ struct OutboxFixture {
 }  // namespace
 
 TEST_CASE("cached entries and heartbeats do not wait for the disk", "[raft_node][outbox]") {
-    OutboxFixture post;
-    post.hang();
-    post.append(1, 3, 2);
-    CHECK(post.posted() == std::vector<std::uint64_t>{1});
-    CHECK(post.links.bodies.front().entries.size() == 2);
-    post.append(2, 1, 3);
+    OutboxFixture fixture;
+    fixture.hang();
+    fixture.append(1, 3, 2);
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{1});
+    CHECK(fixture.links.bodies.front().entries.size() == 2);
+    fixture.append(2, 1, 3);
     consensus::AppendRequest beat;
     beat.heartbeat = true;
-    post.outbox.post({follower, consensus::Exchange{3}, beat});
-    post.outbox.post({follower, consensus::Exchange{4}, consensus::VoteReply{}});
-    CHECK(post.posted() == std::vector<std::uint64_t>{1, 3, 4});
+    fixture.outbox.post({follower, consensus::Exchange{3}, beat});
+    fixture.outbox.post({follower, consensus::Exchange{4}, consensus::VoteReply{}});
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{1, 3, 4});
 }
 
 TEST_CASE("appends keep their order while earlier entries are read from disk", "[raft_node][outbox]") {
-    OutboxFixture post;
-    post.hang();
-    post.append(1, 1, 3);
-    post.append(2, 4, 1);
-    post.append(3, 5, 0);
-    CHECK(post.links.posted.empty());
-    post.disk.resume();
-    REQUIRE(post.until([&] { return post.links.posted.size() == 3; }));
-    CHECK(post.posted() == std::vector<std::uint64_t>{1, 2, 3});
+    OutboxFixture fixture;
+    fixture.hang();
+    fixture.append(1, 1, 3);
+    fixture.append(2, 4, 1);
+    fixture.append(3, 5, 0);
+    CHECK(fixture.links.posted.empty());
+    fixture.disk.resume();
+    REQUIRE(fixture.until([&] { return fixture.links.posted.size() == 3; }));
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{1, 2, 3});
     std::vector<std::uint64_t> indices;
-    for (const auto& body : post.links.bodies)
+    for (const auto& body : fixture.links.bodies)
         for (const auto& entry : body.entries) indices.push_back(entry.facts.position.index.value());
     CHECK(indices == std::vector<std::uint64_t>{1, 2, 3, 4});
 }
 
 TEST_CASE("an unreadable entry is reported, and the member's queued requests are dropped",
           "[raft_node][outbox][corrupt]") {
-    OutboxFixture post;
-    post.disk.corrupt(LogIndex{2});
-    post.hang();
-    post.append(1, 1, 3);
-    post.append(2, 4, 1);
-    post.disk.resume();
-    REQUIRE(post.until([&] { return post.lost.size() == 2; }));
-    CHECK(post.unreadable == LogIndex{2});
-    CHECK(post.links.posted.empty());
-    post.append(3, 4, 1);
-    CHECK(post.posted() == std::vector<std::uint64_t>{3});
+    OutboxFixture fixture;
+    fixture.disk.corrupt(LogIndex{2});
+    fixture.hang();
+    fixture.append(1, 1, 3);
+    fixture.append(2, 4, 1);
+    fixture.disk.resume();
+    REQUIRE(fixture.until([&] { return fixture.lost.size() == 2; }));
+    CHECK(fixture.unreadable == LogIndex{2});
+    CHECK(fixture.links.posted.empty());
+    fixture.append(3, 4, 1);
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{3});
 }
 
 TEST_CASE("a transient read error drops only the request", "[raft_node][outbox]") {
-    OutboxFixture post;
-    post.disk.refuse_reads(1);
-    post.append(1, 1, 3);
-    REQUIRE(post.until([&] { return post.lost.size() == 1; }));
-    CHECK_FALSE(post.unreadable.has_value());
-    post.append(2, 1, 3);
-    REQUIRE(post.until([&] { return post.links.posted.size() == 1; }));
-    CHECK(post.posted() == std::vector<std::uint64_t>{2});
+    OutboxFixture fixture;
+    fixture.disk.refuse_reads(1);
+    fixture.append(1, 1, 3);
+    REQUIRE(fixture.until([&] { return fixture.lost.size() == 1; }));
+    CHECK_FALSE(fixture.unreadable.has_value());
+    fixture.append(2, 1, 3);
+    REQUIRE(fixture.until([&] { return fixture.links.posted.size() == 1; }));
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{2});
 }
 
 TEST_CASE("the queue of a member is limited, and forgotten requests are not sent", "[raft_node][outbox]") {
-    OutboxFixture post;
-    post.hang();
-    for (std::uint64_t exchange = 1; exchange <= 10; ++exchange) post.append(exchange, 1, 1);
-    REQUIRE(post.until([&] { return post.lost.size() == 4; }));
-    CHECK(post.lost == std::vector<std::uint64_t>{7, 8, 9, 10});
-    post.outbox.forget(follower);
-    post.append(11, 2, 1);
-    post.disk.resume();
-    REQUIRE(post.until([&] { return !post.links.posted.empty(); }));
-    CHECK(post.posted() == std::vector<std::uint64_t>{11});
+    OutboxFixture fixture;
+    fixture.hang();
+    for (std::uint64_t exchange = 1; exchange <= 10; ++exchange) fixture.append(exchange, 1, 1);
+    REQUIRE(fixture.until([&] { return fixture.lost.size() == 4; }));
+    CHECK(fixture.lost == std::vector<std::uint64_t>{7, 8, 9, 10});
+    fixture.outbox.forget(follower);
+    fixture.append(11, 2, 1);
+    fixture.disk.resume();
+    REQUIRE(fixture.until([&] { return !fixture.links.posted.empty(); }));
+    CHECK(fixture.posted() == std::vector<std::uint64_t>{11});
 }
 
 TEST_CASE("a snapshot is sent with its own or a later state, or is dropped", "[raft_node][outbox]") {
-    OutboxFixture post;
+    OutboxFixture fixture;
     storage::StoreWrite write;
     write.snapshot = consensus::SnapshotMark{{Term{2}, LogIndex{2}}, {}, LogIndex{1}, LogIndex{1}};
     write.snapshot_payload = Bytes::copy_of("the head");
-    post.worker.write(std::move(write), [](const auto&) {});
-    post.outbox.snapshot_written({Term{2}, LogIndex{2}});
-    consensus::SnapshotRequest ask;
-    ask.last = {Term{2}, LogIndex{2}};
-    post.outbox.post({follower, consensus::Exchange{1}, ask});
-    REQUIRE(post.until([&] { return post.links.posted.size() == 1; }));
-    CHECK(post.links.bodies.front().payload == Bytes::copy_of("the head"));
+    fixture.worker.write(std::move(write), [](const auto&) {});
+    fixture.outbox.snapshot_written({Term{2}, LogIndex{2}});
+    consensus::SnapshotRequest request;
+    request.last = {Term{2}, LogIndex{2}};
+    fixture.outbox.post({follower, consensus::Exchange{1}, request});
+    REQUIRE(fixture.until([&] { return fixture.links.posted.size() == 1; }));
+    CHECK(fixture.links.bodies.front().payload == Bytes::copy_of("the head"));
 
-    post.disk.corrupt_snapshot();
-    post.outbox.post({follower, consensus::Exchange{2}, ask});
-    REQUIRE(post.until([&] { return post.lost.size() == 1; }));
-    REQUIRE(post.head.apply(LogIndex{5}, block(7).ssz).has_value());
-    post.outbox.post({follower, consensus::Exchange{3}, ask});
-    REQUIRE(post.until([&] { return post.links.posted.size() == 2; }));
-    CHECK(post.links.bodies.back().payload == block(7).ssz);  // the state in memory serves as well
+    fixture.disk.corrupt_snapshot();
+    fixture.outbox.post({follower, consensus::Exchange{2}, request});
+    REQUIRE(fixture.until([&] { return fixture.lost.size() == 1; }));
+    REQUIRE(fixture.head.apply(LogIndex{5}, block(7).ssz).has_value());
+    fixture.outbox.post({follower, consensus::Exchange{3}, request});
+    REQUIRE(fixture.until([&] { return fixture.links.posted.size() == 2; }));
+    CHECK(fixture.links.bodies.back().payload == block(7).ssz);  // the state in memory serves as well
 
-    post.outbox.snapshot_written({Term{2}, LogIndex{4}});
-    post.outbox.post({follower, consensus::Exchange{4}, ask});
-    REQUIRE(post.until([&] { return post.lost.size() == 2; }));
-    CHECK(post.links.posted.size() == 2);
+    fixture.outbox.snapshot_written({Term{2}, LogIndex{4}});
+    fixture.outbox.post({follower, consensus::Exchange{4}, request});
+    REQUIRE(fixture.until([&] { return fixture.lost.size() == 2; }));
+    CHECK(fixture.links.posted.size() == 2);
 }

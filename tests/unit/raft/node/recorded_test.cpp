@@ -16,25 +16,25 @@ using namespace conductor::raft_node::test;
 namespace {
 
 /// A non-blocking socket, because the member runs on the same thread.
-class Asker {
+class ClientSocket {
 public:
-    explicit Asker(std::uint16_t port) {
-        sockaddr_in there{};
-        there.sin_family = AF_INET;
-        there.sin_port = htons(port);
-        there.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        REQUIRE(::connect(socket_, reinterpret_cast<const sockaddr*>(&there), sizeof there) == 0);
+    explicit ClientSocket(std::uint16_t port) {
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_port = htons(port);
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        REQUIRE(::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0);
         REQUIRE(::fcntl(socket_, F_SETFL, O_NONBLOCK) == 0);
     }
-    ~Asker() { ::close(socket_); }
-    Asker(const Asker&) = delete;
-    Asker& operator=(const Asker&) = delete;
+    ~ClientSocket() { ::close(socket_); }
+    ClientSocket(const ClientSocket&) = delete;
+    ClientSocket& operator=(const ClientSocket&) = delete;
 
     void send(ByteSpan bytes) const {
         REQUIRE(::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL) ==
                 static_cast<ssize_t>(bytes.size()));
     }
-    void no_more() const { ::shutdown(socket_, SHUT_WR); }
+    void shutdown_send() const { ::shutdown(socket_, SHUT_WR); }
     /// Reads the available bytes. Returns true once the peer has closed.
     bool ended() {
         std::uint8_t piece[4096];
@@ -51,7 +51,7 @@ private:
 };
 
 /// A response without its sender.
-std::string verdict(const wire::Reply& reply) {
+std::string summary_of(const wire::Reply& reply) {
     if (!reply.error.empty()) return reply.error;
     if (const auto* append = std::get_if<wire::AppendEntriesReply>(&reply.body))
         return "append: term " + std::to_string(append->term.value()) + ", last " +
@@ -67,57 +67,58 @@ std::string verdict(const wire::Reply& reply) {
 }
 
 /// Decodes a stream of responses, which are two objects each.
-std::vector<std::string> verdicts(ByteSpan bytes, const std::vector<wire::Rpc>& asked) {
+std::vector<std::string> summaries_of(ByteSpan bytes, const std::vector<wire::Rpc>& rpcs) {
     std::vector<std::string> all;
     auto rest = Bytes::copy_of(bytes);
     for (std::size_t i = 0; !rest.empty(); ++i) {
         wire::ReplyDecoder decoder;
-        REQUIRE(i < asked.size());
-        const auto framed = conductor::test::good(decoder.advance(asked[i], rest));
+        REQUIRE(i < rpcs.size());
+        const auto framed = conductor::test::value_of(decoder.advance(rpcs[i], rest));
         REQUIRE(framed.has_value());
-        all.push_back(verdict(framed->message));
+        all.push_back(summary_of(framed->message));
         rest = rest.slice(framed->consumed, rest.size() - framed->consumed);
     }
     return all;
 }
 
 std::vector<wire::Rpc> requests_in(const conductor::test::Recording& recording) {
-    std::vector<wire::Rpc> asked;
+    std::vector<wire::Rpc> rpcs;
     for (const auto& message : recording.messages)
-        if (message.kind == "request") asked.push_back(static_cast<wire::Rpc>(message.rpc_type));
-    return asked;
+        if (message.kind == "request") rpcs.push_back(static_cast<wire::Rpc>(message.rpc_type));
+    return rpcs;
 }
 
-constexpr std::size_t least_answer = 30;  ///< bytes; conductord's come in one piece
+constexpr std::size_t min_response_bytes = 30;  ///< conductord sends each response in one piece
 
 /// Sends the recorded request. The member must respond or close as hashicorp/raft did.
 void compare(Cluster& cluster, const std::string& id, const conductor::test::Recording& recording) {
     INFO(recording.name);
-    Asker asker{cluster.at(id).links->port()};
-    std::vector<std::uint8_t> theirs;
+    ClientSocket client{cluster.at(id).links->port()};
+    std::vector<std::uint8_t> recorded_responses;
     for (const auto& message : recording.messages) {
-        if (message.kind == "request" || message.kind == "partial") asker.send(message.bytes.span());
+        if (message.kind == "request" || message.kind == "partial") client.send(message.bytes.span());
         if (message.kind == "response")
-            theirs.insert(theirs.end(), message.bytes.span().begin(), message.bytes.span().end());
+            recorded_responses.insert(recorded_responses.end(), message.bytes.span().begin(),
+                                      message.bytes.span().end());
     }
     // Go's own client waits for its answer before it closes.
     if (recording.origin == "client")
-        REQUIRE(cluster.until([&] { return asker.ended() || asker.received.size() >= least_answer; }));
-    asker.no_more();
-    REQUIRE(cluster.until([&] { return asker.ended(); }));
-    const auto asked = requests_in(recording);
-    CHECK(verdicts(asker.received, asked) == verdicts(theirs, asked));
+        REQUIRE(cluster.until([&] { return client.ended() || client.received.size() >= min_response_bytes; }));
+    client.shutdown_send();
+    REQUIRE(cluster.until([&] { return client.ended(); }));
+    const auto rpcs = requests_in(recording);
+    CHECK(summaries_of(client.received, rpcs) == summaries_of(recorded_responses, rpcs));
 }
 
 /// A message from seq-2, the leader of the recorded session. It fills a gap between the recordings.
 void deliver(Cluster& cluster, const std::string& id, const consensus::Message& message) {
-    const Asker asker{cluster.at(id).links->port()};
+    const ClientSocket client{cluster.at(id).links->port()};
     const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:21193"};
-    for (const auto& piece : wire::encode(wire::request_of(leader, message))) asker.send(piece.span());
+    for (const auto& piece : wire::encode(wire::request_of(leader, message))) client.send(piece.span());
     cluster.run_for(50ms);
 }
 
-/// Its members, and two commands.
+/// The first entries of the recorded session: the configuration, a no-op and two commands.
 consensus::AppendRequest first_entries() {
     using consensus::EntryType;
     using consensus::Suffrage;
@@ -157,7 +158,7 @@ TEST_CASE("a follower votes, appends and refuses as hashicorp/raft did in a reco
           "[raft_node][wire][C-24][C-25][C-26][C-27][C-28][C-30][C-31][C-32][C-38][C-39][C-41][C-42][C-43]") {
     constexpr auto lease = 300ms;
     Cluster cluster{
-        {.time_limit = 60s, .lease = lease}};  // nothing here is to depend on how fast this machine is
+        {.election_timeout = 60s, .lease = lease}};  // no election timeout expires, even on a slow machine
     cluster.start("seq-1");
     REQUIRE(cluster.until([&] { return cluster.at("seq-1").ready; }));
     const auto as_recorded = [&](const std::vector<std::string>& names) {

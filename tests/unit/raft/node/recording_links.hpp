@@ -9,17 +9,17 @@ namespace conductor::raft_node::test {
 
 struct RecordingLinks final : Links {
     void set_members(const consensus::Configuration& members) override { configuration = members; }
-    void post(consensus::OutgoingMessage envelope, RequestBody body) override {
-        posted.push_back(std::move(envelope));
+    void post(consensus::OutgoingMessage outgoing, RequestBody body) override {
+        posted.push_back(std::move(outgoing));
         bodies.push_back(std::move(body));
     }
-    void close_connection(consensus::Exchange exchange) override { hung_up.push_back(exchange); }
+    void close_connection(consensus::Exchange exchange) override { closed.push_back(exchange); }
     void reopen_bulk(const ServerId& member) override { reopened.push_back(member); }
 
     consensus::Configuration configuration;
     std::vector<consensus::OutgoingMessage> posted;
     std::vector<RequestBody> bodies;  ///< parallel to `posted`
-    std::vector<consensus::Exchange> hung_up;
+    std::vector<consensus::Exchange> closed;
     std::vector<ServerId> reopened;
 };
 

@@ -90,7 +90,7 @@ private:
         links.bodies.clear();
     }
 
-    std::map<ServerId, LogIndex> last_;  ///< of their logs
+    std::map<ServerId, LogIndex> last_;  ///< the last log index of each scripted member
     bool handed_over_{false};
 };
 

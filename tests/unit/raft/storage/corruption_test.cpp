@@ -37,7 +37,8 @@ std::size_t header_of(CrashFiles& files, std::uint64_t index) {
 
 }  // namespace
 
-TEST_CASE("a flipped bit in a body that a later record calls durable is reported", "[storage][corruption]") {
+TEST_CASE("a flipped bit in a body is reported if a later record marks it as durable",
+          "[storage][corruption]") {
     auto files = five_entries();
     tail(files)[header_of(files, 3) + 300] ^= 8;
     auto store = must_open(files);
@@ -75,7 +76,7 @@ TEST_CASE("a refetched entry is readable, and later entries are kept", "[storage
 // Unwritten and unreadable blocks read as zeros, like the padding of a batch.
 TEST_CASE("zeroed records at the end of a batch are reported as lost", "[storage][corruption]") {
     CrashFiles files;
-    FaultyFiles refusing{files};
+    FaultyFiles faulty{files};
     auto batch = commands(1, 1, 2, 3000);
     batch.push_back(command(1, 3, filled(300, 3)));
     {
@@ -84,12 +85,12 @@ TEST_CASE("zeroed records at the end of a batch are reported as lost", "[storage
         REQUIRE(store->idle().has_value());
     }
     if (GENERATE(false, true)) {
-        refusing.spoil(".segment", 2);
+        faulty.make_unreadable(".segment", 2);
     } else {
         std::fill_n(tail(files).begin() + 2 * 4096, 4096, std::uint8_t{0});
     }
     for (int start = 0; start < 2; ++start) {
-        const auto store = must_open(refusing);
+        const auto store = must_open(faulty);
         CHECK(store->recovered().entries.size() == 3);
         CHECK(store->recovered().corrupt == std::vector{LogIndex{2}, third});
     }
@@ -97,7 +98,7 @@ TEST_CASE("zeroed records at the end of a batch are reported as lost", "[storage
 
 TEST_CASE("a bad record at the very end is a torn write, and is cut", "[storage][corruption]") {
     CrashFiles files;
-    must_append(*must_open(files), 1, 1, 5, 700);  // nothing calls the fifth durable
+    must_append(*must_open(files), 1, 1, 5, 700);  // no record marks the fifth entry as durable
     tail(files)[header_of(files, 5) + GENERATE(0U, 20U, 300U)] ^= 8;
     auto store = must_open(files);
     CHECK(store->recovered().entries.size() == 4);
@@ -167,7 +168,8 @@ TEST_CASE("a damaged segment header loses no data", "[storage][corruption]") {
     CHECK(must_open(files)->recovered().entries.size() == 5);
 }
 
-TEST_CASE("a segment of a later format is refused by name, and nothing changes", "[storage][corruption]") {
+TEST_CASE("a segment of a later format is refused with its file name, and nothing changes",
+          "[storage][corruption]") {
     auto files = five_entries();
     auto& bytes = tail(files);
     storage::put(bytes.data() + 8, std::uint32_t{2});
@@ -316,7 +318,7 @@ void remove_segments(CrashFiles& files) {
     for (const auto& path : files.disk().paths("/segments/")) files.disk().remove(path);
 }
 
-void refused_as_forgetful(CrashFiles& files) {
+void check_refused_as_log_lost(CrashFiles& files) {
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());
     CHECK(store.error().code == StoreErrc::log_lost);
@@ -336,7 +338,8 @@ void forget_segment_in_vote(CrashFiles& files) {
 
 }  // namespace
 
-TEST_CASE("a log that is gone beside a vote is refused, and nothing changes", "[storage][corruption][vote]") {
+TEST_CASE("a directory that has a vote but has lost its log is refused, and nothing changes",
+          "[storage][corruption][vote]") {
     CrashFiles files;
     {
         auto store = must_open(files);
@@ -347,7 +350,7 @@ TEST_CASE("a log that is gone beside a vote is refused, and nothing changes", "[
     remove_segments(files);
     if (directory_too) files.disk().directories.erase("/data/a/segments");
     const auto before = files.disk();
-    refused_as_forgetful(files);
+    check_refused_as_log_lost(files);
     CHECK(files.disk() == before);
 }
 
@@ -365,7 +368,7 @@ TEST_CASE("the vote file or the index reveals that the newest segment is missing
         SECTION("the index") {}
     }
     files.disk().remove(files.disk().paths(".segment").back());
-    refused_as_forgetful(files);
+    check_refused_as_log_lost(files);
 }
 
 TEST_CASE("the index reveals missing segments if the vote file names none",
@@ -374,7 +377,7 @@ TEST_CASE("the index reveals missing segments if the vote file names none",
     must_append(*must_open(files), 1, 1, 60, 3000);
     forget_segment_in_vote(files);
     remove_segments(files);
-    refused_as_forgetful(files);
+    check_refused_as_log_lost(files);
 }
 
 TEST_CASE("a vote from before the first entry needs no log beside it", "[storage][vote]") {
@@ -390,7 +393,7 @@ TEST_CASE("a vote from before the first entry needs no log beside it", "[storage
     CHECK(must_open(files)->recovered().entries.size() == 2);
 }
 
-TEST_CASE("a crash before the directory of segments was made costs nothing", "[storage][vote]") {
+TEST_CASE("a store opens after a crash that came before `segments/` was created", "[storage][vote]") {
     CrashFiles files;
     must_open(files).reset();
     remove_segments(files);
@@ -398,13 +401,13 @@ TEST_CASE("a crash before the directory of segments was made costs nothing", "[s
     CHECK(must_open(files)->recovered().entries.empty());
 }
 
-TEST_CASE("a start names the newest segment where no vote did", "[storage][vote]") {
+TEST_CASE("a start records the newest segment if the vote file names none", "[storage][vote]") {
     CrashFiles files;
     must_append(*must_open(files), 1, 1, 3);
     forget_segment_in_vote(files);
     CHECK(must_open(files)->recovered().entries.size() == 3);
     remove_segments(files);
-    refused_as_forgetful(files);
+    check_refused_as_log_lost(files);
 }
 
 TEST_CASE("a start does not depend on the index", "[storage][index]") {

@@ -27,7 +27,8 @@ TEST_CASE("CRC-32C gives the values of RFC 3720", "[storage][crc]") {
     CHECK(crc32c({}) == 0);
 }
 
-TEST_CASE("the instruction and the definition agree at every length, place and beginning", "[storage][crc]") {
+TEST_CASE("the CRC instruction and the definition agree for any length, alignment and initial value",
+          "[storage][crc]") {
     std::mt19937 draw{1};
     std::vector<std::uint8_t> bytes(40'000);
     for (auto& byte : bytes) byte = static_cast<std::uint8_t>(draw());

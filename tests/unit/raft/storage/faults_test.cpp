@@ -12,7 +12,7 @@ using storage::StoreErrc;
 
 namespace {
 
-struct Case {
+struct FaultCase {
     const char* operation;
     const char* path_part;
     int code;
@@ -21,32 +21,33 @@ struct Case {
 
 }  // namespace
 
-TEST_CASE("a failed write is final: nothing is written any more, and a new start decides", "[storage][fault]") {
-    const auto what = GENERATE(
-        Case{"write", ".segment", ENOSPC, StoreErrc::no_space},
-        Case{"write", ".segment", EDQUOT, StoreErrc::no_space}, Case{"write", ".segment", EIO, StoreErrc::io},
-        Case{"fdatasync", ".segment", EIO, StoreErrc::io}, Case{"write", "vote", ENOSPC, StoreErrc::no_space},
-        Case{"fdatasync", "vote", EIO, StoreErrc::io});
-    INFO(what.operation << " " << what.path_part << " " << what.code);
+TEST_CASE("after a failed write the store writes nothing until it is opened again", "[storage][fault]") {
+    const auto fault = GENERATE(FaultCase{"write", ".segment", ENOSPC, StoreErrc::no_space},
+                                FaultCase{"write", ".segment", EDQUOT, StoreErrc::no_space},
+                                FaultCase{"write", ".segment", EIO, StoreErrc::io},
+                                FaultCase{"fdatasync", ".segment", EIO, StoreErrc::io},
+                                FaultCase{"write", "vote", ENOSPC, StoreErrc::no_space},
+                                FaultCase{"fdatasync", "vote", EIO, StoreErrc::io});
+    INFO(fault.operation << " " << fault.path_part << " " << fault.code);
     CrashFiles disk;
     FaultyFiles files{disk};
     auto store = must_open(files);
     must_append(*store, 1, 1, 3);
-    files.plan({what.operation, what.path_part, what.code});
+    files.plan({fault.operation, fault.path_part, fault.code});
     auto write = vote_for(9, "x");
     write.entries = write_of(commands(9, 4, 4)).entries;
 
     const auto failed = store->write({&write, 1});
     REQUIRE_FALSE(failed.has_value());
-    CHECK(failed.error().code == what.expected);
+    CHECK(failed.error().code == fault.expected);
     CHECK(failed.error().text.find(failed.error().place) != std::string::npos);
     CHECK(files.struck() == 1);
 
     const auto before = disk.history().size();
     const auto more = write_of(commands(9, 5, 5));
-    CHECK(store->write({&more, 1}).error().code == what.expected);
-    CHECK(store->idle().error().code == what.expected);
-    CHECK(store->probe().error().code == what.expected);
+    CHECK(store->write({&more, 1}).error().code == fault.expected);
+    CHECK(store->idle().error().code == fault.expected);
+    CHECK(store->probe().error().code == fault.expected);
     CHECK(disk.history().size() == before);
 
     store.reset();
@@ -56,17 +57,17 @@ TEST_CASE("a failed write is final: nothing is written any more, and a new start
     must_append(*store, 10, store->recovered().entries.size() + 1, store->recovered().entries.size() + 2);
 }
 
-TEST_CASE("a segment that cannot be begun is an error of the write that needs it", "[storage][fault]") {
-    const auto what =
-        GENERATE(Case{"rename", ".spare", EIO, StoreErrc::io}, Case{"open", ".segment", EMFILE, StoreErrc::io},
-                 Case{"fsync", "segments", EIO, StoreErrc::io});
+TEST_CASE("a write fails if its new segment cannot be created", "[storage][fault]") {
+    const auto fault = GENERATE(FaultCase{"rename", ".spare", EIO, StoreErrc::io},
+                                FaultCase{"open", ".segment", EMFILE, StoreErrc::io},
+                                FaultCase{"fsync", "segments", EIO, StoreErrc::io});
     CrashFiles disk;
     FaultyFiles files{disk};
     auto store = must_open(files);
-    files.plan({what.operation, what.path_part, what.code});
+    files.plan({fault.operation, fault.path_part, fault.code});
     const auto write = write_of(commands(1, 1, 1));
-    CHECK(store->write({&write, 1}).error().code == what.expected);
-    CHECK(store->write({&write, 1}).error().code == what.expected);
+    CHECK(store->write({&write, 1}).error().code == fault.expected);
+    CHECK(store->write({&write, 1}).error().code == fault.expected);
     store.reset();
     must_append(*must_open(files), 1, 1, 1);
 }
@@ -121,11 +122,11 @@ TEST_CASE("the log continues on its spares if the index fails on a full disk", "
 }
 
 TEST_CASE("the log continues if a spare fails for lack of space or descriptors", "[storage][fault]") {
-    const auto what =
-        GENERATE(Case{"write", ".unfinished", ENOSPC, {}}, Case{"open", ".unfinished", EMFILE, {}});
+    const auto fault =
+        GENERATE(FaultCase{"write", ".unfinished", ENOSPC, {}}, FaultCase{"open", ".unfinished", EMFILE, {}});
     CrashFiles disk;
     FaultyFiles files{disk};
-    files.plan({what.operation, what.path_part, what.code, 0, false});
+    files.plan({fault.operation, fault.path_part, fault.code, 0, false});
     auto store = must_open(files);
     CHECK(store->stats().spare_failures == 1);
     CHECK(store->stats().spares == 0);
@@ -158,17 +159,17 @@ TEST_CASE("a write waits as long as its flush hangs", "[storage][fault]") {
     must_append(*store, 1, 1, 1);
     files.hang_syncs(".segment");
     std::atomic<bool> returned{false};
-    bool well = false;
+    bool succeeded = false;
     std::thread writer{[&] {
         const auto write = write_of(commands(1, 2, 2));
-        well = store->write({&write, 1}).has_value();
+        succeeded = store->write({&write, 1}).has_value();
         returned = true;
     }};
     files.await_hanging_sync();
     CHECK_FALSE(returned);
     files.release_syncs();
     writer.join();
-    CHECK(well);
+    CHECK(succeeded);
     CHECK(*store->read(LogIndex{2}) == commands(1, 2, 2).front());
 }
 
@@ -206,27 +207,29 @@ TEST_CASE("each operation that fails while opening is an error with the file's n
         auto store = must_open(files);
         must_append(*store, 1, 1, 30, 3000);
     }
-    const auto what = GENERATE(
-        Case{"list", "/data/a", EACCES, StoreErrc::not_permitted},
-        Case{"mkdir", "/data/a", EROFS, StoreErrc::not_permitted},
-        Case{"open", "lock", EACCES, StoreErrc::not_permitted},
-        Case{"lock", "lock", EWOULDBLOCK, StoreErrc::locked}, Case{"lock", "lock", ENOLCK, StoreErrc::io},
-        Case{"truncate", "lock", EIO, StoreErrc::io}, Case{"write", "lock", ENOSPC, StoreErrc::no_space},
-        Case{"open", "vote", EACCES, StoreErrc::not_permitted}, Case{"list", "segments", EIO, StoreErrc::io},
-        Case{"read", ".segment", ENOMEM, StoreErrc::io}, Case{"stat", ".segment", EIO, StoreErrc::io},
-        Case{"open", ".segment", EMFILE, StoreErrc::io}, Case{"fdatasync", ".segment", EIO, StoreErrc::io},
-        Case{"fsync", "/data/a", EIO, StoreErrc::io}, Case{"stat", ".spare", EIO, StoreErrc::io});
-    INFO(what.operation << " " << what.path_part << " " << what.code);
-    files.plan({what.operation, what.path_part, what.code});
+    const auto fault = GENERATE(
+        FaultCase{"list", "/data/a", EACCES, StoreErrc::not_permitted},
+        FaultCase{"mkdir", "/data/a", EROFS, StoreErrc::not_permitted},
+        FaultCase{"open", "lock", EACCES, StoreErrc::not_permitted},
+        FaultCase{"lock", "lock", EWOULDBLOCK, StoreErrc::locked},
+        FaultCase{"lock", "lock", ENOLCK, StoreErrc::io}, FaultCase{"truncate", "lock", EIO, StoreErrc::io},
+        FaultCase{"write", "lock", ENOSPC, StoreErrc::no_space},
+        FaultCase{"open", "vote", EACCES, StoreErrc::not_permitted},
+        FaultCase{"list", "segments", EIO, StoreErrc::io}, FaultCase{"read", ".segment", ENOMEM, StoreErrc::io},
+        FaultCase{"stat", ".segment", EIO, StoreErrc::io}, FaultCase{"open", ".segment", EMFILE, StoreErrc::io},
+        FaultCase{"fdatasync", ".segment", EIO, StoreErrc::io},
+        FaultCase{"fsync", "/data/a", EIO, StoreErrc::io}, FaultCase{"stat", ".spare", EIO, StoreErrc::io});
+    INFO(fault.operation << " " << fault.path_part << " " << fault.code);
+    files.plan({fault.operation, fault.path_part, fault.code});
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());
-    CHECK(store.error().code == what.expected);
+    CHECK(store.error().code == fault.expected);
     CHECK(store.error().text.find(store.error().place) != std::string::npos);
     CHECK(must_open(files)->recovered().entries.size() == 30);
 }
 
 TEST_CASE("a lack of descriptors or memory is not reported as a lost log", "[storage][fault]") {
-    const auto what = GENERATE(Case{"open", "", EMFILE, {}}, Case{"read", "", ENOMEM, {}});
+    const auto fault = GENERATE(FaultCase{"open", "", EMFILE, {}}, FaultCase{"read", "", ENOMEM, {}});
     CrashFiles disk;
     FaultyFiles files{disk};
     {
@@ -236,8 +239,8 @@ TEST_CASE("a lack of descriptors or memory is not reported as a lost log", "[sto
         must_append(*store, 1, 11, 30, 3000);
     }
     for (std::size_t after = 0;; ++after) {
-        INFO(what.operation << " " << after);
-        files.plan({what.operation, what.path_part, what.code, after, false});
+        INFO(fault.operation << " " << after);
+        files.plan({fault.operation, fault.path_part, fault.code, after, false});
         const auto store = LogStore::open(files, store_options());
         files.clear();
         if (store) {
@@ -259,7 +262,7 @@ TEST_CASE("an unreadable disk block loses one entry and does not prevent the sta
         REQUIRE(store->idle().has_value());
     }
     const std::uint64_t block = GENERATE(0U, 1U, 3U, 5U);
-    files.spoil(".segment", block);
+    files.make_unreadable(".segment", block);
     auto store = must_open(files);
     REQUIRE(store->recovered().entries.size() == 5);
     const auto& corrupt = store->recovered().corrupt;
@@ -274,7 +277,7 @@ TEST_CASE("an unreadable block that may hold the newest batch is never discarded
     FaultyFiles files{disk};
     must_append(*must_open(files), 1, 1, 3, 5000);  // two blocks each: the last in 5 and 6
     const std::uint64_t block = GENERATE(5U, 6U, 7U);
-    files.spoil(".segment", block);
+    files.make_unreadable(".segment", block);
     CHECK(LogStore::open(files, store_options()).error().code == StoreErrc::io);
     files.clear();
     CHECK(must_open(files)->recovered().entries.size() == 3);
@@ -285,15 +288,15 @@ TEST_CASE("one unreadable vote slot is repaired, and two fail the start", "[stor
     FaultyFiles files{disk};
     must_write(*must_open(files), vote_for(7, "b"));
     const std::uint64_t slot = GENERATE(0U, 1U);
-    files.spoil("/vote", slot);
+    files.make_unreadable("/vote", slot);
     CHECK(must_open(files)->recovered().hard_state.vote_candidate == "b");
-    files.spoil("/vote", 1 - slot);
+    files.make_unreadable("/vote", 1 - slot);
     CHECK(LogStore::open(files, store_options()).error().code == StoreErrc::io);
     files.clear();
     CHECK(must_open(files)->recovered().hard_state.vote_candidate == "b");
 }
 
-TEST_CASE("a fresh directory whose vote cannot be made has no vote", "[storage][fault]") {
+TEST_CASE("a start fails if the vote file cannot be created, and the next start succeeds", "[storage][fault]") {
     const auto* const operation = GENERATE("open", "write", "fdatasync", "rename");
     CrashFiles disk;
     FaultyFiles files{disk};

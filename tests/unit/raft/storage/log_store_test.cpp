@@ -54,7 +54,7 @@ TEST_CASE("a write of nothing costs no flush", "[storage][log]") {
     CHECK(files.history().size() == before);
 }
 
-TEST_CASE("an entry of another term replaces the one there and all behind it", "[storage][log]") {
+TEST_CASE("an entry of another term replaces the entry at its index and all later ones", "[storage][log]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 10);
@@ -67,7 +67,7 @@ TEST_CASE("an entry of another term replaces the one there and all behind it", "
     CHECK(difference(*must_open(files), model) == "");
 }
 
-TEST_CASE("a truncation without entries behind it holds after a restart", "[storage][log]") {
+TEST_CASE("a truncation without later entries survives a restart", "[storage][log]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 10);
@@ -109,7 +109,7 @@ TEST_CASE("a record larger than a segment gets a segment of its own", "[storage]
     CHECK(difference(*store, model) == "");
 }
 
-TEST_CASE("a prefix of an entry's data is read alone, or with the whole where it is long", "[storage][log]") {
+TEST_CASE("a prefix of any length can be read from an entry's data", "[storage][log]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 1, 5000);
@@ -135,7 +135,7 @@ TEST_CASE("a local snapshot permanently drops the entries below first_kept", "[s
     CHECK(*store->snapshot_payload() == filled(700, 9));
 }
 
-TEST_CASE("a snapshot of nothing has no payload", "[storage][snapshot]") {
+TEST_CASE("an empty snapshot has no payload", "[storage][snapshot]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 3);
@@ -164,7 +164,7 @@ TEST_CASE("a received snapshot replaces the log, and appends continue after it",
     CHECK(*store->read(LogIndex{1003}) == commands(5, 1003, 1003).front());
 }
 
-TEST_CASE("a snapshot ahead of the log replaces it, discarded or not", "[storage][snapshot]") {
+TEST_CASE("a snapshot ahead of the log replaces it even without discard_log", "[storage][snapshot]") {
     CrashFiles files;
     auto store = must_open(files);
     must_append(*store, 1, 1, 5);
@@ -222,7 +222,7 @@ TEST_CASE("spares of another size, and unfinished ones, are removed at start", "
     CHECK(store->recovered().entries.size() == 3);
 }
 
-TEST_CASE("one idle moment writes one seal", "[storage][seal]") {
+TEST_CASE("repeated calls of idle() write only one seal", "[storage][seal]") {
     CrashFiles files;
     auto store = must_open(files);
     REQUIRE(store->idle().has_value());  // nothing to seal
@@ -263,7 +263,7 @@ TEST_CASE("a second store on the same directory fails with the lock holder's pro
 }
 
 TEST_CASE("equal seeds and equal calls leave equal disks", "[storage][log]") {
-    const auto live = [] {
+    const auto run_workload = [] {
         CrashFiles files;
         auto store = must_open(files);
         must_append(*store, 1, 1, 60, 3000);
@@ -272,5 +272,5 @@ TEST_CASE("equal seeds and equal calls leave equal disks", "[storage][log]") {
         store.reset();
         return files.disk();
     };
-    CHECK(live() == live());
+    CHECK(run_workload() == run_workload());
 }

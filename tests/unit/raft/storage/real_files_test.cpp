@@ -104,7 +104,7 @@ TEST_CASE("large records and spares leave the page cache and stay readable", "[s
     }
 }
 
-TEST_CASE("on real files, with a thread for the spares, a log is there after restarts", "[storage][real]") {
+TEST_CASE("a log on real files survives restarts, with or without a thread for the spares", "[storage][real]") {
     TemporaryDirectory directory;
     PosixFiles files;
     auto options = store_options(directory / "raft/a");
@@ -188,7 +188,7 @@ TEST_CASE("the lock outlives another descriptor of the lock file", "[storage][re
           }) == 7);
 }
 
-TEST_CASE("a directory that may not be written is not permitted", "[storage][real]") {
+TEST_CASE("a read-only directory fails with not_permitted", "[storage][real]") {
     TemporaryDirectory directory;
     REQUIRE(::chmod(directory.path().c_str(), 0555) == 0);
     const auto code = in_child([&] {

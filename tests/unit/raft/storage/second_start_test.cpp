@@ -55,7 +55,7 @@ TEST_CASE("a refetched entry keeps later entries, even next to other lost ones",
         REQUIRE(store->stats().segments == 2);
     }
     std::fill_n(files.disk().find(segment_path(files, 0))->begin() + 5 * one_block, one_block, std::uint8_t{0});
-    const auto put_back = GENERATE(2ULL, 3ULL, 4ULL);  // up to here
+    const auto put_back = GENERATE(2ULL, 3ULL, 4ULL);  // the last index that is refetched
     {
         auto store = must_open(files);
         REQUIRE(store->recovered().entries.size() == 10);
@@ -94,7 +94,7 @@ TEST_CASE("a refetched entry keeps later entries, even if the log starts after a
     CHECK(store->recovered().corrupt == std::vector{LogIndex{4}});
 }
 
-TEST_CASE("a segment that a process had just named when it died keeps its name in a power cut",
+TEST_CASE("a segment that was renamed just before a crash keeps its name after a power cut",
           "[storage][crash]") {
     CrashFiles files;
     FaultyFiles dying{files};
@@ -118,7 +118,7 @@ TEST_CASE("a segment that a process had just named when it died keeps its name i
 // A crash at this point leaves no entry after the newest batch. That batch is then corrupted.
 TEST_CASE("replaced entries do not reappear after a crash at the creation of a segment",
           "[storage][crash][corruption]") {
-    const auto last = GENERATE(5ULL, 6ULL, 8ULL);  // of the log, once its newest batch has replaced the end
+    const auto last = GENERATE(5ULL, 6ULL, 8ULL);  // the last index after the newest batch
     const bool power_cut = GENERATE(false, true);
     CrashFiles files;
     FaultyFiles dying{files};
@@ -177,7 +177,7 @@ TEST_CASE("a lost entry that only a torn batch reveals is reported at every star
         must_write(*store, write_of(commands(2, 5, 6, 700)));
     }
     auto& bytes = *files.disk().find(segment_path(files, 0));
-    for (const auto spoilt : {5 * one_block, 6 * one_block}) bytes[spoilt + 20] ^= 8;
+    for (const auto damaged : {5 * one_block, 6 * one_block}) bytes[damaged + 20] ^= 8;
     const bool idle = GENERATE(false, true);
     for (int start = 0; start < 3; ++start) {
         INFO("start " << start);
@@ -208,8 +208,8 @@ TEST_CASE("a corrupt received snapshot is harmless if a newer one follows", "[st
         REQUIRE(store->idle().has_value());
     }
     const bool more = GENERATE(false, true);  // all that was written between the two snapshots
-    for (const auto spoilt : more ? std::vector{2U, 3U, 4U, 5U} : std::vector{2U})
-        (*files.disk().find(segment_path(files, 0)))[spoilt * one_block + 20] ^= 8;
+    for (const auto damaged : more ? std::vector{2U, 3U, 4U, 5U} : std::vector{2U})
+        (*files.disk().find(segment_path(files, 0)))[damaged * one_block + 20] ^= 8;
     const auto store = must_open(files);
     CHECK(store->recovered().corrupt == (more ? std::vector{LogIndex{far + 3}} : std::vector<LogIndex>{}));
     CHECK(store->recovered().snapshot->last.index == LogIndex{far + 2});

@@ -14,7 +14,7 @@ namespace {
 
 const std::string vote = "/data/a/vote";
 
-void spoil(CrashFiles& files, std::size_t slot) {
+void corrupt_slot(CrashFiles& files, std::size_t slot) {
     (*files.disk().find(vote))[slot * 4096 + 30] ^= 1;
 }
 
@@ -42,13 +42,13 @@ TEST_CASE("a hard state costs two flushes, one for each slot", "[storage][vote]"
     CHECK(files.syncs() - before == 2);
 }
 
-TEST_CASE("one bad slot costs nothing and is written again", "[storage][vote]") {
+TEST_CASE("one bad slot loses no vote and is rewritten", "[storage][vote]") {
     const auto slot = GENERATE(0U, 1U);
     CrashFiles files;
     must_write(*must_open(files), vote_for(7, "b"));
-    spoil(files, slot);
+    corrupt_slot(files, slot);
     CHECK(must_open(files)->recovered().hard_state.vote_candidate == "b");
-    spoil(files, 1 - slot);  // so the first one must be good again
+    corrupt_slot(files, 1 - slot);  // so the first one must be good again
     CHECK(must_open(files)->recovered().hard_state.vote_candidate == "b");
 }
 
@@ -69,8 +69,8 @@ TEST_CASE("with both slots bad the store does not open, and the error advises to
           "[storage][vote]") {
     CrashFiles files;
     must_write(*must_open(files), vote_for(7, "b"));
-    spoil(files, 0);
-    spoil(files, 1);
+    corrupt_slot(files, 0);
+    corrupt_slot(files, 1);
     const auto store = LogStore::open(files, store_options());
     REQUIRE_FALSE(store.has_value());
     CHECK(store.error().code == StoreErrc::vote_lost);

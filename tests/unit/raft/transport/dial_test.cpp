@@ -28,7 +28,7 @@ error_code outcome_of(std::initializer_list<std::uint16_t> ports, Duration limit
 
 }  // namespace
 
-TEST_CASE("a host's address that swallows packets leaves time for the next", "[transport][dial]") {
+TEST_CASE("an address that drops packets leaves time for the host's next address", "[transport][dial]") {
     const test::BlackHole hole;
     const test::Peer peer{{[](test::Line& line) { line.wait_for_close(); }}};
     const auto began = now();
@@ -36,7 +36,7 @@ TEST_CASE("a host's address that swallows packets leaves time for the next", "[t
     CHECK(now() - began < 2s);
 }
 
-TEST_CASE("a host's address that swallows packets does not cost its member an election", "[transport][dial]") {
+TEST_CASE("the next address is dialled early, even with a long time limit", "[transport][dial]") {
     const test::BlackHole hole;
     const test::Peer peer{{[](test::Line& line) { line.wait_for_close(); }}};
     const auto began = now();
@@ -44,7 +44,7 @@ TEST_CASE("a host's address that swallows packets does not cost its member an el
     CHECK(now() - began < 3s);  // waiting for it would take 5 s
 }
 
-TEST_CASE("where all addresses are silent the whole time is used", "[transport][dial]") {
+TEST_CASE("if all addresses drop packets, the dial uses its whole time limit", "[transport][dial]") {
     const test::BlackHole hole;
     const auto began = now();
     CHECK(outcome_of({hole.port(), hole.port()}, 1s) == boost::asio::error::timed_out);

@@ -8,7 +8,7 @@
 #include "core/raft/transport/dial.hpp"
 #include "core/raft/transport/peer_link.hpp"
 #include "core/raft/transport/receive_buffer.hpp"
-#include "tests/unit/raft/transport/shell.hpp"
+#include "tests/unit/raft/transport/fixtures.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;
@@ -18,7 +18,7 @@ using consensus::Exchange;
 
 namespace {
 
-struct Answered {
+struct RequestOutcome {
     std::uint64_t exchange{0};
     std::optional<consensus::Message> reply;
     std::string why;
@@ -26,10 +26,10 @@ struct Answered {
 };
 
 // A link to one peer, on its own thread.
-class Asking {
+class LinkFixture {
 public:
-    explicit Asking(const std::string& address, transport::RpcConnectionOptions options = {},
-                    const ServerId& peer_id = ServerId{"seq-b"}) {
+    explicit LinkFixture(const std::string& address, transport::RpcConnectionOptions options = {},
+                         const ServerId& peer_id = ServerId{"seq-b"}) {
         transport::LinkEvents events;
         events.on_reply = [this](Exchange exchange, const consensus::Message& message) {
             outcomes.add({exchange.value(), message, "", false});
@@ -43,23 +43,23 @@ public:
                                                           std::move(events));
         });
     }
-    ~Asking() { core_.finish(link_->stop()); }
+    ~LinkFixture() { core_.finish(link_->stop()); }
 
     void send(std::uint64_t exchange, const consensus::Message& message,
               const std::vector<wire::EncodedEntry>& entries = {}, const Bytes& payload = {}) {
         core_.on([&] { link_->send(Exchange{exchange}, message, entries, payload); });
     }
-    void on_link(const std::function<void(transport::PeerLink&)>& what) {
-        core_.on([&] { what(*link_); });
+    void on_link(const std::function<void(transport::PeerLink&)>& function) {
+        core_.on([&] { function(*link_); });
     }
-    Answered only_outcome() {
+    RequestOutcome only_outcome() {
         REQUIRE(outcomes.wait_for(1));
         return outcomes.all().front();
     }
-    Happenings<Answered> outcomes;
+    EventList<RequestOutcome> outcomes;
 
 private:
-    Core core_;
+    CoreThread core_;
     std::unique_ptr<transport::PeerLink> link_;
 };
 
@@ -95,74 +95,74 @@ std::vector<wire::EncodedEntry> entries_from(std::uint64_t first, std::size_t co
     return entries;
 }
 
-const consensus::AppendReply& append_reply(const Answered& answered) {
-    REQUIRE(answered.reply.has_value());
-    return std::get<consensus::AppendReply>(*answered.reply);
+const consensus::AppendReply& append_reply(const RequestOutcome& outcome) {
+    REQUIRE(outcome.reply.has_value());
+    return std::get<consensus::AppendReply>(*outcome.reply);
 }
 
 }  // namespace
 
 TEST_CASE("every kind of request gets its answer", "[transport]") {
     Member member;
-    Asking asking{member.address()};
-    asking.send(1, heartbeat());
-    asking.send(2, empty_append(4));
-    asking.send(3, consensus::VoteRequest{consensus::Ballot::pre_vote, Term{3}, {}, false});
-    asking.send(4, consensus::VoteRequest{consensus::Ballot::vote, Term{3}, {}, true});
-    asking.send(5, consensus::TimeoutNowRequest{});
-    asking.send(6, consensus::SnapshotRequest{}, {}, Bytes::copy_of("state"));
-    REQUIRE(asking.outcomes.wait_for(6));
-    for (const auto& outcome : asking.outcomes.all()) {
+    LinkFixture client{member.address()};
+    client.send(1, heartbeat());
+    client.send(2, empty_append(4));
+    client.send(3, consensus::VoteRequest{consensus::Ballot::pre_vote, Term{3}, {}, false});
+    client.send(4, consensus::VoteRequest{consensus::Ballot::vote, Term{3}, {}, true});
+    client.send(5, consensus::TimeoutNowRequest{});
+    client.send(6, consensus::SnapshotRequest{}, {}, Bytes::copy_of("state"));
+    REQUIRE(client.outcomes.wait_for(6));
+    for (const auto& outcome : client.outcomes.all()) {
         INFO(outcome.exchange << outcome.why);
         CHECK(outcome.reply.has_value());
     }
-    for (const auto& asked : member.requests().all())
-        if (const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&asked.message))
+    for (const auto& received : member.requests().all())
+        if (const auto* snapshot = std::get_if<consensus::SnapshotRequest>(&received.message))
             CHECK(snapshot->payload == Bytes::copy_of("state"));
 }
 
 TEST_CASE("heartbeats, elections and appends have a connection each", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
-    Asking asking{member.address()};
-    asking.send(1, empty_append(4));
-    asking.send(2, heartbeat());
-    asking.send(3, consensus::VoteRequest{});
+    LinkFixture client{member.address()};
+    client.send(1, empty_append(4));
+    client.send(2, heartbeat());
+    client.send(3, consensus::VoteRequest{});
     REQUIRE(member.requests().wait_for(3));
     std::set<consensus::Connection> connections;
-    for (const auto& asked : member.requests().all()) connections.insert(asked.connection);
+    for (const auto& received : member.requests().all()) connections.insert(received.connection);
     CHECK(connections.size() == 3);
 }
 
 TEST_CASE("a second append does not wait for the first one's answer, a third does", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
-    Asking asking{member.address()};
-    for (std::uint64_t i = 1; i <= 5; ++i) asking.send(i, empty_append(i));
+    LinkFixture client{member.address()};
+    for (std::uint64_t i = 1; i <= 5; ++i) client.send(i, empty_append(i));
     REQUIRE(member.requests().wait_for(2));
     std::this_thread::sleep_for(50ms);
     REQUIRE(member.requests().all().size() == 2);
     const auto first = member.requests().all().front();
-    member.core().on([&] { Member::agree(member.acceptor(), first); });
+    member.core().on([&] { Member::accept(member.acceptor(), first); });
     CHECK(member.requests().wait_for(3));
-    CHECK(append_reply(asking.only_outcome()).last_log == LogIndex{1});
+    CHECK(append_reply(client.only_outcome()).last_log == LogIndex{1});
 }
 
 TEST_CASE("four heartbeats are pipelined, and late responses are matched in order", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
-    Asking asking{member.address()};
-    for (std::uint64_t i = 1; i <= 5; ++i) asking.send(i, heartbeat());
+    LinkFixture client{member.address()};
+    for (std::uint64_t i = 1; i <= 5; ++i) client.send(i, heartbeat());
     REQUIRE(member.requests().wait_for(4));
     std::this_thread::sleep_for(50ms);
-    const auto asked = member.requests().all();
-    REQUIRE(asked.size() == 4);
-    // The first one last, so that all of them leave in one piece.
+    const auto received = member.requests().all();
+    REQUIRE(received.size() == 4);
+    // The first request is answered last, so that all responses are sent in one write.
     member.core().on([&] {
         for (const std::size_t of : {3U, 1U, 2U, 0U})
-            member.acceptor().reply(asked[of].exchange,
+            member.acceptor().reply(received[of].exchange,
                                     consensus::AppendReply{Term{2}, LogIndex{of + 1}, true, false});
     });
-    REQUIRE(asking.outcomes.wait_for(4));
+    REQUIRE(client.outcomes.wait_for(4));
     CHECK(member.requests().wait_for(5));
-    const auto outcomes = asking.outcomes.all();
+    const auto outcomes = client.outcomes.all();
     for (std::uint64_t i = 1; i <= 4; ++i) {
         CHECK(outcomes[i - 1].exchange == i);
         CHECK(append_reply(outcomes[i - 1]).last_log == LogIndex{i});
@@ -171,14 +171,14 @@ TEST_CASE("four heartbeats are pipelined, and late responses are matched in orde
 
 TEST_CASE("sixty-four entries of four mebibytes arrive as they were sent", "[transport][C-8][C-95]") {
     Member member;
-    transport::RpcConnectionOptions unhurried;
-    unhurried.answer_limit = 60s;  // sanitizers on a busy machine need more than the five of a live cluster
-    Asking asking{member.address(), unhurried};
+    transport::RpcConnectionOptions long_limits;
+    long_limits.answer_limit = 60s;  // sanitizers on a busy machine need more than the default of 5 s
+    LinkFixture client{member.address(), long_limits};
     const auto data = Bytes::adopt(std::vector<std::uint8_t>(4 << 20, 0xab));
     const auto entries = entries_from(5, 64, data);
-    asking.send(1, append_of(entries), entries);
-    REQUIRE(asking.outcomes.wait_for(1, 60s));
-    const auto outcome = asking.only_outcome();
+    client.send(1, append_of(entries), entries);
+    REQUIRE(client.outcomes.wait_for(1, 60s));
+    const auto outcome = client.only_outcome();
     INFO(outcome.why);
     REQUIRE(append_reply(outcome).success);
     const auto all = member.requests().all();
@@ -188,17 +188,17 @@ TEST_CASE("sixty-four entries of four mebibytes arrive as they were sent", "[tra
     for (const auto& entry : append.entries) REQUIRE(entry.data == data);
 }
 
-TEST_CASE("an error string is an answer, and the connection goes on", "[transport][C-5]") {
+TEST_CASE("an error string counts as a response, and the connection stays open", "[transport][C-5]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       acceptor.reply(request.exchange,
                                      consensus::ErrorReply{"not eligible for leadership: paused"});
                   }};
-    Asking asking{member.address()};
-    asking.send(1, consensus::TimeoutNowRequest{});
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.send(2, consensus::TimeoutNowRequest{});
-    REQUIRE(asking.outcomes.wait_for(2));
-    for (const auto& outcome : asking.outcomes.all())
+    LinkFixture client{member.address()};
+    client.send(1, consensus::TimeoutNowRequest{});
+    REQUIRE(client.outcomes.wait_for(1));
+    client.send(2, consensus::TimeoutNowRequest{});
+    REQUIRE(client.outcomes.wait_for(2));
+    for (const auto& outcome : client.outcomes.all())
         CHECK(std::get<consensus::ErrorReply>(outcome.reply.value()).text ==
               "not eligible for leadership: paused");
     CHECK(member.stats().accepted == 1);
@@ -210,90 +210,90 @@ TEST_CASE("a request to a closed port fails with address and reason", "[transpor
         Member gone;
         address = gone.address();
     }
-    Asking asking{address};
-    asking.send(1, heartbeat());
-    CHECK(asking.only_outcome().why == "dial tcp " + address + ": connect: connection refused");
+    LinkFixture client{address};
+    client.send(1, heartbeat());
+    CHECK(client.only_outcome().why == "dial tcp " + address + ": connect: connection refused");
 }
 
 TEST_CASE("a request counts as unsent only if no byte can have arrived", "[transport]") {
     std::atomic<int> seen{0};
     auto member =
         std::make_unique<Member>(transport::AcceptorOptions{}, [&](auto& acceptor, const auto& request) {
-            if (++seen == 1) return Member::agree(acceptor, request);
+            if (++seen == 1) return Member::accept(acceptor, request);
             if (seen == 2) acceptor.close_connection(request.exchange);
         });
-    Asking asking{member->address()};
+    LinkFixture client{member->address()};
     const auto outcome = [&](std::size_t count) {
-        REQUIRE(asking.outcomes.wait_for(count));
-        return asking.outcomes.all().back();
+        REQUIRE(client.outcomes.wait_for(count));
+        return client.outcomes.all().back();
     };
-    asking.send(1, consensus::TimeoutNowRequest{});
+    client.send(1, consensus::TimeoutNowRequest{});
     REQUIRE(outcome(1).reply.has_value());
-    asking.send(2, consensus::TimeoutNowRequest{});
+    client.send(2, consensus::TimeoutNowRequest{});
     CHECK_FALSE(outcome(2).unsent);  // it was read
 
     member.reset();
-    asking.send(3, consensus::TimeoutNowRequest{});
+    client.send(3, consensus::TimeoutNowRequest{});
     CHECK(outcome(3).unsent);
-    asking.send(4, consensus::SnapshotRequest{}, {}, Bytes::copy_of("state"));
+    client.send(4, consensus::SnapshotRequest{}, {}, Bytes::copy_of("state"));
     CHECK(outcome(4).unsent);
 }
 
 TEST_CASE("a request counts as sent even if its retry cannot connect", "[transport]") {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor listener{io, {boost::asio::ip::address_v4::loopback(), 0}};
-    Asking asking{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
-    asking.send(1, consensus::VoteRequest{});
+    LinkFixture client{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
+    client.send(1, consensus::VoteRequest{});
     auto peer = listener.accept();
     listener.close();
     std::array<char, 4096> some{};
     REQUIRE(peer.read_some(boost::asio::buffer(some)) != 0);
     const auto granted = wire::encode(wire::reply_of(leader, wire::Rpc::request_vote, consensus::VoteReply{}));
     boost::asio::write(peer, boost::asio::buffer(granted.data(), granted.size()));
-    REQUIRE(asking.outcomes.wait_for(1));
+    REQUIRE(client.outcomes.wait_for(1));
 
-    asking.send(2, consensus::VoteRequest{});
+    client.send(2, consensus::VoteRequest{});
     REQUIRE(peer.read_some(boost::asio::buffer(some)) != 0);
     peer.close();
-    REQUIRE(asking.outcomes.wait_for(2));
-    const auto lost = asking.outcomes.all().back();
+    REQUIRE(client.outcomes.wait_for(2));
+    const auto lost = client.outcomes.all().back();
     INFO(lost.why);
     CHECK(lost.why.starts_with("dial "));
     CHECK_FALSE(lost.unsent);
 }
 
 TEST_CASE("a request to an invalid address fails", "[transport]") {
-    Asking asking{"nowhere"};
-    asking.send(1, heartbeat());
-    CHECK(asking.only_outcome().why == "dial tcp: address nowhere: missing port in address");
+    LinkFixture client{"nowhere"};
+    client.send(1, heartbeat());
+    CHECK(client.only_outcome().why == "dial tcp: address nowhere: missing port in address");
 }
 
-TEST_CASE("a peer that does not answer in time is unanswered and dialled again", "[transport]") {
+TEST_CASE("a request without a response in time fails, and the next one dials again", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
-    transport::RpcConnectionOptions hasty;
-    hasty.answer_limit = 50ms;
-    Asking asking{member.address(), hasty};
-    asking.send(1, empty_append(1));
-    CHECK(asking.only_outcome().why == "no answer in time");
-    asking.send(2, empty_append(2));
+    transport::RpcConnectionOptions short_limits;
+    short_limits.answer_limit = 50ms;
+    LinkFixture client{member.address(), short_limits};
+    client.send(1, empty_append(1));
+    CHECK(client.only_outcome().why == "no answer in time");
+    client.send(2, empty_append(2));
     REQUIRE(member.requests().wait_for(2));
-    const auto asked = member.requests().all();
-    CHECK(asked[0].connection != asked[1].connection);
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(asking.outcomes.all()[1].exchange == 2);
+    const auto received = member.requests().all();
+    CHECK(received[0].connection != received[1].connection);
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(client.outcomes.all()[1].exchange == 2);
 }
 
 TEST_CASE("a large append has more time for its answer than a small one", "[transport]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       std::this_thread::sleep_for(500ms);
-                      Member::agree(acceptor, request);
+                      Member::accept(acceptor, request);
                   }};
-    transport::RpcConnectionOptions hasty;
-    hasty.answer_limit = 100ms;
-    Asking asking{member.address(), hasty};
+    transport::RpcConnectionOptions short_limits;
+    short_limits.answer_limit = 100ms;
+    LinkFixture client{member.address(), short_limits};
     const auto entries = entries_from(5, 1, Bytes::adopt(std::vector<std::uint8_t>(20 << 20, 0xab)));
-    asking.send(1, append_of(entries), entries);
-    const auto outcome = asking.only_outcome();
+    client.send(1, append_of(entries), entries);
+    const auto outcome = client.only_outcome();
     INFO(outcome.why);
     CHECK(append_reply(outcome).success);
 }
@@ -302,44 +302,44 @@ TEST_CASE("a used connection that breaks is replaced once, without the protocol 
     std::atomic<int> seen{0};
     Member member{{}, [&seen](auto& acceptor, const auto& request) {
                       if (++seen == 2) return acceptor.close_connection(request.exchange);
-                      Member::agree(acceptor, request);
+                      Member::accept(acceptor, request);
                   }};
-    Asking asking{member.address()};
-    asking.send(1, empty_append(1));
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.send(2, empty_append(2));
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(append_reply(asking.outcomes.all()[1]).last_log == LogIndex{2});
+    LinkFixture client{member.address()};
+    client.send(1, empty_append(1));
+    REQUIRE(client.outcomes.wait_for(1));
+    client.send(2, empty_append(2));
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(append_reply(client.outcomes.all()[1]).last_log == LogIndex{2});
     CHECK(seen == 3);
 }
 
-TEST_CASE("a peer that hangs up on everything ends in unanswered, not in a loop", "[transport]") {
+TEST_CASE("a request fails after one retry if the peer keeps closing the connection", "[transport]") {
     std::atomic<int> seen{0};
     Member member{{}, [&seen](auto& acceptor, const auto& request) {
-                      if (++seen == 1) return Member::agree(acceptor, request);
+                      if (++seen == 1) return Member::accept(acceptor, request);
                       acceptor.close_connection(request.exchange);
                   }};
-    Asking asking{member.address()};
-    asking.send(1, empty_append(1));
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.send(2, empty_append(2));
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(asking.outcomes.all()[1].why == "closed by the peer");
+    LinkFixture client{member.address()};
+    client.send(1, empty_append(1));
+    REQUIRE(client.outcomes.wait_for(1));
+    client.send(2, empty_append(2));
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(client.outcomes.all()[1].why == "closed by the peer");
     CHECK(seen == 3);
 }
 
 TEST_CASE("a TimeoutNow is never sent twice", "[transport]") {
     std::atomic<int> seen{0};
     Member member{{}, [&seen](auto& acceptor, const auto& request) {
-                      if (++seen == 1) return Member::agree(acceptor, request);
+                      if (++seen == 1) return Member::accept(acceptor, request);
                       acceptor.close_connection(request.exchange);
                   }};
-    Asking asking{member.address()};
-    asking.send(1, consensus::VoteRequest{});
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.send(2, consensus::TimeoutNowRequest{});
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(asking.outcomes.all()[1].why == "closed by the peer");
+    LinkFixture client{member.address()};
+    client.send(1, consensus::VoteRequest{});
+    REQUIRE(client.outcomes.wait_for(1));
+    client.send(2, consensus::TimeoutNowRequest{});
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(client.outcomes.all()[1].why == "closed by the peer");
     CHECK(seen == 2);
 }
 
@@ -347,74 +347,73 @@ TEST_CASE("when one connection breaks, the idle ones to that peer are closed", "
     Member member{{}, [](auto& acceptor, const auto& request) {
                       if (std::holds_alternative<consensus::TimeoutNowRequest>(request.message))
                           return acceptor.close_connection(request.exchange);
-                      Member::agree(acceptor, request);
+                      Member::accept(acceptor, request);
                   }};
-    Asking asking{member.address()};
-    asking.send(1, empty_append(1));
-    asking.send(2, heartbeat());
-    REQUIRE(asking.outcomes.wait_for(2));
-    asking.send(3, consensus::TimeoutNowRequest{});
-    REQUIRE(asking.outcomes.wait_for(3));
+    LinkFixture client{member.address()};
+    client.send(1, empty_append(1));
+    client.send(2, heartbeat());
+    REQUIRE(client.outcomes.wait_for(2));
+    client.send(3, consensus::TimeoutNowRequest{});
+    REQUIRE(client.outcomes.wait_for(3));
     CHECK(eventually([&] { return member.connections() == 0; }));
 }
 
 TEST_CASE("a snapshot's connection is closed after the response", "[transport][C-6]") {
     Member member;
-    Asking asking{member.address()};
-    asking.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(1 << 20, 7)));
-    const auto outcome = asking.only_outcome();
+    LinkFixture client{member.address()};
+    client.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(1 << 20, 7)));
+    const auto outcome = client.only_outcome();
     REQUIRE(outcome.reply.has_value());
     CHECK(std::get<consensus::SnapshotReply>(*outcome.reply).success);
     CHECK(eventually([&] { return member.connections() == 0; }));
     CHECK(member.stats().undecodable == 0);
 }
 
-TEST_CASE("a snapshot has one time-out more for each quarter of a mebibyte, as Go grants it",
-          "[transport][C-59]") {
+TEST_CASE("a snapshot gets one timeout for each 256 KiB, as in hashicorp/raft", "[transport][C-59]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       std::this_thread::sleep_for(500ms);
-                      Member::agree(acceptor, request);
+                      Member::accept(acceptor, request);
                   }};
-    transport::RpcConnectionOptions hasty;
-    hasty.answer_limit = 200ms;
+    transport::RpcConnectionOptions short_limits;
+    short_limits.answer_limit = 200ms;
     const bool large = GENERATE(true, false);
-    Asking asking{member.address(), hasty};
+    LinkFixture client{member.address(), short_limits};
     const std::size_t bytes = large ? 4U << 20U : 400U << 10U;
-    asking.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(bytes, 7)));
-    const auto outcome = asking.only_outcome();
+    client.send(1, consensus::SnapshotRequest{}, {}, Bytes::adopt(std::vector<std::uint8_t>(bytes, 7)));
+    const auto outcome = client.only_outcome();
     CHECK(outcome.why == (large ? "" : "no answer in time"));
     CHECK(outcome.reply.has_value() == large);
 }
 
-TEST_CASE("reopening closes the connection of appends alone", "[transport]") {
+TEST_CASE("reopen_bulk() closes only the connection for appends", "[transport]") {
     Member member{{}, [](auto& acceptor, const auto& request) {
                       const auto* append = std::get_if<consensus::AppendRequest>(&request.message);
-                      if (append != nullptr && append->heartbeat) Member::agree(acceptor, request);
+                      if (append != nullptr && append->heartbeat) Member::accept(acceptor, request);
                   }};
-    Asking asking{member.address()};
-    asking.send(1, heartbeat());
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.send(2, empty_append(1));
+    LinkFixture client{member.address()};
+    client.send(1, heartbeat());
+    REQUIRE(client.outcomes.wait_for(1));
+    client.send(2, empty_append(1));
     REQUIRE(member.requests().wait_for(2));
-    asking.on_link([](auto& link) { link.reopen_bulk(); });
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(asking.outcomes.all()[1].why == "closed to be opened again");
-    asking.send(3, heartbeat());
-    REQUIRE(asking.outcomes.wait_for(3));
+    client.on_link([](auto& link) { link.reopen_bulk(); });
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(client.outcomes.all()[1].why == "closed to be opened again");
+    client.send(3, heartbeat());
+    REQUIRE(client.outcomes.wait_for(3));
     CHECK(member.requests().all()[2].connection == member.requests().all()[0].connection);
 }
 
 TEST_CASE("a new address is dialled next", "[transport]") {
     Member first;
     Member second;
-    Asking asking{first.address()};
-    asking.send(1, heartbeat());
-    REQUIRE(asking.outcomes.wait_for(1));
-    asking.on_link([&](auto& link) { link.set_address(second.address()); });
+    LinkFixture client{first.address()};
+    client.send(1, heartbeat());
+    REQUIRE(client.outcomes.wait_for(1));
+    client.on_link([&](auto& link) { link.set_address(second.address()); });
     first.stop();
-    asking.send(2, heartbeat());
-    REQUIRE(asking.outcomes.wait_for(2));
-    CHECK(asking.outcomes.all()[1].reply.has_value());
+    client.send(2, heartbeat());
+    REQUIRE(client.outcomes.wait_for(2));
+    CHECK(client.outcomes.all()[1].reply.has_value());
     CHECK(second.requests().all().size() == 1);
 }
 
@@ -424,50 +423,50 @@ TEST_CASE("an open connection survives an address change, unless another member 
         acceptor.reply(request.exchange, consensus::ErrorReply{"not here"});
     };
     const auto& [answer, peer_id, stays] = GENERATE_COPY(table<Member::Answer, const char*, bool>(
-        {{Member::agree, "seq-b", true}, {refuse, "seq-b", false}, {Member::agree, "seq-c", false}}));
+        {{Member::accept, "seq-b", true}, {refuse, "seq-b", false}, {Member::accept, "seq-c", false}}));
     CAPTURE(peer_id, stays);
     Member first{{}, answer};
     Member second;
-    Asking asking{first.address(), {}, ServerId{peer_id}};
+    LinkFixture client{first.address(), {}, ServerId{peer_id}};
     for (std::uint64_t exchange = 1; exchange <= 2; ++exchange) {
-        asking.send(exchange, empty_append(4));
-        REQUIRE(asking.outcomes.wait_for(exchange));
+        client.send(exchange, empty_append(4));
+        REQUIRE(client.outcomes.wait_for(exchange));
     }
     CHECK(first.requests().all().size() == 2);
-    asking.on_link([&](auto& link) { link.set_address(second.address()); });
-    asking.send(3, empty_append(4));
-    REQUIRE(asking.outcomes.wait_for(3));
+    client.on_link([&](auto& link) { link.set_address(second.address()); });
+    client.send(3, empty_append(4));
+    REQUIRE(client.outcomes.wait_for(3));
     CHECK((stays ? first : second).requests().all().size() == (stays ? 3 : 1));
 }
 
 TEST_CASE("a host name is resolved at the dial", "[transport][C-76]") {
     Member member;
-    Asking asking{"localhost:" + std::to_string(member.port())};
-    asking.send(1, heartbeat());
-    const auto outcome = asking.only_outcome();
+    LinkFixture client{"localhost:" + std::to_string(member.port())};
+    client.send(1, heartbeat());
+    const auto outcome = client.only_outcome();
     INFO(outcome.why);
     CHECK(outcome.reply.has_value());
 }
 
 TEST_CASE("a full queue fails the request after the call has returned", "[transport]") {
     Member member{{}, [](auto&, const auto&) {}};
-    transport::RpcConnectionOptions narrow;
-    narrow.queued_bytes = 300;
-    Asking asking{member.address(), narrow};
-    for (std::uint64_t i = 1; i <= 8; ++i) asking.send(i, empty_append(i));
-    REQUIRE(asking.outcomes.wait_for(1));
-    CHECK(asking.outcomes.all().front().why == "the queue to this peer is full");
+    transport::RpcConnectionOptions options;
+    options.queued_bytes = 300;
+    LinkFixture client{member.address(), options};
+    for (std::uint64_t i = 1; i <= 8; ++i) client.send(i, empty_append(i));
+    REQUIRE(client.outcomes.wait_for(1));
+    CHECK(client.outcomes.all().front().why == "the queue to this peer is full");
 }
 
 TEST_CASE("an invalid response closes the connection", "[transport]") {
     boost::asio::io_context io;
     boost::asio::ip::tcp::acceptor listener{io, {boost::asio::ip::address_v4::loopback(), 0}};
-    Asking asking{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
-    asking.send(1, heartbeat());
+    LinkFixture client{"127.0.0.1:" + std::to_string(listener.local_endpoint().port())};
+    client.send(1, heartbeat());
     auto peer = listener.accept();
     const auto nonsense = bytes_of("a001");
     boost::asio::write(peer, boost::asio::buffer(nonsense.data(), nonsense.size()));
-    CHECK(asking.only_outcome().why == "answer: expected a map, found a number");
+    CHECK(client.only_outcome().why == "answer: expected a map, found a number");
 }
 
 TEST_CASE("addresses are a host and a port", "[transport]") {

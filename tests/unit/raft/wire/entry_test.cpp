@@ -12,9 +12,9 @@ using conductor::consensus::EntryType;
 using conductor::consensus::Position;
 using conductor::consensus::Stamp;
 using conductor::consensus::Suffrage;
-using conductor::test::appendix_vector;
 using conductor::test::bytes_of;
-using conductor::test::good;
+using conductor::test::reference_vector;
+using conductor::test::value_of;
 
 namespace {
 
@@ -31,7 +31,7 @@ std::string entry_with(const std::string& stamp, const std::string& data, const 
            type;
 }
 
-// Entries of a recorded AppendEntries, as they lie there.
+// The encoded entries of a recorded AppendEntries.
 std::vector<Bytes> entries_in(const Bytes& request) {
     wire::msgpack::Reader reader{request.slice(1, request.size() - 1)};
     std::vector<Bytes> entries;
@@ -48,16 +48,16 @@ std::vector<Bytes> entries_in(const Bytes& request) {
 
 TEST_CASE("the reference entries decode to their fields and encode to the same bytes", "[wire][C-14]") {
     for (const auto* name : {"A-4", "A-13"}) {
-        const auto bytes = appendix_vector(name);
+        const auto bytes = reference_vector(name);
         const auto entry = wire::decode_entry(bytes);
         REQUIRE(entry.has_value());
         CHECK(encoding(*entry) == hex(bytes.span()));
     }
-    const auto command = good(wire::decode_entry(appendix_vector("A-4")));
+    const auto command = value_of(wire::decode_entry(reference_vector("A-4")));
     CHECK(command.position == Position{Term{2}, LogIndex{300}});
     CHECK(command.type == EntryType::command);
     CHECK(hex(command.data.span()) == "deadbeef");
-    const auto bootstrap = good(wire::decode_entry(appendix_vector("A-13")));
+    const auto bootstrap = value_of(wire::decode_entry(reference_vector("A-13")));
     REQUIRE(bootstrap.configuration);
     CHECK(*bootstrap.configuration == Configuration{{{ServerId{"seq-a"}, "10.0.0.1:50050", Suffrage::voter}}});
     CHECK(bootstrap.appended_at == Stamp{});
@@ -69,14 +69,14 @@ TEST_CASE("an entry made here encodes as Go encodes it", "[wire][C-21]") {
     bootstrap.type = EntryType::configuration;
     bootstrap.configuration = std::make_shared<const Configuration>(
         Configuration{{{ServerId{"seq-a"}, "10.0.0.1:50050", Suffrage::voter}}});
-    CHECK(encoding(bootstrap) == hex(appendix_vector("A-13").span()));
+    CHECK(encoding(bootstrap) == hex(reference_vector("A-13").span()));
 
     Entry command;
     command.position = {Term{2}, LogIndex{300}};
     command.data = bytes_of("deadbeef");
     command.appended_at =
         wire::stamp_of(std::chrono::system_clock::time_point{} + std::chrono::nanoseconds{1700000000123456789});
-    CHECK(encoding(command) == hex(appendix_vector("A-4").span()));
+    CHECK(encoding(command) == hex(reference_vector("A-4").span()));
 }
 
 TEST_CASE("every entry that Go sent decodes and encodes to the same bytes", "[wire][C-14]") {
@@ -98,8 +98,8 @@ TEST_CASE("every entry that Go sent decodes and encodes to the same bytes", "[wi
 }
 
 TEST_CASE("a decoded payload shares the bytes it came in") {
-    const auto bytes = appendix_vector("A-4");
-    const auto entry = good(wire::decode_entry(bytes));
+    const auto bytes = reference_vector("A-4");
+    const auto entry = value_of(wire::decode_entry(bytes));
     CHECK(entry.data.data() >= bytes.data());
     CHECK(entry.data.data() < bytes.data() + bytes.size());
     CHECK(wire::encode_entry(entry).data.data() == entry.data.data());
@@ -135,7 +135,7 @@ TEST_CASE("a time that Go cannot decode is rejected", "[wire][C-20]") {
 TEST_CASE("a nil payload and an empty one stay distinct") {
     for (const auto* data : {"c0", "a0"}) {
         const auto bytes = entry_with("c0", data, "00");
-        CHECK(encoding(good(wire::decode_entry(bytes_of(bytes)))) == bytes);
+        CHECK(encoding(value_of(wire::decode_entry(bytes_of(bytes)))) == bytes);
     }
 }
 
@@ -168,8 +168,8 @@ TEST_CASE("an invalid entry is rejected with its reason") {
 }
 
 TEST_CASE("configurations keep their order and encode to the reference bytes") {
-    const auto bytes = appendix_vector("A-9");
-    const auto configuration = good(wire::decode_configuration(bytes.span()));
+    const auto bytes = reference_vector("A-9");
+    const auto configuration = value_of(wire::decode_configuration(bytes.span()));
     CHECK(configuration == Configuration{{{ServerId{"seq-a"}, "10.0.0.1:50050", Suffrage::voter},
                                           {ServerId{"seq-b"}, "10.0.0.2:50050", Suffrage::nonvoter}}});
     CHECK(wire::encode_configuration(configuration) == bytes);

@@ -9,9 +9,9 @@
 
 using namespace conductor;
 using namespace conductor::wire;
-using conductor::test::appendix_vector;
 using conductor::test::bytes_of;
-using conductor::test::good;
+using conductor::test::reference_vector;
+using conductor::test::value_of;
 
 namespace {
 
@@ -29,13 +29,13 @@ std::string encoded(const Reply& reply) {
 
 Framed<Request> one_request(const Bytes& bytes) {
     RequestDecoder decoder;
-    auto framed = good(decoder.advance(bytes));
+    auto framed = value_of(decoder.advance(bytes));
     REQUIRE(framed.has_value());
     return std::move(*framed);
 }
-Framed<Reply> one_reply(Rpc asked, const Bytes& bytes) {
+Framed<Reply> one_reply(Rpc rpc, const Bytes& bytes) {
     ReplyDecoder decoder;
-    auto framed = good(decoder.advance(asked, bytes));
+    auto framed = value_of(decoder.advance(rpc, bytes));
     REQUIRE(framed.has_value());
     return std::move(*framed);
 }
@@ -56,7 +56,7 @@ const consensus::Sender node_b{ServerId{"seq-b"}, "10.0.0.2:50050"};
 
 TEST_CASE("the reference requests decode and encode to the same bytes", "[wire][C-14]") {
     for (const auto* name : {"A-1", "A-3", "A-5", "A-6", "A-7", "A-8", "A-10"}) {
-        const auto bytes = appendix_vector(name);
+        const auto bytes = reference_vector(name);
         const auto framed = one_request(bytes);
         INFO(name);
         CHECK(framed.consumed == bytes.size());
@@ -70,7 +70,7 @@ TEST_CASE("the reference responses decode and encode to the same bytes", "[wire]
                                              {"A-10r", Rpc::install_snapshot}, {"A-11", Rpc::append_entries},
                                              {"A-12", Rpc::append_entries}};
     for (const auto& [name, rpc] : answers) {
-        const auto bytes = appendix_vector(name);
+        const auto bytes = reference_vector(name);
         const auto framed = one_reply(rpc, bytes);
         INFO(name);
         CHECK(framed.consumed == bytes.size());
@@ -83,7 +83,7 @@ TEST_CASE("consensus messages encode to the reference bytes", "[wire][C-14]") {
     const auto sent = [](const Sender& self, const Message& message, std::uint64_t bytes = 0) {
         return encoded(request_of(self, message, bytes));
     };
-    const auto vector = [](const char* name) { return hex(appendix_vector(name).span()); };
+    const auto vector = [](const char* name) { return hex(reference_vector(name).span()); };
 
     AppendRequest heartbeat;
     heartbeat.term = Term{2};
@@ -167,10 +167,10 @@ TEST_CASE("our messages have the same bytes as those of a Go node", "[wire][C-18
             const auto framed = one_request(message.bytes);
             auto fields = framed.message;
             if (sender_of(fields).id.text() != message.from || recording.name == "protocol-2-leader") continue;
-            const auto asked = good(to_consensus(fields));
-            REQUIRE_FALSE(asked.refusal.has_value());
-            CHECK(asked.from.id.text() == message.from);
-            auto rebuilt = request_of(asked.from, asked.message, asked.snapshot_bytes);
+            const auto decoded = value_of(to_consensus(fields));
+            REQUIRE_FALSE(decoded.refusal.has_value());
+            CHECK(decoded.from.id.text() == message.from);
+            auto rebuilt = request_of(decoded.from, decoded.message, decoded.snapshot_bytes);
             if (auto* snapshot = std::get_if<InstallSnapshot>(&rebuilt))
                 snapshot->peers = std::get<InstallSnapshot>(fields).peers;  // conductord sends nil
             REQUIRE(encoded(rebuilt) == hex(message.bytes.span().first(framed.consumed)));
@@ -180,7 +180,7 @@ TEST_CASE("our messages have the same bytes as those of a Go node", "[wire][C-18
     CHECK(seen == 72);
 }
 
-TEST_CASE("requests written by hand get Go's reaction, answer or close", "[wire][C-9]") {
+TEST_CASE("a crafted request decodes exactly if hashicorp/raft responded to it", "[wire][C-9]") {
     const std::set<std::string> closed{"empty-key",        "float-term",       "negative-term",
                                        "unknown-type-255", "vote-flag-as-two", "stamp-raw16-15",
                                        "stamp-str8-15"};
@@ -208,7 +208,7 @@ TEST_CASE("requests written by hand get Go's reaction, answer or close", "[wire]
 }
 
 TEST_CASE("unknown keys are skipped with any value", "[wire][C-16]") {
-    const auto plain = hex(appendix_vector("A-1").span());
+    const auto plain = hex(reference_vector("A-1").span());
     for (const auto* value : {"c0",
                               "c3",
                               "07",
@@ -256,7 +256,7 @@ TEST_CASE("values without keys are taken in the order in which Go declares the f
     const auto a = "03a57365712d61" + at_a;
     const auto b = "03a57365712d62" + at_b;
     const std::string noop = "96020201c0c0af010000000edce5e800075bcd150000";
-    const auto configuration = "da0060" + hex(appendix_vector("A-9").span());
+    const auto configuration = "da0060" + hex(reference_vector("A-9").span());
     const std::map<std::string, std::string> bare{
         {"A-3", "0099" + a + "02" + at_a + "010191" + noop + "00"},
         {"A-6", "0198" + b + "03" + at_b + "cd012c02c3"},
@@ -265,7 +265,7 @@ TEST_CASE("values without keys are taken in the order in which Go declares the f
         {"A-10", "029c" + a + "0102" + at_a + "cd012c02b091" + at_a + configuration + "03d100c8"}};
     for (const auto& [name, digits] : bare) {
         INFO(name);
-        CHECK(encoded(one_request(bytes_of(digits)).message) == hex(appendix_vector(name).span()));
+        CHECK(encoded(one_request(bytes_of(digits)).message) == hex(reference_vector(name).span()));
     }
     const auto few = std::get<AppendEntries>(one_request(bytes_of("0093" + a)).message);
     CHECK(few.header.id == Bytes::copy_of("seq-a"));
@@ -292,31 +292,31 @@ TEST_CASE("a missing or nil field is zero", "[wire][C-17]") {
 }
 
 TEST_CASE("an unfinished request asks for more, wherever it was cut") {
-    const auto bytes = appendix_vector("A-10");
+    const auto bytes = reference_vector("A-10");
     for (std::size_t cut = 0; cut < bytes.size(); ++cut) {
         RequestDecoder decoder;
-        REQUIRE_FALSE(good(decoder.advance(bytes.slice(0, cut))).has_value());
-        REQUIRE(good(decoder.advance(bytes)).has_value());
+        REQUIRE_FALSE(value_of(decoder.advance(bytes.slice(0, cut))).has_value());
+        REQUIRE(value_of(decoder.advance(bytes)).has_value());
     }
 }
 
 TEST_CASE("a message ends exactly where the next one begins") {
-    const auto one = hex(appendix_vector("A-1").span());
+    const auto one = hex(reference_vector("A-1").span());
     const auto two = bytes_of(one + one);
     RequestDecoder decoder;
-    const auto first = good(decoder.advance(two));
+    const auto first = value_of(decoder.advance(two));
     REQUIRE(first.has_value());
     CHECK(first->consumed == two.size() / 2);
-    const auto second = good(decoder.advance(two.slice(first->consumed, two.size() - first->consumed)));
+    const auto second = value_of(decoder.advance(two.slice(first->consumed, two.size() - first->consumed)));
     REQUIRE(second.has_value());
     CHECK(second->consumed == two.size() / 2);
 }
 
 TEST_CASE("a response is complete only with both objects", "[wire][C-3][C-5]") {
-    const auto bytes = appendix_vector("A-11");
+    const auto bytes = reference_vector("A-11");
     ReplyDecoder decoder;
-    CHECK_FALSE(good(decoder.advance(Rpc::append_entries, bytes.slice(0, bytes.size() - 1))).has_value());
-    const auto framed = good(decoder.advance(Rpc::append_entries, bytes));
+    CHECK_FALSE(value_of(decoder.advance(Rpc::append_entries, bytes.slice(0, bytes.size() - 1))).has_value());
+    const auto framed = value_of(decoder.advance(Rpc::append_entries, bytes));
     REQUIRE(framed.has_value());
     const auto message = to_consensus(Rpc::append_entries, framed->message);
     CHECK(std::get<consensus::ErrorReply>(message).text ==

@@ -7,7 +7,7 @@
 using namespace conductor;
 using namespace conductor::wire::msgpack;
 using conductor::test::bytes_of;
-using conductor::test::good;
+using conductor::test::value_of;
 
 namespace {
 
@@ -48,7 +48,7 @@ TEST_CASE("signed numbers beyond a fixint keep the signed family, positive ones 
     CHECK(as_signed(-129) == "d1ff7f");
 }
 
-TEST_CASE("strings and arrays never take a form younger than the old specification", "[wire][C-22][C-23]") {
+TEST_CASE("strings and arrays use only the forms of the old msgpack specification", "[wire][C-22][C-23]") {
     CHECK(written([](Writer& w) { w.raw(std::string(31, 'x')); }).substr(0, 2) == "bf");
     CHECK(written([](Writer& w) { w.raw(std::string(33, 'x')); }).substr(0, 6) == "da0021");
     CHECK(written([](Writer& w) { w.raw(std::string(65536, 'x')); }).substr(0, 10) == "db00010000");
@@ -67,14 +67,14 @@ TEST_CASE("a written number reads back unchanged") {
     }
 }
 
-TEST_CASE("an object's end is found at every way of cutting it, and never beyond it") {
+TEST_CASE("an object's end is found wherever the input was split") {
     const auto object = bytes_of(
         "83a16193010203a162c403aabbcca163d6ff00000000"
         "ff");
     for (std::size_t cut = 0; cut + 1 < object.size(); ++cut) {
         Extent extent;
-        CHECK_FALSE(good(extent.find(object.span().first(cut))).has_value());
-        CHECK(good(extent.find(object.span())) == object.size() - 1);
+        CHECK_FALSE(value_of(extent.find(object.span().first(cut))).has_value());
+        CHECK(value_of(extent.find(object.span())) == object.size() - 1);
     }
 }
 
@@ -82,7 +82,7 @@ TEST_CASE("an object nested 1024 deep ends, one deeper is refused") {
     std::vector<std::uint8_t> nested(1024, 0x91);
     nested.push_back(0x00);
     Extent fits;
-    CHECK(good(fits.find(nested)) == 1025U);
+    CHECK(value_of(fits.find(nested)) == 1025U);
     nested.insert(nested.begin(), 0x91);
     Extent deeper;
     CHECK(deeper.find(nested).error().text == "nested deeper than 1024");
@@ -91,7 +91,7 @@ TEST_CASE("an object nested 1024 deep ends, one deeper is refused") {
 TEST_CASE("a declared length costs no memory and is not believed") {
     for (const auto* declared : {"dbffffffff", "ddffffffff", "dfffffffff", "c6ffffffff"}) {
         Extent extent;
-        CHECK_FALSE(good(extent.find(bytes_of(declared).span())).has_value());
+        CHECK_FALSE(value_of(extent.find(bytes_of(declared).span())).has_value());
         Reader reader{bytes_of(declared)};
         static_cast<void>(reader.bytes());
         CHECK_FALSE(reader.ok());

@@ -7,7 +7,7 @@
 using namespace conductor;
 using namespace conductor::wire;
 using conductor::test::bytes_of;
-using conductor::test::good;
+using conductor::test::value_of;
 
 namespace {
 
@@ -33,7 +33,7 @@ AppendEntries append_at(std::uint64_t prev, std::vector<std::uint64_t> indices) 
 
 }  // namespace
 
-TEST_CASE("a heartbeat is an append of which nothing but term and sender is set") {
+TEST_CASE("a heartbeat is an append with only term and sender set") {
     CHECK(is_heartbeat(heartbeat()));
     auto by_leader_field = heartbeat();
     by_leader_field.header.address = {};
@@ -58,72 +58,72 @@ TEST_CASE("a heartbeat is an append of which nothing but term and sender is set"
 TEST_CASE("the deprecated address field identifies a sender without a header address") {
     auto append = heartbeat();
     append.header.address = {};
-    CHECK(good(to_consensus(append)).from.address == leader.address);
+    CHECK(value_of(to_consensus(append)).from.address == leader.address);
     append.leader = Bytes::copy_of("10.0.0.9:50050");
     append.header.address = Bytes::copy_of(leader.address);
-    CHECK(good(to_consensus(append)).from.address == leader.address);
+    CHECK(value_of(to_consensus(append)).from.address == leader.address);
 
     RequestVote vote;
     vote.header.version = 2;
     vote.candidate = Bytes::copy_of(leader.address);
-    CHECK(good(to_consensus(vote)).from.address == leader.address);
+    CHECK(value_of(to_consensus(vote)).from.address == leader.address);
 
     InstallSnapshot snapshot;
     snapshot.header.version = 2;
     snapshot.leader = Bytes::copy_of(leader.address);
     snapshot.peers = bytes_of("90");
-    CHECK(good(to_consensus(snapshot)).from.address == leader.address);
+    CHECK(value_of(to_consensus(snapshot)).from.address == leader.address);
 }
 
 TEST_CASE("versions 2 and 3 are served, others refused with a nil body") {
     for (const std::int64_t version : {0, 1, 2, 3, 4, 9}) {
         auto message = append_at(4, {5});
         message.header.version = version;
-        const auto asked = good(to_consensus(message));
+        const auto decoded = value_of(to_consensus(message));
         INFO(version);
-        REQUIRE(asked.refusal.has_value() == (version < 2 || version > 3));
-        if (!asked.refusal) continue;
-        CHECK(hex(encode(*asked.refusal).span()) == hex(test::appendix_vector("A-11").span()));
+        REQUIRE(decoded.refusal.has_value() == (version < 2 || version > 3));
+        if (!decoded.refusal) continue;
+        CHECK(hex(encode(*decoded.refusal).span()) == hex(test::reference_vector("A-11").span()));
     }
 }
 
 TEST_CASE("a heartbeat's version is not looked at") {
     auto message = heartbeat();
     message.header.version = 9;
-    CHECK_FALSE(good(to_consensus(message)).refusal.has_value());
+    CHECK_FALSE(value_of(to_consensus(message)).refusal.has_value());
 }
 
-TEST_CASE("entries that leave a gap or lie beside their predecessor close the connection") {
-    const auto verdict = [](std::uint64_t prev, std::vector<std::uint64_t> indices) {
-        const auto asked = to_consensus(append_at(prev, std::move(indices)));
-        return asked ? "" : asked.error().text;
+TEST_CASE("entries that do not directly follow their predecessor close the connection") {
+    const auto error_of = [](std::uint64_t prev, std::vector<std::uint64_t> indices) {
+        const auto decoded = to_consensus(append_at(prev, std::move(indices)));
+        return decoded ? "" : decoded.error().text;
     };
-    CHECK(verdict(4, {5, 6, 7}) == "");
-    CHECK(verdict(0, {1, 2}) == "");
-    CHECK(verdict(4, {5, 7}) == "entry 7 follows 5");
-    CHECK(verdict(4, {6}) == "entry 6 follows 4");
-    CHECK(verdict(4, {5, 5}) == "entry 5 follows 5");
-    CHECK(verdict(4, {4}) == "entry 4 follows 4");
-    CHECK(verdict(0, {0}) == "entry 0 follows 0");
-    CHECK(verdict(~std::uint64_t{0}, {0}) == "entry 0 follows 18446744073709551615");
+    CHECK(error_of(4, {5, 6, 7}) == "");
+    CHECK(error_of(0, {1, 2}) == "");
+    CHECK(error_of(4, {5, 7}) == "entry 7 follows 5");
+    CHECK(error_of(4, {6}) == "entry 6 follows 4");
+    CHECK(error_of(4, {5, 5}) == "entry 5 follows 5");
+    CHECK(error_of(4, {4}) == "entry 4 follows 4");
+    CHECK(error_of(0, {0}) == "entry 0 follows 0");
+    CHECK(error_of(~std::uint64_t{0}, {0}) == "entry 0 follows 18446744073709551615");
 }
 
-TEST_CASE("an append that asks for no check may begin anywhere, to heal a log behind a snapshot") {
-    const auto asked = good(to_consensus(append_at(0, {301, 302})));
-    const auto& append = std::get<consensus::AppendRequest>(asked.message);
+TEST_CASE("an append without a predecessor may begin at any index, to repair a log after a snapshot") {
+    const auto decoded = value_of(to_consensus(append_at(0, {301, 302})));
+    const auto& append = std::get<consensus::AppendRequest>(decoded.message);
     CHECK(append.first == LogIndex{301});
     CHECK(append.count == 2);
     CHECK_FALSE(append.heartbeat);
 }
 
-TEST_CASE("an append that asks for no check names no term either") {
+TEST_CASE("the previous term of an append without a predecessor is ignored") {
     auto message = append_at(0, {1, 2});
     message.prev_term = Term{9};
-    const auto asked = good(to_consensus(message));
-    CHECK(std::get<consensus::AppendRequest>(asked.message).prev == consensus::Position{});
+    const auto decoded = value_of(to_consensus(message));
+    CHECK(std::get<consensus::AppendRequest>(decoded.message).prev == consensus::Position{});
 }
 
-TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after their bytes") {
+TEST_CASE("snapshots of versions 0 and 1 are understood, others are refused after their bytes are read") {
     InstallSnapshot message;
     message.header = header_of(leader);
     message.size = 7;
@@ -133,18 +133,18 @@ TEST_CASE("snapshots of versions 0 and 1 are understood, others refused after th
     message.peers = bytes_of("91a5613a313233");
 
     message.snapshot_version = 1;
-    const auto present = good(to_consensus(message));
+    const auto present = value_of(to_consensus(message));
     CHECK(present.snapshot_bytes == 7);
     CHECK(std::get<consensus::SnapshotRequest>(present.message).configuration_index == LogIndex{3});
 
     message.snapshot_version = 0;
-    const auto legacy = std::get<consensus::SnapshotRequest>(good(to_consensus(message)).message);
+    const auto legacy = std::get<consensus::SnapshotRequest>(value_of(to_consensus(message)).message);
     CHECK(legacy.configuration_index == LogIndex{300});
     REQUIRE(legacy.configuration.servers.size() == 1);
     CHECK(legacy.configuration.servers.front().id == ServerId{"a:123"});
 
     message.snapshot_version = 7;
-    const auto refused = good(to_consensus(message));
+    const auto refused = value_of(to_consensus(message));
     REQUIRE(refused.refusal.has_value());
     CHECK(refused.refusal->error == "unsupported snapshot version 7");
     CHECK(refused.snapshot_bytes == 7);

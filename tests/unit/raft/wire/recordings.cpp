@@ -91,13 +91,13 @@ const Recording& recording(const std::string& name) {
     throw std::runtime_error{"no recording " + name};
 }
 
-const std::vector<Vector>& appendix_vectors() {
+const std::vector<Vector>& reference_vectors() {
     static const auto all = read_vectors();
     return all;
 }
 
-Bytes appendix_vector(const std::string& name) {
-    for (const auto& candidate : appendix_vectors())
+Bytes reference_vector(const std::string& name) {
+    for (const auto& candidate : reference_vectors())
         if (candidate.name == name) return candidate.bytes;
     throw std::runtime_error{"no vector " + name};
 }

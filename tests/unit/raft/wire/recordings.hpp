@@ -27,16 +27,17 @@ struct Recording {
 [[nodiscard]] const std::vector<Recording>& recordings();
 [[nodiscard]] const Recording& recording(const std::string& name);
 
+/// A named reference encoding from tests/data/raft/vectors.txt, such as "A-1".
 struct Vector {
     std::string name;
     Bytes bytes;
 };
-[[nodiscard]] const std::vector<Vector>& appendix_vectors();
-[[nodiscard]] Bytes appendix_vector(const std::string& name);
+[[nodiscard]] const std::vector<Vector>& reference_vectors();
+[[nodiscard]] Bytes reference_vector(const std::string& name);
 
 /// The value of a result that the test requires.
 template <class T>
-[[nodiscard]] T good(Result<T, ErrorText> result) {
+[[nodiscard]] T value_of(Result<T, ErrorText> result) {
     if (!result) throw std::runtime_error{result.error().text};
     return std::move(*result);
 }

@@ -11,8 +11,8 @@ using namespace conductor::consensus::test;
 
 namespace {
 
-struct Noise {
-    explicit Noise(std::uint64_t seed) : random{seed} {}
+struct RandomInputs {
+    explicit RandomInputs(std::uint64_t seed) : random{seed} {}
 
     Random random;
     std::uint64_t below(std::uint64_t limit) { return random.next() % limit; }
@@ -75,7 +75,7 @@ struct Noise {
                 return append();
         }
     }
-    Input input(const Raft& raft, WriteTicket written, std::uint64_t asked) {
+    Input input(const Raft& raft, WriteTicket written, std::uint64_t last_exchange) {
         switch (below(16)) {
             case 0:
                 return Bootstrap{RequestId{1}, members(names())};
@@ -99,15 +99,17 @@ struct Noise {
                 return StoreChanged{below(4) == 0 ? StoreCondition::stalled : StoreCondition::working};
             case 9:
                 return Unanswered{
-                    id_of('b'), Exchange{asked - below(std::min<std::uint64_t>(asked, 6) + 1)}, {}};
+                    id_of('b'),
+                    Exchange{last_exchange - below(std::min<std::uint64_t>(last_exchange, 6) + 1)},
+                    {}};
             case 10:
                 return below(3) == 0 ? Input{LeaderGone{}}
                                      : Input{EligibilityChanged{coin(), coin(), "paused"}};
             case 11:
                 return below(10) == 0 ? Input{VoteHoldChanged{static_cast<VoteHold>(below(3))}} : Input{Tick{}};
             default:
-                return Received{Exchange{asked - below(std::min<std::uint64_t>(asked, 6) + 1)}, from(),
-                                message(), Connection{below(3)}};
+                return Received{Exchange{last_exchange - below(std::min<std::uint64_t>(last_exchange, 6) + 1)},
+                                from(), message(), Connection{below(3)}};
         }
     }
 };
@@ -119,26 +121,26 @@ TEST_CASE("no sequence of inputs breaks a rule or goes unanswered", "[consensus]
     std::uint64_t committed = 0;
     for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
         INFO("seed " << seed);
-        Noise noise{seed};
+        RandomInputs inputs{seed};
         auto settings = settings_of('a');
         settings.seed = seed;
         settings.snapshot_threshold = 3;
         settings.snapshot_interval = 5ms;
-        settings.trailing_logs = noise.below(4);
-        settings.trailing_payloads = noise.below(3);
-        settings.add_voter_at_once = noise.coin();
-        settings.empty_snapshots = noise.coin();
-        auto state = stored(noise.names(), {1, 1});
-        if (state.entries.size() > 2 && noise.below(5) == 0) state.corrupt.push_back(LogIndex{2});
+        settings.trailing_logs = inputs.below(4);
+        settings.trailing_payloads = inputs.below(3);
+        settings.add_voter_at_once = inputs.coin();
+        settings.empty_snapshots = inputs.coin();
+        auto state = stored(inputs.names(), {1, 1});
+        if (state.entries.size() > 2 && inputs.below(5) == 0) state.corrupt.push_back(LogIndex{2});
         Node node{settings, std::move(state)};
-        std::uint64_t asked = 0;
+        std::uint64_t last_exchange = 0;
         for (int i = 0; i < 200; ++i) {
-            node.now += Duration{static_cast<Duration::rep>(noise.below(400'000'000))};
-            const auto input = noise.input(node.raft, node.ticket, asked);
+            node.now += Duration{static_cast<Duration::rep>(inputs.below(400'000'000))};
+            const auto input = inputs.input(node.raft, node.ticket, last_exchange);
             const auto out = node.step(input);
-            for (const auto& envelope : out.send_now)
-                if (!std::holds_alternative<AppendReply>(envelope.message))
-                    asked = std::max(asked, envelope.exchange.value());
+            for (const auto& outgoing : out.send_now)
+                if (!std::holds_alternative<AppendReply>(outgoing.message))
+                    last_exchange = std::max(last_exchange, outgoing.exchange.value());
             elected += out.elected ? 1U : 0U;
             committed += out.commit ? 1U : 0U;
 

@@ -239,7 +239,7 @@ TEST_CASE("a restart restores the head by reading one payload", "[raft_node][rec
     CHECK(node.committed(block(51)) == "ok");
 }
 
-TEST_CASE("an entry of the log that does not decode is passed over at replay", "[raft_node][recovery]") {
+TEST_CASE("a replay skips an entry that does not decode", "[raft_node][recovery]") {
     MemoryDisk disk;
     {
         Node node{disk};
@@ -248,7 +248,7 @@ TEST_CASE("an entry of the log that does not decode is passed over at replay", "
         REQUIRE(node.committed(block(2)) == "ok");
     }
     auto damaged = block(2).ssz;
-    disk.overwrite(LogIndex{4}, damaged.slice(0, damaged.size() - 1));  // number and hash still read well
+    disk.overwrite(LogIndex{4}, damaged.slice(0, damaged.size() - 1));  // number and hash are still readable
     Node node{disk};
     REQUIRE(node.until([&] { return node.head() == 1; }));
     CHECK(node.committed(block(2)) == "ok");

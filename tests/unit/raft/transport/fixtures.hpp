@@ -20,21 +20,21 @@
 namespace conductor::test {
 
 /// One io_context and its thread.
-class Core {
+class CoreThread {
 public:
-    Core() : thread_{[this] { io_.run(); }} {}
-    ~Core() {
+    CoreThread() : thread_{[this] { io_.run(); }} {}
+    ~CoreThread() {
         work_.reset();
         thread_.join();
     }
-    Core(const Core&) = delete;
-    Core& operator=(const Core&) = delete;
+    CoreThread(const CoreThread&) = delete;
+    CoreThread& operator=(const CoreThread&) = delete;
 
     boost::asio::io_context& io() { return io_; }
     /// Runs a function on the core thread and waits for it.
-    template <class What>
-    auto on(What what) {
-        std::packaged_task<decltype(what())()> task{std::move(what)};
+    template <class Function>
+    auto on(Function function) {
+        std::packaged_task<decltype(function())()> task{std::move(function)};
         auto result = task.get_future();
         boost::asio::post(io_, [&task] { task(); });
         return result.get();
@@ -51,14 +51,14 @@ private:
 
 /// Events from another thread that a test can wait for.
 template <class Item>
-class Happenings {
+class EventList {
 public:
     void add(Item item) {
         const std::lock_guard lock{mutex_};
         items_.push_back(std::move(item));
         changed_.notify_all();
     }
-    /// Whether there are `count` in time.
+    /// Waits until there are `count` items. Returns false after `limit`.
     bool wait_for(std::size_t count, std::chrono::seconds limit = std::chrono::seconds{20}) {
         std::unique_lock lock{mutex_};
         return changed_.wait_for(lock, limit, [&] { return items_.size() >= count; });
@@ -88,17 +88,17 @@ inline const consensus::Sender leader{ServerId{"seq-a"}, "10.0.0.1:50050"};
 class Member {
 public:
     using Answer = std::function<void(transport::Acceptor&, const Request&)>;
-    explicit Member(transport::AcceptorOptions options = {}, Answer answer = agree,
-                    std::function<bool(const std::string&, const std::string&)> knows = everybody);
+    explicit Member(transport::AcceptorOptions options = {}, Answer answer = accept,
+                    std::function<bool(const std::string&, const std::string&)> knows = knows_all);
     ~Member();
 
     std::uint16_t port() { return port_; }
     std::string address() { return "127.0.0.1:" + std::to_string(port_); }
-    Core& core() { return core_; }
+    CoreThread& core() { return core_; }
     transport::Acceptor& acceptor() { return *acceptor_; }
-    Happenings<Request>& requests() { return requests_; }
+    EventList<Request>& requests() { return requests_; }
     /// The servers whose last connection has closed.
-    Happenings<ServerId>& left() { return left_; }
+    EventList<ServerId>& left() { return left_; }
     transport::AcceptorStats stats() {
         return core_.on([this] { return acceptor_->stats(); });
     }
@@ -107,30 +107,30 @@ public:
     }
     void stop();
 
-    static void agree(transport::Acceptor& acceptor, const Request& request);
-    static bool everybody(const std::string&, const std::string&) { return true; }
+    static void accept(transport::Acceptor& acceptor, const Request& request);
+    static bool knows_all(const std::string&, const std::string&) { return true; }
 
 private:
-    Core core_;
-    Happenings<Request> requests_;
-    Happenings<ServerId> left_;
+    CoreThread core_;
+    EventList<Request> requests_;
+    EventList<ServerId> left_;
     std::unique_ptr<transport::Acceptor> acceptor_;
     std::uint16_t port_{0};
     bool stopped_{false};
 };
 
 /// A blocking socket whose reads give up after ten seconds.
-class Wire {
+class ClientSocket {
 public:
-    explicit Wire(std::uint16_t port);
+    explicit ClientSocket(std::uint16_t port);
     void send(ByteSpan bytes);
     void send(const Bytes& bytes) { send(bytes.span()); }
-    /// Exactly that many bytes, fewer at the end of the stream.
+    /// Reads `bytes` bytes, or fewer if the stream ends.
     std::vector<std::uint8_t> read(std::size_t bytes);
     /// Whether the other side closes, within ten seconds, without a further byte.
     bool closed_by_peer();
     bool send_fails(ByteSpan bytes);
-    void no_more();
+    void shutdown_send();
     void close();
 
 private:

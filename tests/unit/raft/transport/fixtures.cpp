@@ -1,4 +1,4 @@
-#include "tests/unit/raft/transport/shell.hpp"
+#include "tests/unit/raft/transport/fixtures.hpp"
 
 #include <sys/socket.h>
 #include <sys/time.h>
@@ -44,7 +44,7 @@ void Member::stop() {
     core_.finish(acceptor_->stop());
 }
 
-void Member::agree(transport::Acceptor& acceptor, const Request& request) {
+void Member::accept(transport::Acceptor& acceptor, const Request& request) {
     if (const auto* append = std::get_if<consensus::AppendRequest>(&request.message))
         return acceptor.reply(request.exchange,
                               consensus::AppendReply{append->term, append->prev.index, true, false});
@@ -55,39 +55,39 @@ void Member::agree(transport::Acceptor& acceptor, const Request& request) {
     acceptor.reply(request.exchange, consensus::TimeoutNowReply{});
 }
 
-Wire::Wire(std::uint16_t port) : socket_{io_} {
+ClientSocket::ClientSocket(std::uint16_t port) : socket_{io_} {
     socket_.connect({asio::ip::address_v4::loopback(), port});
     const timeval time_limit{10, 0};
     ::setsockopt(socket_.native_handle(), SOL_SOCKET, SO_RCVTIMEO, &time_limit, sizeof time_limit);
 }
 
-void Wire::send(ByteSpan bytes) {
+void ClientSocket::send(ByteSpan bytes) {
     asio::write(socket_, asio::buffer(bytes.data(), bytes.size()));
 }
 
-bool Wire::send_fails(ByteSpan bytes) {
+bool ClientSocket::send_fails(ByteSpan bytes) {
     error_code error;
     asio::write(socket_, asio::buffer(bytes.data(), bytes.size()), error);
     return static_cast<bool>(error);
 }
 
-std::vector<std::uint8_t> Wire::read(std::size_t bytes) {
+std::vector<std::uint8_t> ClientSocket::read(std::size_t bytes) {
     std::vector<std::uint8_t> got(bytes);
     error_code error;
     got.resize(asio::read(socket_, asio::buffer(got), error));
     return got;
 }
 
-bool Wire::closed_by_peer() {
+bool ClientSocket::closed_by_peer() {
     std::uint8_t byte = 0;
     const auto got = ::recv(socket_.native_handle(), &byte, 1, 0);
     return got == 0 || (got < 0 && errno == ECONNRESET);
 }
 
-void Wire::no_more() {
+void ClientSocket::shutdown_send() {
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send);
 }
-void Wire::close() {
+void ClientSocket::close() {
     socket_.close();
 }
 
