@@ -6,8 +6,8 @@ using conductor::BlockHash;
 
 namespace {
 
-struct Kona : Driving {
-    Kona() : Driving{"driver-kona", "io.conductord.kona", {}} {}
+struct Kona : DriverFixture {
+    Kona() : DriverFixture{"driver-kona", "io.conductord.kona", {}} {}
     void engine_is_at(const BlockHash& hash) {
         nodes.result("eth_getBlockByNumber", R"({"hash":")" + hex_of(hash) + R"(","parentHash":")" +
                                                  hex_of(filled(1)) + R"(","number":"0x7","timestamp":"0x65"})");
@@ -95,10 +95,10 @@ TEST_CASE("a stop succeeds despite an error if kona is inactive afterwards", "[p
     CHECK_FALSE(stopped->already);
     CHECK_FALSE(stopped->head.has_value());
 
-    const auto runs_on = kona.stop();
-    REQUIRE_FALSE(runs_on.has_value());
-    CHECK(runs_on.error().status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(runs_on.error().text == "failed to send head request");
+    const auto still_active = kona.stop();
+    REQUIRE_FALSE(still_active.has_value());
+    CHECK(still_active.error().status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(still_active.error().text == "failed to send head request");
 }
 
 TEST_CASE("a stop fails if kona is unreachable or its state cannot be confirmed", "[plugins][driver-kona]") {

@@ -8,9 +8,9 @@ using conductor::Result;
 
 namespace {
 
-struct Driven : Driving {
-    explicit Driven(const std::string& mode = "auto")
-        : Driving{"driver-op-node", "io.conductord.op-node", {raw("start_mode", mode)}} {}
+struct OpNodeDriver : DriverFixture {
+    explicit OpNodeDriver(const std::string& mode = "auto")
+        : DriverFixture{"driver-op-node", "io.conductord.op-node", {raw("start_mode", mode)}} {}
 };
 
 template <class T>
@@ -22,8 +22,8 @@ CallError refused(const Result<T, CallError>& result) {
 constexpr const char* raw_transaction{"eth_getRawTransactionByBlockHashAndIndex"};
 
 /// The recorded block, changed to have `count` different transactions.
-struct Full : Driven {
-    explicit Full(std::size_t count) {
+struct DriverWithBlock : OpNodeDriver {
+    explicit DriverWithBlock(std::size_t count) {
         auto block = recorded("okx", "eth_getBlockByNumber [\"0x1\", false]").reply;
         const auto hashes = json_slice(block.body, "/result/transactions");
         const std::string transaction{*json_slice(block.body, "/result/transactions/0")};
@@ -37,7 +37,7 @@ struct Full : Driven {
     }
     static std::string text(std::size_t i) { return "0x7e" + std::to_string(1000 + i); }
     /// Whether the payload holds transactions 0 … count − 1 in their order.
-    static bool holds(const std::string& payload, std::size_t count) {
+    static bool has_transactions(const std::string& payload, std::size_t count) {
         for (std::size_t i = 0; i < count; ++i)
             if (json_slice(payload, "/executionPayload/transactions/" + std::to_string(i)) !=
                 "\"" + text(i) + "\"")
@@ -46,7 +46,7 @@ struct Full : Driven {
     }
 };
 
-HttpReply lone_error(int code, const std::string& message) {
+HttpReply batch_rejection(int code, const std::string& message) {
     return {200, R"({"jsonrpc":"2.0","id":null,"error":{"code":)" + std::to_string(code) + R"(,"message":")" +
                      message + "\"}}"};
 }
@@ -55,49 +55,49 @@ HttpReply lone_error(int code, const std::string& message) {
 
 TEST_CASE("a start passes the hash and recognises a running sequencer", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
-    Driven driven;
-    driven.nodes.responds("admin_startSequencer", recorded(flavour, "start with the head's hash"));
-    CHECK_FALSE(driven.start(filled(0x11))->already);
-    CHECK(driven.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
+    OpNodeDriver driver;
+    driver.nodes.responds("admin_startSequencer", recorded(flavour, "start with the head's hash"));
+    CHECK_FALSE(driver.start(filled(0x11))->already);
+    CHECK(driver.nodes.asked().back() == "node admin_startSequencer [\"" + hex_of(filled(0x11)) + "\"]");
 
-    Driven running;
+    OpNodeDriver running;
     running.nodes.responds("admin_startSequencer", recorded(flavour, "start when running"));
     CHECK(running.start(filled(0x11))->already);
 }
 
 TEST_CASE("a refused start can be retried and keeps op-node's error text", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
-    Driven mismatch;
+    OpNodeDriver mismatch;
     mismatch.nodes.responds("admin_startSequencer", recorded(flavour, "start with a wrong hash"));
     const auto error = refused(mismatch.start(filled(0x11)));
     CHECK(error.status == CONDUCTOR_REMOTE_ERROR);
     CHECK(error.text.starts_with("block hash does not match: head 0x"));
 
-    Driven follower;
+    OpNodeDriver follower;
     follower.nodes.responds("admin_startSequencer", recorded(flavour, "start on a follower"));
     CHECK(refused(follower.start(filled(0x11))).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(refused(follower.start(filled(0x11))).text == "sequencer is not the leader, aborting");
 }
 
 TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]") {
-    Driven no_admin;
+    OpNodeDriver no_admin;
     no_admin.nodes.responds("admin_startSequencer", recorded("okx", "admin_foo"));
     no_admin.nodes.responds("admin_sequencerActive", recorded("okx", "admin_foo"));
     CHECK(refused(no_admin.start(filled(1))).status == CONDUCTOR_BAD_CONFIG);
     CHECK_THAT(refused(no_admin.active()).text,
                Catch::Contains("enable rpc.enable-admin") && Catch::Contains("--mode sequencer"));
 
-    Driven not_enabled;
+    OpNodeDriver not_enabled;
     not_enabled.nodes.error("admin_stopSequencer", -32000, "sequencer is not enabled");
     CHECK(refused(not_enabled.stop()).status == CONDUCTOR_BAD_CONFIG);
 
-    Driven locked;
+    OpNodeDriver locked;
     locked.nodes.responds("admin_sequencerActive", HttpReply{401, "missing token"});
     CHECK(refused(locked.active()).status == CONDUCTOR_BAD_CONFIG);
     CHECK(refused(locked.start(std::nullopt)).status == CONDUCTOR_BAD_CONFIG);
     CHECK_THAT(refused(locked.active()).text, Catch::Contains("credentials"));
 
-    Driven vhosts;
+    OpNodeDriver vhosts;
     vhosts.nodes.responds("eth_getBlockByNumber", HttpReply{403, "invalid host specified\n"});
     CHECK_THAT(refused(vhosts.unsafe_head()).text,
                Catch::StartsWith("eth_getBlockByNumber at endpoint \"execution\": HTTP status 403") &&
@@ -105,41 +105,41 @@ TEST_CASE("a configuration error names its remedy", "[plugins][driver-op-node]")
 }
 
 TEST_CASE("the driver distinguishes an unreachable node from a timeout", "[plugins][driver-op-node]") {
-    Driven driven;
-    CHECK(refused(driven.active()).status == CONDUCTOR_UNREACHABLE);
-    CHECK(refused(driven.unsafe_head()).status == CONDUCTOR_UNREACHABLE);
-    driven.nodes.fails("admin_stopSequencer", {HttpError::Kind::timed_out, "context deadline exceeded"});
-    CHECK(refused(driven.stop()).status == CONDUCTOR_TIMED_OUT);
-    CHECK(refused(driven.stop()).text == "context deadline exceeded");
+    OpNodeDriver driver;
+    CHECK(refused(driver.active()).status == CONDUCTOR_UNREACHABLE);
+    CHECK(refused(driver.unsafe_head()).status == CONDUCTOR_UNREACHABLE);
+    driver.nodes.fails("admin_stopSequencer", {HttpError::Kind::timed_out, "context deadline exceeded"});
+    CHECK(refused(driver.stop()).status == CONDUCTOR_TIMED_OUT);
+    CHECK(refused(driver.stop()).text == "context deadline exceeded");
 }
 
 TEST_CASE("auto mode starts without the hash only if the head matches", "[plugins][driver-op-node]") {
     const auto latest = recorded("okx", "latest");
-    Driven driven;
-    driven.nodes.error("admin_startSequencer", -32602, "too many arguments, want at most 0");
-    driven.nodes.result("admin_startSequencer", "null");
-    driven.nodes.result("admin_sequencerActive", "false");
-    driven.nodes.responds("eth_getBlockByNumber", latest);
-    const auto head = driven.unsafe_head();
+    OpNodeDriver driver;
+    driver.nodes.error("admin_startSequencer", -32602, "too many arguments, want at most 0");
+    driver.nodes.result("admin_startSequencer", "null");
+    driver.nodes.result("admin_sequencerActive", "false");
+    driver.nodes.responds("eth_getBlockByNumber", latest);
+    const auto head = driver.unsafe_head();
     REQUIRE(head);
 
-    CHECK_FALSE(driven.start(head->hash)->already);
-    CHECK(driven.nodes.asked().back() == "node admin_startSequencer -");
-    const auto error = refused(driven.start(filled(0x22)));
+    CHECK_FALSE(driver.start(head->hash)->already);
+    CHECK(driver.nodes.asked().back() == "node admin_startSequencer -");
+    const auto error = refused(driver.start(filled(0x22)));
     CHECK(error.status == CONDUCTOR_REMOTE_ERROR);
     CHECK(error.text == "block hash does not match: head " + hex_of(head->hash) + ":" +
                             std::to_string(head->number.value()) + ", received " + hex_of(filled(0x22)));
-    CHECK(driven.nodes.asked().back() == "execution eth_getBlockByNumber [\"latest\",false]");
+    CHECK(driver.nodes.asked().back() == "execution eth_getBlockByNumber [\"latest\",false]");
 }
 
 TEST_CASE("hash-param mode never starts without the hash, parameterless mode never with it",
           "[plugins][driver-op-node]") {
-    Driven strict{"hash-param"};
+    OpNodeDriver strict{"hash-param"};
     strict.nodes.responds("admin_startSequencer", recorded("okx", "start params []"));
     CHECK(refused(strict.start(filled(1))).status == CONDUCTOR_REMOTE_ERROR);
     CHECK(strict.nodes.asked().size() == 1);
 
-    Driven bare{"parameterless"};
+    OpNodeDriver bare{"parameterless"};
     bare.nodes.result("admin_sequencerActive", "true");
     CHECK(bare.start(filled(1))->already);
     CHECK(bare.nodes.asked() == std::vector<std::string>{"node admin_sequencerActive -"});
@@ -148,73 +148,73 @@ TEST_CASE("hash-param mode never starts without the hash, parameterless mode nev
 TEST_CASE("a stop returns the head, and succeeds if the sequencer is not running",
           "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
-    Driven driven;
+    OpNodeDriver driver;
     const auto answer = recorded(flavour, "stop");
-    driven.nodes.responds("admin_stopSequencer", answer);
-    const auto stopped = driven.stop();
+    driver.nodes.responds("admin_stopSequencer", answer);
+    const auto stopped = driver.stop();
     REQUIRE(stopped);
     CHECK_FALSE(stopped->already);
     REQUIRE(stopped->head);
     CHECK(hex_of(*stopped->head) == string_at(answer.reply.body, "/result"));
 
-    Driven idle;
+    OpNodeDriver idle;
     idle.nodes.responds("admin_stopSequencer", recorded(flavour, "stop when stopped"));
     CHECK(idle.stop()->already);
     CHECK_FALSE(idle.stop()->head);
 
-    Driven mute;
-    mute.nodes.result("admin_stopSequencer", "null");
-    CHECK_FALSE(mute.stop()->already);
-    CHECK_FALSE(mute.stop()->head);
+    OpNodeDriver without_hash;
+    without_hash.nodes.result("admin_stopSequencer", "null");
+    CHECK_FALSE(without_hash.stop()->already);
+    CHECK_FALSE(without_hash.stop()->head);
 }
 
 TEST_CASE("active and conductor-enabled are asked of the node each time", "[plugins][driver-op-node]") {
-    Driven driven;
-    driven.nodes.responds("admin_sequencerActive", recorded("okx", "active"));
-    driven.nodes.result("admin_sequencerActive", "true");
-    driven.nodes.result("admin_sequencerActive", "\"yes\"");
-    driven.nodes.result("admin_sequencerActive", "null");
-    CHECK_FALSE(*driven.active());
-    CHECK(*driven.active());
-    CHECK(refused(driven.active()).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(refused(driven.active()).text == "the answer null has an unexpected type");
+    OpNodeDriver driver;
+    driver.nodes.responds("admin_sequencerActive", recorded("okx", "active"));
+    driver.nodes.result("admin_sequencerActive", "true");
+    driver.nodes.result("admin_sequencerActive", "\"yes\"");
+    driver.nodes.result("admin_sequencerActive", "null");
+    CHECK_FALSE(*driver.active());
+    CHECK(*driver.active());
+    CHECK(refused(driver.active()).status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(refused(driver.active()).text == "the answer null has an unexpected type");
 
-    driven.nodes.responds("admin_conductorEnabled", recorded("base", "admin_conductorEnabled"));
-    driven.nodes.responds("admin_conductorEnabled", recorded("base", "admin_foo"));
-    driven.nodes.error("admin_conductorEnabled", -32000, "Method Not Found");
-    driven.nodes.error("admin_conductorEnabled", -32000, "busy");
-    CHECK(*driven.conductor_enabled());
-    CHECK(refused(driven.conductor_enabled()).status == CONDUCTOR_UNSUPPORTED);
-    CHECK(refused(driven.conductor_enabled()).status == CONDUCTOR_UNSUPPORTED);
-    CHECK(refused(driven.conductor_enabled()).status == CONDUCTOR_REMOTE_ERROR);
+    driver.nodes.responds("admin_conductorEnabled", recorded("base", "admin_conductorEnabled"));
+    driver.nodes.responds("admin_conductorEnabled", recorded("base", "admin_foo"));
+    driver.nodes.error("admin_conductorEnabled", -32000, "Method Not Found");
+    driver.nodes.error("admin_conductorEnabled", -32000, "busy");
+    CHECK(*driver.conductor_enabled());
+    CHECK(refused(driver.conductor_enabled()).status == CONDUCTOR_UNSUPPORTED);
+    CHECK(refused(driver.conductor_enabled()).status == CONDUCTOR_UNSUPPORTED);
+    CHECK(refused(driver.conductor_enabled()).status == CONDUCTOR_REMOTE_ERROR);
 }
 
 TEST_CASE("blocks of op-geth are parsed", "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     const auto answer = recorded(flavour, "eth_getBlockByNumber [\"0x1\", false]");
-    Driven driven;
-    driven.nodes.responds("eth_getBlockByNumber", answer);
-    const auto block = driven.block_at(1);
+    OpNodeDriver driver;
+    driver.nodes.responds("eth_getBlockByNumber", answer);
+    const auto block = driver.block_at(1);
     REQUIRE(block);
     CHECK(block->number == BlockNumber{1});
     CHECK(hex_of(block->hash) == string_at(answer.reply.body, "/result/hash"));
     CHECK(hex_of(block->parent) == string_at(answer.reply.body, "/result/parentHash"));
     CHECK(block->timestamp_s > 1'700'000'000);
-    CHECK(driven.nodes.asked().back() == "execution eth_getBlockByNumber [\"0x1\",false]");
+    CHECK(driver.nodes.asked().back() == "execution eth_getBlockByNumber [\"0x1\",false]");
 
-    CHECK(refused(driven.block_at(255)).text == "asked for block 255, got 1");
-    CHECK(driven.nodes.asked().back() == "execution eth_getBlockByNumber [\"0xff\",false]");
+    CHECK(refused(driver.block_at(255)).text == "asked for block 255, got 1");
+    CHECK(driver.nodes.asked().back() == "execution eth_getBlockByNumber [\"0xff\",false]");
 }
 
 TEST_CASE("a missing block is NOT_FOUND, and a missing latest block is a remote error",
           "[plugins][driver-op-node]") {
-    Driven driven;
-    driven.nodes.result("eth_getBlockByNumber", "null");
-    CHECK(refused(driven.block_at(9)).status == CONDUCTOR_NOT_FOUND);
-    CHECK(refused(driven.payload_at(9)).status == CONDUCTOR_NOT_FOUND);
-    CHECK(refused(driven.unsafe_head()).status == CONDUCTOR_REMOTE_ERROR);
+    OpNodeDriver driver;
+    driver.nodes.result("eth_getBlockByNumber", "null");
+    CHECK(refused(driver.block_at(9)).status == CONDUCTOR_NOT_FOUND);
+    CHECK(refused(driver.payload_at(9)).status == CONDUCTOR_NOT_FOUND);
+    CHECK(refused(driver.unsafe_head()).status == CONDUCTOR_REMOTE_ERROR);
 
-    Driven nonsense;
+    OpNodeDriver nonsense;
     nonsense.nodes.result("eth_getBlockByNumber",
                           R"({"hash":"0x12","parentHash":"0x12","number":"0x1","timestamp":"0x1"})");
     CHECK(refused(nonsense.unsafe_head()).status == CONDUCTOR_REMOTE_ERROR);
@@ -224,14 +224,14 @@ TEST_CASE("posting a payload distinguishes success, permanent and temporary erro
           "[plugins][driver-op-node]") {
     const auto flavour = GENERATE("base", "okx");
     const auto known = recorded(flavour, "postUnsafePayload: old block, known");
-    Driven driven;
-    driven.nodes.responds("admin_postUnsafePayload", known);
+    OpNodeDriver driver;
+    driver.nodes.responds("admin_postUnsafePayload", known);
     const std::string envelope{*json_slice(known.params, "/0")};
-    CHECK_FALSE(driven.post(envelope)->already);
-    CHECK(driven.nodes.asked().back() == "node admin_postUnsafePayload [" + envelope + "]");
+    CHECK_FALSE(driver.post(envelope)->already);
+    CHECK(driver.nodes.asked().back() == "node admin_postUnsafePayload [" + envelope + "]");
 
     const auto status = [&](const HttpReply& reply) {
-        Driven other;
+        OpNodeDriver other;
         other.nodes.responds("admin_postUnsafePayload", reply);
         return refused(other.post("{}")).status;
     };
@@ -243,7 +243,7 @@ TEST_CASE("posting a payload distinguishes success, permanent and temporary erro
     CHECK(status(HttpReply{503, "resetting"}) == CONDUCTOR_REMOTE_ERROR);
 }
 
-TEST_CASE("a payload read back from op-geth is the one that op-node had accepted, member by member",
+TEST_CASE("a payload read back from op-geth is the one that op-node had accepted, field by field",
           "[plugins][driver-op-node]") {
     // The same block as a response of op-geth and as the envelope that op-node accepted.
     const auto block = recorded("okx", "eth_getBlockByNumber [\"0x1\", false]");
@@ -251,13 +251,13 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
     const std::string envelope{*json_slice(posted.params, "/0")};
     REQUIRE(string_at(envelope, "/executionPayload/blockHash") == string_at(block.reply.body, "/result/hash"));
 
-    Driven driven;
-    driven.nodes.responds("eth_getBlockByNumber", block);
-    driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex",
+    OpNodeDriver driver;
+    driver.nodes.responds("eth_getBlockByNumber", block);
+    driver.nodes.result("eth_getRawTransactionByBlockHashAndIndex",
                         std::string{*json_slice(envelope, "/executionPayload/transactions/0")});
-    const auto fetched = driven.payload_at(1);
+    const auto fetched = driver.payload_at(1);
     if (!fetched) FAIL(fetched.error().text);
-    CHECK(driven.nodes.asked().back() == "execution eth_getRawTransactionByBlockHashAndIndex [\"" +
+    CHECK(driver.nodes.asked().back() == "execution eth_getRawTransactionByBlockHashAndIndex [\"" +
                                              string_at(block.reply.body, "/result/hash") + "\",\"0x0\"]");
     CHECK(json_slice(*fetched, "/parentBeaconBlockRoot") == json_slice(envelope, "/parentBeaconBlockRoot"));
     for (const std::string name :
@@ -273,66 +273,66 @@ TEST_CASE("a payload read back from op-geth is the one that op-node had accepted
 
 TEST_CASE("the transactions of a block are asked for in batches of at most a hundred",
           "[plugins][driver-op-node]") {
-    Full driven{250};
-    const auto fetched = driven.payload_at(1);
+    DriverWithBlock driver{250};
+    const auto fetched = driver.payload_at(1);
     if (!fetched) FAIL(fetched.error().text);
-    CHECK(Full::holds(*fetched, 250));
-    CHECK(driven.nodes.asked() == std::vector<std::string>{"execution eth_getBlockByNumber [\"0x1\",false]",
+    CHECK(DriverWithBlock::has_transactions(*fetched, 250));
+    CHECK(driver.nodes.asked() == std::vector<std::string>{"execution eth_getBlockByNumber [\"0x1\",false]",
                                                            "execution batch of 100", "execution batch of 100",
                                                            "execution batch of 50"});
 }
 
 TEST_CASE("after a failed batch all transactions are requested one by one", "[plugins][driver-op-node]") {
-    Full driven{101};
-    SECTION("it refuses") {
-        driven.nodes.batch_says(lone_error(-32600, "batch requests are not supported"));
+    DriverWithBlock driver{101};
+    SECTION("the node rejects batches") {
+        driver.nodes.batch_responds(batch_rejection(-32600, "batch requests are not supported"));
     }
-    SECTION("a proxy refuses") {
-        driven.nodes.batch_says({405, "no batches here"});
+    SECTION("a proxy rejects batches") {
+        driver.nodes.batch_responds({405, "no batches here"});
     }
-    SECTION("it answers something else") {
-        driven.nodes.batch_says({200, R"({"jsonrpc":"2.0","id":1,"result":"0x7e"})"});
+    SECTION("the response is not an array") {
+        driver.nodes.batch_responds({200, R"({"jsonrpc":"2.0","id":1,"result":"0x7e"})"});
     }
     SECTION("the response is not JSON") {
-        driven.nodes.batch_says({200, "[{\"id\":"});
+        driver.nodes.batch_responds({200, "[{\"id\":"});
     }
-    const auto fetched = driven.payload_at(1);
+    const auto fetched = driver.payload_at(1);
     if (!fetched) FAIL(fetched.error().text);
-    CHECK(Full::holds(*fetched, 101));
-    CHECK(driven.nodes.asked().size() == 2 + 101);
-    CHECK(driven.nodes.asked()[1] == "execution batch of 100");
-    CHECK(driven.nodes.asked()[2].starts_with("execution eth_getRawTransactionByBlockHashAndIndex [\"0x"));
+    CHECK(DriverWithBlock::has_transactions(*fetched, 101));
+    CHECK(driver.nodes.asked().size() == 2 + 101);
+    CHECK(driver.nodes.asked()[1] == "execution batch of 100");
+    CHECK(driver.nodes.asked()[2].starts_with("execution eth_getRawTransactionByBlockHashAndIndex [\"0x"));
 }
 
 TEST_CASE("transactions that are missing from a batch response are requested one by one",
           "[plugins][driver-op-node]") {
     // Of four calls, the first has no response and the third was too large. Unknown and repeated ids are
     // ignored.
-    Full driven{4};
-    driven.nodes.batch_says(
+    DriverWithBlock driver{4};
+    driver.nodes.batch_responds(
         {200, R"([{"id":5,"result":"0x7e1003"},{"id":3,"result":"0x7e1001"},{"id":3,"result":"0xdead"},)"
               R"({"id":4,"error":{"code":-32003,"message":"response too large"}},{"id":99,"result":"0xdead"},)"
               R"({"id":"2","result":"0xdead"},{"id":null,"result":"0xdead"},7,{"id":2}])"});
-    Full::Got<std::string> fetched = driven.payload_at(1);
+    DriverWithBlock::DriverResult<std::string> fetched = driver.payload_at(1);
     if (!fetched) FAIL(fetched.error().text);
     // The single requests for the first and third get the first two queued responses.
     CHECK(json_slice(*fetched, "/executionPayload/transactions") ==
           R"(["0x7e1000","0x7e1001","0x7e1001","0x7e1003"])");
-    REQUIRE(driven.nodes.asked().size() == 4);
-    CHECK(driven.nodes.asked()[2].ends_with(",\"0x0\"]"));
-    CHECK(driven.nodes.asked()[3].ends_with(",\"0x2\"]"));
+    REQUIRE(driver.nodes.asked().size() == 4);
+    CHECK(driver.nodes.asked()[2].ends_with(",\"0x0\"]"));
+    CHECK(driver.nodes.asked()[3].ends_with(",\"0x2\"]"));
 }
 
 TEST_CASE("an error within a batch or a timeout does not lead to single requests",
           "[plugins][driver-op-node]") {
-    Full driven{3};
-    driven.nodes.batch_says({200, R"([{"id":2,"result":"0x7e1000"},{"id":3,"error":{"code":-32000,)"
-                                  R"("message":"missing trie node"}},{"id":4,"result":"0x7e1002"}])"});
-    CHECK_THAT(refused(driven.payload_at(1)).text, Catch::Contains("missing trie node"));
-    CHECK(driven.nodes.asked().size() == 3);
-    CHECK(driven.nodes.asked().back() == R"(execution eth_getBlockByNumber ["0x1",true])");
+    DriverWithBlock driver{3};
+    driver.nodes.batch_responds({200, R"([{"id":2,"result":"0x7e1000"},{"id":3,"error":{"code":-32000,)"
+                                      R"("message":"missing trie node"}},{"id":4,"result":"0x7e1002"}])"});
+    CHECK_THAT(refused(driver.payload_at(1)).text, Catch::Contains("missing trie node"));
+    CHECK(driver.nodes.asked().size() == 3);
+    CHECK(driver.nodes.asked().back() == R"(execution eth_getBlockByNumber ["0x1",true])");
 
-    Driven late;
+    OpNodeDriver late;
     late.nodes.responds(
         "eth_getBlockByNumber",
         HttpReply{200, R"({"result":{"number":"0x1","hash":"0x11","transactions":["0x1","0x2"]}})"});
@@ -342,17 +342,17 @@ TEST_CASE("an error within a batch or a timeout does not lead to single requests
 }
 
 TEST_CASE("a payload with a missing transaction is an error", "[plugins][driver-op-node]") {
-    Driven driven;
-    driven.nodes.responds("eth_getBlockByNumber", recorded("okx", "eth_getBlockByNumber [\"0x1\", false]"));
-    driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "null");
-    driven.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "\"0x\"");
-    driven.nodes.fails("eth_getRawTransactionByBlockHashAndIndex", {HttpError::Kind::timed_out, "late"});
-    CHECK(refused(driven.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(refused(driven.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK_THAT(refused(driven.payload_at(1)).text, Catch::Contains("\"execution\": late; "));
+    OpNodeDriver driver;
+    driver.nodes.responds("eth_getBlockByNumber", recorded("okx", "eth_getBlockByNumber [\"0x1\", false]"));
+    driver.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "null");
+    driver.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "\"0x\"");
+    driver.nodes.fails("eth_getRawTransactionByBlockHashAndIndex", {HttpError::Kind::timed_out, "late"});
+    CHECK(refused(driver.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(refused(driver.payload_at(1)).status == CONDUCTOR_REMOTE_ERROR);
+    CHECK_THAT(refused(driver.payload_at(1)).text, Catch::Contains("\"execution\": late; "));
 }
 
 TEST_CASE("the head is read from a block with 100,000 transactions", "[plugins][driver-op-node]") {
-    Full driven{100'000};
-    CHECK(driven.unsafe_head()->number == BlockNumber{1});
+    DriverWithBlock driver{100'000};
+    CHECK(driver.unsafe_head()->number == BlockNumber{1});
 }

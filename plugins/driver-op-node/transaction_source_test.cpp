@@ -74,14 +74,14 @@ private:
 std::string read_back(const std::string& driver, const ProxiedEngine& engine, const ProxiedEngine& fallback,
                       std::chrono::nanoseconds latency = {}) {
     const auto client = *BlockingHttp::make({{"execution", engine.endpoint()}, {"node", fallback.endpoint()}});
-    Driving driving{
+    DriverFixture fixture{
         "driver-" + driver, "io.conductord." + driver, {raw_list<std::string>("execution_fallback", {"node"})}};
-    driving.world.clock->monotonic = SystemClock{}.monotonic_ns();
-    driving.world.http->answer = [&](const HttpCall& call) {
-        driving.world.clock->monotonic += static_cast<std::uint64_t>(latency.count());
+    fixture.world.clock->monotonic = SystemClock{}.monotonic_ns();
+    fixture.world.http->answer = [&](const HttpCall& call) {
+        fixture.world.clock->monotonic += static_cast<std::uint64_t>(latency.count());
         return client->post(call);
     };
-    const auto envelope = driving.wait<std::string>(
+    const auto envelope = fixture.wait<std::string>(
         [](auto& host, auto done) { host.payload_at(BlockNumber{1}, 30s, std::move(done)); });
     if (!envelope) return envelope.error().text;
     return std::string{json::View::parse(*envelope)["executionPayload"]["transactions"].raw()};
@@ -111,9 +111,9 @@ TEST_CASE("slow single requests leave time to read the full block", "[plugins][r
 }
 
 TEST_CASE("a payload built from a full block of op-geth has the hash of that block", "[plugins][read-back]") {
-    Driving driving{"driver-op-node", "io.conductord.op-node", {}};
-    driving.nodes.result("eth_getBlockByNumber", recorded_full_block());
-    const auto text = driving.payload_at(1);
+    DriverFixture fixture{"driver-op-node", "io.conductord.op-node", {}};
+    fixture.nodes.result("eth_getBlockByNumber", recorded_full_block());
+    const auto text = fixture.payload_at(1);
     REQUIRE(text);
     const auto envelope = payload::envelope_from_json(*text, {});
     REQUIRE(envelope);
@@ -123,12 +123,12 @@ TEST_CASE("a payload built from a full block of op-geth has the hash of that blo
 TEST_CASE("if no source has the transactions, the error names each method and endpoint",
           "[plugins][read-back]") {
     const auto error_with = [](const std::string& from, const std::string& to) {
-        Driving driving{"driver-op-node", "io.conductord.op-node", {}};
+        DriverFixture fixture{"driver-op-node", "io.conductord.op-node", {}};
         auto block = recorded_full_block();
-        driving.nodes.result("eth_getBlockByNumber", block);
-        driving.nodes.result("eth_getBlockByNumber", block.replace(block.find(from), from.size(), to));
-        driving.nodes.error("eth_getRawTransactionByBlockHashAndIndex", -32601, "Method not found");
-        return driving.payload_at(1).error().text;
+        fixture.nodes.result("eth_getBlockByNumber", block);
+        fixture.nodes.result("eth_getBlockByNumber", block.replace(block.find(from), from.size(), to));
+        fixture.nodes.error("eth_getRawTransactionByBlockHashAndIndex", -32601, "Method not found");
+        return fixture.payload_at(1).error().text;
     };
     CHECK(error_with("\"0x7e\"", "\"0x55\"") ==
           "eth_getRawTransactionByBlockHashAndIndex at endpoint \"execution\": Method not found; "

@@ -41,14 +41,14 @@ TEST_CASE("a file system with room is healthy, one without is not", "[plugins][h
     CHECK(finding.detail.find(" bytes left at /, want 4398046511104000") != std::string::npos);
 }
 
-TEST_CASE("below the warning a disk is degraded", "[plugins][health-disk]") {
+TEST_CASE("below warn_free a disk is degraded", "[plugins][health-disk]") {
     Disk disk{{paths({"/"}), raw("min_free", "1B"), raw("warn_free", "4000TiB")}};
     const auto finding = disk.judge();
     CHECK(finding.status == CheckStatus::degraded);
     CHECK(finding.reason == "disk.warn");
 }
 
-TEST_CASE("a disk without inodes is as full as one without space", "[plugins][health-disk]") {
+TEST_CASE("below min_inodes a disk is unhealthy", "[plugins][health-disk]") {
     Disk disk{{paths({"/"}), raw("min_free", "1B"), inodes(INT64_MAX)}};
     if (disk.world.judge(*disk.instance).status == CheckStatus::healthy) {
         WARN("the file system at / counts no inodes");

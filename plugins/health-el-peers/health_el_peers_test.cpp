@@ -7,7 +7,7 @@ namespace {
 
 struct ElCheck {
     World world;
-    Nodes nodes{world};
+    ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 
     explicit ElCheck(const std::string& api, std::int64_t min = 2)
@@ -81,9 +81,9 @@ TEST_CASE("an oversized or malformed peer list gives an unknown result", "[plugi
     ElCheck check{"admin"};
     check.nodes.fails("admin_peers", {HttpError::Kind::too_large, "answer above 4 MiB"});
     check.nodes.result("admin_peers", R"({"a":1,"b":2,"c":3})");
-    CHECK(probe_failed(check.judge()));
-    CHECK(probe_failed(check.judge()));
+    CHECK(check_failed(check.judge()));
+    CHECK(check_failed(check.judge()));
     ElCheck net{"net"};
     net.nodes.result("net_peerCount", R"("many")");
-    CHECK(probe_failed(net.judge()));
+    CHECK(check_failed(net.judge()));
 }

@@ -21,11 +21,11 @@ struct Program {
     std::unique_ptr<Instance> instance;
 
     explicit Program(const std::string& script, std::vector<TomlEntry> more = {},
-                     std::vector<std::string> words_after = {})
+                     std::vector<std::string> arguments = {})
         : file{directory.write("check", "#!/bin/sh\n" + script)} {
         ::chmod(file.c_str(), 0755);
-        words_after.insert(words_after.begin(), file.string());
-        more.push_back(string_list("command", words_after));
+        arguments.insert(arguments.begin(), file.string());
+        more.push_back(string_list("command", arguments));
         instance = world.make("health-exec", "io.conductord.exec", std::move(more));
         REQUIRE(world.open(*instance));
     }
@@ -57,20 +57,20 @@ TEST_CASE("exit codes 0 to 3 are the four verdicts, the output is the detail", "
     finding = Program{"exit 3"}.judge();
     CHECK(finding.status == CheckStatus::unknown);
     CHECK(finding.reason == "exec.unknown");
-    CHECK_FALSE(probe_failed(finding));
+    CHECK_FALSE(check_failed(finding));
 }
 
 TEST_CASE("other exit codes, a signal and a missing program give an unknown result", "[plugins][health-exec]") {
     auto finding = Program{"echo usage; exit 64"}.judge();
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail.find("exited with 64, expected 0 to 3: usage") != std::string::npos);
     finding = Program{"kill -9 $$"}.judge();
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail.find("was ended by signal 9") != std::string::npos);
     Program gone{"exit 0"};
     fs::remove(gone.file);
     finding = gone.judge();
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail == gone.file.string() + ": No such file or directory");
 }
 
@@ -87,23 +87,23 @@ TEST_CASE("no shell reads the arguments, and no variable of the daemon is inheri
 TEST_CASE("a program that hangs is killed in time, with everything that it has started",
           "[plugins][health-exec]") {
     TemporaryDirectory directory;
-    const auto note = directory.path() / "pid";
-    Program hangs{"sleep 300 & echo $! > " + note.string() + "; wait"};
+    const auto pid_file = directory.path() / "pid";
+    Program hangs{"sleep 300 & echo $! > " + pid_file.string() + "; wait"};
     const auto finding = hangs.judge(500ms);
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail.find("did not end in time and was killed") != std::string::npos);
     CHECK_FALSE(hangs.instance->out_of_service());
     CHECK(hangs.instance->abandoned() == 0);
-    CHECK(ended_soon(std::stoi(content(note))));
+    CHECK(ended_soon(std::stoi(content(pid_file))));
 }
 
 TEST_CASE("children are killed when the program exits, even if they keep its output open",
           "[plugins][health-exec]") {
     TemporaryDirectory directory;
-    const auto note = directory.path() / "pid";
-    Program program{"sleep 300 & echo $! > " + note.string() + "; echo done; exit 2"};
+    const auto pid_file = directory.path() / "pid";
+    Program program{"sleep 300 & echo $! > " + pid_file.string() + "; echo done; exit 2"};
     CHECK(program.judge().detail == "done");
-    CHECK(ended_soon(std::stoi(content(note))));
+    CHECK(ended_soon(std::stoi(content(pid_file))));
 }
 
 TEST_CASE("output above 4 KiB is truncated and does not block the program", "[plugins][health-exec]") {
@@ -115,7 +115,7 @@ TEST_CASE("a program that other users can modify is not run", "[plugins][health-
     Program program{"exit 0"};
     ::chmod(program.file.c_str(), 0777);
     auto finding = program.judge();
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail.find("fix it with: chmod go-w ") != std::string::npos);
     ::chmod(program.file.c_str(), 0755);
     CHECK(program.judge().status == CheckStatus::healthy);

@@ -11,7 +11,7 @@ TomlEntry code_list(const std::string& key, std::vector<std::int64_t> codes) {
 
 struct Page {
     World world;
-    Nodes nodes{world};
+    ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
     explicit Page(std::vector<TomlEntry> options)
         : instance{world.make("health-http", "io.conductord.http", with_endpoint(std::move(options)))} {
@@ -65,7 +65,7 @@ TEST_CASE("an oversized page gives an unknown result, and an invalid path is ref
           "[plugins][health-http]") {
     Page page{{}};
     page.nodes.fails("GET ", {HttpError::Kind::too_large, "answer above 4 MiB"});
-    CHECK(probe_failed(page.judge()));
+    CHECK(check_failed(page.judge()));
 
     World world;
     auto bad = world.make("health-http", "io.conductord.http", Page::with_endpoint({raw("path", "healthz")}));

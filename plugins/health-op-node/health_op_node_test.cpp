@@ -9,7 +9,7 @@ constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 struct Check {
     World world;
-    Nodes nodes{world};
+    ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 
     explicit Check(const std::string& id, std::vector<TomlEntry> options)
@@ -145,11 +145,11 @@ TEST_CASE("a node that does not answer, or answers with an error, is down", "[pl
 TEST_CASE("a response without the number gives an unknown result", "[plugins][health-op-node]") {
     Check sync{"io.conductord.op-node-sync", {raw("unsafe_interval", "12s")}};
     sync.nodes.result("optimism_syncStatus", "{}");
-    CHECK(probe_failed(sync.judge()));
+    CHECK(check_failed(sync.judge()));
     CHECK(sync.judge().status == CheckStatus::unknown);
     Check peers{"io.conductord.op-node-peers", {}};
     peers.nodes.result("opp2p_peerStats", R"({"table":0})");
-    CHECK(probe_failed(peers.judge()));
+    CHECK(check_failed(peers.judge()));
 }
 
 TEST_CASE("peers below the minimum are unhealthy, the minimum itself is not", "[plugins][health-op-node]") {

@@ -8,7 +8,7 @@ namespace {
 
 struct Boost {
     World world;
-    Nodes nodes{world};
+    ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 
     explicit Boost(const std::string& variant, std::vector<TomlEntry> more = {})
@@ -96,7 +96,7 @@ TEST_CASE("rollup-boost that does not listen is unreachable", "[plugins][health-
     check_unreachable(boost, "connect: connection refused");
 }
 
-TEST_CASE("partial answers within the tolerance are degraded and no error, one more is",
+TEST_CASE("partial failures are degraded up to the tolerance limit, and unhealthy above it",
           "[plugins][health-rollup-boost]") {
     Boost boost{"standard", {raw("tolerance_limit", std::int64_t{2}), raw("tolerance_interval", "10s")}};
     boost.nodes.page("/healthz", {206, ""});
@@ -108,13 +108,14 @@ TEST_CASE("partial answers within the tolerance are degraded and no error, one m
     CHECK(boost.world.log->lines.back().pairs == std::vector<LogPair>{{"currentValue", "1"}, {"limit", "2"}});
     CHECK(boost.at(109).status == CheckStatus::degraded);
     CHECK(boost.at(109).status == CheckStatus::unhealthy);
-    // The first is ten seconds old now, the second is not.
+    // The first failure has left the window of 10 s, the second has not.
     CHECK(boost.at(110).status == CheckStatus::degraded);
     CHECK(boost.at(111).status == CheckStatus::unhealthy);
     CHECK(boost.at(119).status == CheckStatus::degraded);
 }
 
-TEST_CASE("a burst across the edge of a window passes once, not twice", "[plugins][health-rollup-boost]") {
+TEST_CASE("the window slides, so a burst of failures is tolerated only up to the limit",
+          "[plugins][health-rollup-boost]") {
     constexpr std::uint64_t second = 1'000'000'000;
     Tolerance tolerance{3, 10 * second};
     int passed = 0;

@@ -7,8 +7,8 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-struct Provider : Providing {
-    Provider() : Providing{"profile-superchain", "io.conductord.superchain"} {}
+struct Provider : ProfileFixture {
+    Provider() : ProfileFixture{"profile-superchain", "io.conductord.superchain"} {}
 };
 
 bool has_line(const std::string& text, const std::string& line) {

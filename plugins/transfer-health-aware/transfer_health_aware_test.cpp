@@ -18,9 +18,9 @@ TransferMember fit(const std::string& id, Health health = Health::healthy, std::
     return member;
 }
 
-struct HealthAware : Strategy {
+struct HealthAware : StrategyFixture {
     explicit HealthAware(std::vector<TomlEntry> options = {})
-        : Strategy{"transfer-health-aware", "io.conductord.health-aware", std::move(options)} {}
+        : StrategyFixture{"transfer-health-aware", "io.conductord.health-aware", std::move(options)} {}
     /// The ranking of these members by leader `a` at block 100.
     Names order(std::vector<TransferMember> others) {
         others.push_back(voter("a"));
@@ -75,17 +75,17 @@ TEST_CASE("after a failed transfer a member comes last for failure_memory",
     CHECK(strategy.order({failed, fit("c", Health::degraded)}) == Names{"c", "b"});
     failed.failure_age = 30s;
     CHECK(strategy.order({failed, fit("c", Health::degraded)}) == Names{"b", "c"});
-    HealthAware forgetful{{raw("failure_memory", "1s")}};
+    HealthAware short_memory{{raw("failure_memory", "1s")}};
     failed.failure_age = 2s;
-    CHECK(forgetful.order({failed, fit("c", Health::degraded)}) == Names{"b", "c"});
+    CHECK(short_memory.order({failed, fit("c", Health::degraded)}) == Names{"b", "c"});
 }
 
-TEST_CASE("fewer blocks behind is better, too many is no candidate, an unknown head is last",
+TEST_CASE("members are ordered by lag, an unknown head comes last, and a lag above max_lag excludes",
           "[plugins][transfer-health-aware]") {
     HealthAware strategy;
-    auto headless = fit("b");
-    headless.head.reset();
-    CHECK(strategy.order({headless, fit("c", Health::healthy, 98), fit("d", Health::healthy, 99),
+    auto unknown_head = fit("b");
+    unknown_head.head.reset();
+    CHECK(strategy.order({unknown_head, fit("c", Health::healthy, 98), fit("d", Health::healthy, 99),
                           fit("e", Health::healthy, 67), fit("f", Health::healthy, 68)}) ==
           Names{"d", "c", "f", "b"});
     HealthAware strict{{raw("max_lag", std::int64_t{0})}};

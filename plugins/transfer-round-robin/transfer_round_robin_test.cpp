@@ -5,8 +5,8 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-struct RoundRobin : Strategy {
-    RoundRobin() : Strategy{"transfer-round-robin", "io.conductord.round-robin"} {}
+struct RoundRobin : StrategyFixture {
+    RoundRobin() : StrategyFixture{"transfer-round-robin", "io.conductord.round-robin"} {}
 };
 
 }  // namespace
@@ -24,10 +24,10 @@ TEST_CASE("each other voter is named once, by id as bytes, starting after the le
 
 TEST_CASE("round-robin ignores health", "[plugins][transfer-round-robin]") {
     RoundRobin strategy;
-    auto sick = voter("b");
-    sick.health = Health::unhealthy;
-    sick.paused = Tristate::yes;
-    CHECK(strategy.ranked("a", {voter("a"), sick}, {}) == std::vector<std::string>{"b"});
+    auto unhealthy = voter("b");
+    unhealthy.health = Health::unhealthy;
+    unhealthy.paused = Tristate::yes;
+    CHECK(strategy.ranked("a", {voter("a"), unhealthy}, {}) == std::vector<std::string>{"b"});
 }
 
 TEST_CASE("a non-voting leader gets an error, and a sole voter an empty list",

@@ -16,8 +16,8 @@ const testing::Library& misbehaving() {
     return library;
 }
 
-/// The result of the rule with that name prefix for the plugin in that mode.
-std::string seen(const std::string& rule, const std::string& mode) {
+/// The problem that the rule with this name prefix finds when the plugin runs in `mode`; empty if it passes.
+std::string problem_of(const std::string& rule, const std::string& mode) {
     const auto setup = [&mode](const std::string&, testing::Host& host) { host.option("mode", mode); };
     const testing::Subject subject{misbehaving(), *misbehaving().plugins().front(), setup};
     for (const auto& one : testing::rules())
@@ -27,7 +27,7 @@ std::string seen(const std::string& rule, const std::string& mode) {
 }
 
 // Undo the changes that the plugin made to the process.
-void restore_the_process() {
+void restore_process_state() {
     (void)std::signal(SIGUSR2, SIG_DFL);
     (void)::umask(022);
     (void)std::setlocale(LC_ALL, "C");
@@ -35,9 +35,9 @@ void restore_the_process() {
 }
 
 /// A sample plugin that queries the peer count of a node.
-class Peers final : public conductor::HealthCheck {
+class PeerCountCheck final : public conductor::HealthCheck {
 public:
-    explicit Peers(conductor::Host host) : host_{host} {}
+    explicit PeerCountCheck(conductor::Host host) : host_{host} {}
     conductor::Finding judge(const conductor_call& call) override {
         const auto answer = host_.call(call, "node", "peers");
         if (!answer.ok()) return conductor::Finding::unhealthy("down", answer.why());
@@ -50,18 +50,18 @@ private:
     conductor::Host host_;
 };
 
-int called = 0;
+int service_calls = 0;
 
 /// A host whose tables end before their first member.
 struct ShortHost : conductor_host {
     ShortHost() : conductor_host{} {
         size = sizeof(conductor_host);
         service = [](const conductor_host*, const char* id) -> const void* {
-            static constexpr conductor_log log{8, 0, [](auto...) { ++called; }};
+            static constexpr conductor_log log{8, 0, [](auto...) { ++service_calls; }};
             static constexpr conductor_clock clock{8, 0, [](auto...) { return std::uint64_t{0}; },
                                                    [](auto...) { return std::int64_t{0}; }};
-            static constexpr conductor_metrics metrics{8, 0, [](auto...) { ++called; },
-                                                       [](auto...) { ++called; }};
+            static constexpr conductor_metrics metrics{8, 0, [](auto...) { ++service_calls; },
+                                                       [](auto...) { ++service_calls; }};
             static constexpr conductor_config config{8, 0, nullptr, nullptr, nullptr, nullptr};
             static constexpr conductor_rpc rpc{8, 0, nullptr, nullptr, nullptr};
             const std::string_view wanted{id};
@@ -76,10 +76,10 @@ struct ShortHost : conductor_host {
 
 }  // namespace
 
-TEST_CASE("a scripted node answers in turn, refuses and hangs", "[sdk][kit]") {
+TEST_CASE("a scripted node responds in order, refuses connections and hangs", "[sdk][kit]") {
     testing::Host host;
     host.node().answers("peers", R"({"connected":3})").answers("peers", R"({"connected":"0x5"})");
-    Peers peers{conductor::Host{&host}};
+    PeerCountCheck peers{conductor::Host{&host}};
     const testing::Call call;
     CHECK(peers.judge(call).verdict == CONDUCTOR_HEALTHY);
     CHECK(host.gauges().at("connected") == 3);
@@ -93,8 +93,8 @@ TEST_CASE("a scripted node answers in turn, refuses and hangs", "[sdk][kit]") {
     host.node().refuses();
     CHECK(peers.judge(call).detail == "connect: connection refused");
     host.node().hangs();
-    const testing::Call brief{100ms};
-    CHECK(peers.judge(brief).detail == "context deadline exceeded");
+    const testing::Call short_call{100ms};
+    CHECK(peers.judge(short_call).detail == "context deadline exceeded");
     testing::Call cancelled{10s};
     cancelled.cancel();
     CHECK(peers.judge(cancelled).detail == "context canceled");
@@ -102,12 +102,13 @@ TEST_CASE("a scripted node answers in turn, refuses and hangs", "[sdk][kit]") {
 }
 
 TEST_CASE("a service that is withheld, or whose table is too short, is not offered", "[sdk][kit][abi]") {
-    testing::Host poor;
-    poor.withheld = {CONDUCTOR_LOG, CONDUCTOR_METRICS, CONDUCTOR_CLOCK, CONDUCTOR_CONFIG, CONDUCTOR_RPC};
+    testing::Host without_services;
+    without_services.withheld = {CONDUCTOR_LOG, CONDUCTOR_METRICS, CONDUCTOR_CLOCK, CONDUCTOR_CONFIG,
+                                 CONDUCTOR_RPC};
     const ShortHost lying;
-    called = 0;
+    service_calls = 0;
     for (const conductor_host* raw :
-         {static_cast<const conductor_host*>(&poor), static_cast<const conductor_host*>(&lying)}) {
+         {static_cast<const conductor_host*>(&without_services), static_cast<const conductor_host*>(&lying)}) {
         const conductor::Host host{raw};
         host.log(CONDUCTOR_LOG_INFO, "nobody listens", {{"key", "value"}});
         host.gauge("level", 1);
@@ -131,7 +132,7 @@ TEST_CASE("a service that is withheld, or whose table is too short, is not offer
         CHECK(status([&] { (void)host.get(call, "node", "/"); }) == CONDUCTOR_UNSUPPORTED);
         CHECK(status([&] { (void)host.json("{}").kind(); }) == CONDUCTOR_UNSUPPORTED);
     }
-    CHECK(called == 0);
+    CHECK(service_calls == 0);
 }
 
 TEST_CASE("a finding that is too short is not written to", "[sdk][kit][abi]") {
@@ -147,20 +148,20 @@ TEST_CASE("a finding that is too short is not written to", "[sdk][kit][abi]") {
 }
 
 TEST_CASE("each conformance rule detects its own violation and no other", "[sdk][kit][conformance]") {
-    CHECK(seen("a thousand instances", "good").empty());
-    CHECK(seen("deadline", "good").empty());
-    CHECK(seen("deadline", "deaf").find("judge came back ") == 0);
-    const std::map<std::string, std::string> left{{"descriptor", " (/dev/null) is open"},
-                                                  {"thread", " threads are still running"},
-                                                  {"handler", "the handler of signal 12 was changed"},
-                                                  {"umask", "the umask was changed"},
-                                                  {"directory", "the working directory was changed"},
-                                                  {"locale", "the locale was changed"},
-                                                  {"environment", "the environment was changed"}};
-    for (const auto& [mode, problem] : left) {
+    CHECK(problem_of("a thousand instances", "good").empty());
+    CHECK(problem_of("deadline", "good").empty());
+    CHECK(problem_of("deadline", "ignore-deadline").find("judge came back ") == 0);
+    const std::map<std::string, std::string> violations{{"descriptor", " (/dev/null) is open"},
+                                                        {"thread", " threads are still running"},
+                                                        {"handler", "the handler of signal 12 was changed"},
+                                                        {"umask", "the umask was changed"},
+                                                        {"directory", "the working directory was changed"},
+                                                        {"locale", "the locale was changed"},
+                                                        {"environment", "the environment was changed"}};
+    for (const auto& [mode, problem] : violations) {
         CAPTURE(mode);
-        CHECK(seen("a thousand instances", mode).find(problem) != std::string::npos);
-        restore_the_process();
+        CHECK(problem_of("a thousand instances", mode).find(problem) != std::string::npos);
+        restore_process_state();
     }
 }
 
@@ -173,12 +174,12 @@ TEST_CASE("if a plugin cannot be created, only the rules without an instance run
     std::vector<std::string> begun;
     std::map<std::string, std::string> problems;
     const auto setup = [](const std::string&, testing::Host& host) {
-        host.option("mode", std::string{"unmade"});
+        host.option("mode", std::string{"fail-in-create"});
     };
     testing::conform(
         {misbehaving(), *misbehaving().plugins().front(), setup},
         [&](const std::string& rule) { begun.push_back(rule); },
-        [&](const std::string& rule, const testing::Seen& saw) { problems[rule] = saw.problem; });
+        [&](const std::string& rule, const testing::Seen& result) { problems[rule] = result.problem; });
     CHECK(begun.back() == testing::can_be_made);
     CHECK(begun.size() == 6);
     CHECK(problems[testing::can_be_made] == "create: not today");
@@ -186,32 +187,33 @@ TEST_CASE("if a plugin cannot be created, only the rules without an instance run
 }
 
 TEST_CASE("a required option without a default gets a value of its type and bounds", "[sdk][kit]") {
-    const auto given = [](conductor_option option) { return testing::detail::plausible(option); };
-    CHECK(std::get<std::string>(given(conductor::option_string("k", nullptr, ""))) == "x");
-    CHECK(std::get<std::string>(given(conductor::option_choice("k", nullptr, "red|green", ""))) == "red");
-    CHECK(std::get<std::string>(given(conductor::option_endpoint("k", nullptr, ""))) == "node");
-    CHECK(std::get<std::int64_t>(given(conductor::option_integer("k", nullptr, 7, 9, ""))) == 7);
-    CHECK(std::get<double>(given(conductor::option_real("k", nullptr, ""))) == 1);
+    const auto plausible_value = [](conductor_option option) { return testing::detail::plausible(option); };
+    CHECK(std::get<std::string>(plausible_value(conductor::option_string("k", nullptr, ""))) == "x");
+    CHECK(std::get<std::string>(plausible_value(conductor::option_choice("k", nullptr, "red|green", ""))) ==
+          "red");
+    CHECK(std::get<std::string>(plausible_value(conductor::option_endpoint("k", nullptr, ""))) == "node");
+    CHECK(std::get<std::int64_t>(plausible_value(conductor::option_integer("k", nullptr, 7, 9, ""))) == 7);
+    CHECK(std::get<double>(plausible_value(conductor::option_real("k", nullptr, ""))) == 1);
 }
 
 TEST_CASE("a function table is validated before it is called", "[sdk][kit][abi]") {
-    const conductor_health_check whole{
-        sizeof whole, 0,
+    const conductor_health_check complete{
+        sizeof complete, 0,
         [](void*, const conductor_call*, conductor_finding*) -> conductor_status { return CONDUCTOR_OK; }};
-    const conductor_health_check brief{8, 0, whole.judge};
+    const conductor_health_check too_short{8, 0, complete.judge};
     const conductor_health_check empty{sizeof empty, 0, nullptr};
-    CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &whole).empty());
-    CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &brief) == "the table of its kind is too short");
+    CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &complete).empty());
+    CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &too_short) == "the table of its kind is too short");
     CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, &empty) == "the table of its kind has empty members");
     CHECK(testing::table_problem(CONDUCTOR_HEALTH_CHECK, nullptr) == "it has no table of its own kind");
     for (const auto* kind : {CONDUCTOR_SEQUENCER_DRIVER, CONDUCTOR_NETWORK_PROFILE, CONDUCTOR_LEADER_TRANSFER})
-        CHECK(testing::table_problem(kind, &brief) == "the table of its kind is too short");
+        CHECK(testing::table_problem(kind, &too_short) == "the table of its kind is too short");
 }
 
 #if !defined(__SANITIZE_ADDRESS__) && !defined(__SANITIZE_THREAD__)
 // Sanitizers report the leak themselves, and count no bytes.
 TEST_CASE("a memory leak is detected", "[sdk][kit][conformance]") {
-    CHECK(seen("a thousand instances", "memory").find("the heap grows by ") == 0);
+    CHECK(problem_of("a thousand instances", "memory").find("the heap grows by ") == 0);
 }
 #endif
 

@@ -15,10 +15,10 @@ namespace {
 
 /// A table that is directly followed by an inaccessible page.
 template <class T>
-class AtEdge {
+class GuardedTable {
 public:
     /// Bytes beyond `T` stand for future members.
-    AtEdge(const T& table, std::size_t size) : page_{static_cast<std::size_t>(::sysconf(_SC_PAGESIZE))} {
+    GuardedTable(const T& table, std::size_t size) : page_{static_cast<std::size_t>(::sysconf(_SC_PAGESIZE))} {
         base_ = static_cast<unsigned char*>(
             ::mmap(nullptr, 2 * page_, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0));
         REQUIRE(base_ != MAP_FAILED);
@@ -30,9 +30,9 @@ public:
         std::memcpy(at, &stated, sizeof stated);  // each begins with its size
         table_ = reinterpret_cast<T*>(at);
     }
-    ~AtEdge() { ::munmap(base_, 2 * page_); }
-    AtEdge(const AtEdge&) = delete;
-    AtEdge& operator=(const AtEdge&) = delete;
+    ~GuardedTable() { ::munmap(base_, 2 * page_); }
+    GuardedTable(const GuardedTable&) = delete;
+    GuardedTable& operator=(const GuardedTable&) = delete;
     [[nodiscard]] T* get() const { return table_; }
 
 private:
@@ -41,41 +41,43 @@ private:
     T* table_{nullptr};
 };
 
-enum class Which { host, call, log, clock, config, metrics, rpc, finding, transfer };
+enum class TableId { host, call, log, clock, config, metrics, rpc, finding, transfer };
 
-constexpr std::pair<Which, std::size_t> tables[] = {
-    {Which::host, sizeof(conductor_host)},        {Which::call, sizeof(conductor_call)},
-    {Which::log, sizeof(conductor_log)},          {Which::clock, sizeof(conductor_clock)},
-    {Which::config, sizeof(conductor_config)},    {Which::metrics, sizeof(conductor_metrics)},
-    {Which::rpc, sizeof(conductor_rpc)},          {Which::finding, sizeof(conductor_finding)},
-    {Which::transfer, sizeof(conductor_transfer)}};
+constexpr std::pair<TableId, std::size_t> tables[] = {
+    {TableId::host, sizeof(conductor_host)},        {TableId::call, sizeof(conductor_call)},
+    {TableId::log, sizeof(conductor_log)},          {TableId::clock, sizeof(conductor_clock)},
+    {TableId::config, sizeof(conductor_config)},    {TableId::metrics, sizeof(conductor_metrics)},
+    {TableId::rpc, sizeof(conductor_rpc)},          {TableId::finding, sizeof(conductor_finding)},
+    {TableId::transfer, sizeof(conductor_transfer)}};
 
-/// The kit's host, one of whose tables is of another size.
+/// The kit's host with one table resized to `bytes`.
 class LyingHost : public testing::Host {
 public:
-    LyingHost(Which which, std::size_t bytes) : which_{which}, bytes_{bytes} {
+    LyingHost(TableId table_id, std::size_t bytes) : resized_{table_id}, bytes_{bytes} {
         node().answers("optimism_syncStatus",
                        R"({"unsafe_l2":{"number":1,"timestamp":1},"safe_l2":{"number":1,"timestamp":1}})");
         node().answers("opp2p_peerStats", R"({"connected":1})").page("", 200, "{}");
-        log_ = make<conductor_log>(Which::log, CONDUCTOR_LOG);
-        clock_ = make<conductor_clock>(Which::clock, CONDUCTOR_CLOCK);
-        config_ = make<conductor_config>(Which::config, CONDUCTOR_CONFIG);
-        metrics_ = make<conductor_metrics>(Which::metrics, CONDUCTOR_METRICS);
-        rpc_ = make<conductor_rpc>(Which::rpc, CONDUCTOR_RPC);
+        log_ = make<conductor_log>(TableId::log, CONDUCTOR_LOG);
+        clock_ = make<conductor_clock>(TableId::clock, CONDUCTOR_CLOCK);
+        config_ = make<conductor_config>(TableId::config, CONDUCTOR_CONFIG);
+        metrics_ = make<conductor_metrics>(TableId::metrics, CONDUCTOR_METRICS);
+        rpc_ = make<conductor_rpc>(TableId::rpc, CONDUCTOR_RPC);
         service = &LyingHost::table_of;
-        if (which != Which::host) return;
-        if (bytes < sizeof(conductor_host)) short_ = std::make_unique<AtEdge<conductor_host>>(*this, bytes);
+        if (table_id != TableId::host) return;
+        if (bytes < sizeof(conductor_host))
+            short_ = std::make_unique<GuardedTable<conductor_host>>(*this, bytes);
         size = static_cast<std::uint32_t>(bytes);
     }
     [[nodiscard]] const conductor_host* table() const { return short_ ? short_->get() : this; }
-    [[nodiscard]] std::size_t of(Which which, std::size_t bytes) const {
-        return which == which_ ? bytes_ : bytes;
+    [[nodiscard]] std::size_t size_of(TableId table_id, std::size_t bytes) const {
+        return table_id == resized_ ? bytes_ : bytes;
     }
 
 private:
     template <class T>
-    std::unique_ptr<AtEdge<T>> make(Which which, const char* id) {
-        return std::make_unique<AtEdge<T>>(*static_cast<const T*>(service(this, id)), of(which, sizeof(T)));
+    std::unique_ptr<GuardedTable<T>> make(TableId table_id, const char* id) {
+        return std::make_unique<GuardedTable<T>>(*static_cast<const T*>(service(this, id)),
+                                                 size_of(table_id, sizeof(T)));
     }
     static const void* table_of(const conductor_host* host, const char* id) {
         const auto& lying = static_cast<const LyingHost&>(*host);
@@ -87,24 +89,24 @@ private:
         return lying.rpc_->get();
     }
 
-    Which which_;
+    TableId resized_;
     std::size_t bytes_;
-    std::unique_ptr<AtEdge<conductor_host>> short_;
-    std::unique_ptr<AtEdge<conductor_log>> log_;
-    std::unique_ptr<AtEdge<conductor_clock>> clock_;
-    std::unique_ptr<AtEdge<conductor_config>> config_;
-    std::unique_ptr<AtEdge<conductor_metrics>> metrics_;
-    std::unique_ptr<AtEdge<conductor_rpc>> rpc_;
+    std::unique_ptr<GuardedTable<conductor_host>> short_;
+    std::unique_ptr<GuardedTable<conductor_log>> log_;
+    std::unique_ptr<GuardedTable<conductor_clock>> clock_;
+    std::unique_ptr<GuardedTable<conductor_config>> config_;
+    std::unique_ptr<GuardedTable<conductor_metrics>> metrics_;
+    std::unique_ptr<GuardedTable<conductor_rpc>> rpc_;
 };
 
 /// Calls a health check or strategy with a resized argument table. The other kinds have no such argument.
-void work(const LyingHost& host, std::string_view kind, const void* table, void* self,
-          const conductor_call* call) {
+void call_plugin(const LyingHost& host, std::string_view kind, const void* table, void* self,
+                 const conductor_call* call) {
     if (kind == CONDUCTOR_HEALTH_CHECK) {
         conductor_finding finding{};
         finding.reason.append = finding.detail.append = nullptr;
-        const AtEdge<conductor_finding> edge{finding, host.of(Which::finding, sizeof finding)};
-        (void)static_cast<const conductor_health_check*>(table)->judge(self, call, edge.get());
+        const GuardedTable<conductor_finding> guarded{finding, host.size_of(TableId::finding, sizeof finding)};
+        (void)static_cast<const conductor_health_check*>(table)->judge(self, call, guarded.get());
     } else if (kind == CONDUCTOR_LEADER_TRANSFER) {
         conductor_member member{};
         member.id = conductor::text("a");
@@ -114,15 +116,16 @@ void work(const LyingHost& host, std::string_view kind, const void* table, void*
         transfer.member_stride = sizeof member;
         transfer.members = &member;
         transfer.emit = [](void*, std::uint32_t) -> std::int32_t { return 0; };
-        const AtEdge<conductor_transfer> edge{transfer, host.of(Which::transfer, sizeof transfer)};
-        (void)static_cast<const conductor_leader_transfer*>(table)->rank(self, call, edge.get());
+        const GuardedTable<conductor_transfer> guarded{transfer,
+                                                       host.size_of(TableId::transfer, sizeof transfer)};
+        (void)static_cast<const conductor_leader_transfer*>(table)->rank(self, call, guarded.get());
     } else {
         for (const auto& function : testing::work_calls(kind, table)) (void)function.run(self, *call);
     }
 }
 
 /// Runs one instance from creation to destruction. False if it could not be created.
-bool lives(const testing::Library& library, const conductor_descriptor& plugin, LyingHost& host) {
+bool run_instance(const testing::Library& library, const conductor_descriptor& plugin, LyingHost& host) {
     testing::fill_in(host, plugin);
     if (std::string_view{plugin.id} == "io.conductord.op-node-sync")
         host.option("unsafe_interval", std::int64_t{9});
@@ -130,16 +133,16 @@ bool lives(const testing::Library& library, const conductor_descriptor& plugin, 
     if (std::string_view{plugin.id} == "io.conductord.http") host.option("endpoint", std::string{"node"});
     if (std::string_view{plugin.id} == "io.conductord.exec") host.option("command", std::string{"/bin/true"});
     const testing::Call real;
-    conductor_call honest{real};
-    honest.cancelled = [](const conductor_call*) -> std::int32_t {
+    conductor_call full_call{real};
+    full_call.cancelled = [](const conductor_call*) -> std::int32_t {
         return 0;
     };  // the kit's function would read beyond the table
-    const AtEdge<conductor_call> call{honest, host.of(Which::call, sizeof(conductor_call))};
+    const GuardedTable<conductor_call> call{full_call, host.size_of(TableId::call, sizeof(conductor_call))};
     const conductor_plugin* created = nullptr;
     if (library.entry().create(plugin.id, host.table(), call.get(), &created) < 0) return false;
     REQUIRE(created != nullptr);
     (void)created->start(created->self, call.get());
-    work(host, plugin.kind, created->extension(created->self, plugin.kind), created->self, call.get());
+    call_plugin(host, plugin.kind, created->extension(created->self, plugin.kind), created->self, call.get());
     created->stop(created->self, call.get());
     created->destroy(created->self);
     return true;
@@ -154,14 +157,15 @@ TEST_CASE("a plugin never accesses memory beyond the stated size of a table", "[
         if (file.path().extension() != ".so") continue;
         const testing::Library library{file.path().string()};
         for (const auto* plugin : library.plugins()) {
-            for (const auto& [which, whole] : tables) {
-                for (std::size_t bytes = 8; bytes <= whole + beyond; bytes += 8) {
-                    CAPTURE(plugin->id, static_cast<int>(which), bytes);
-                    LyingHost host{which, bytes};
-                    const bool created = lives(library, *plugin, host);
+            for (const auto& [table_id, full_size] : tables) {
+                for (std::size_t bytes = 8; bytes <= full_size + beyond; bytes += 8) {
+                    CAPTURE(plugin->id, static_cast<int>(table_id), bytes);
+                    LyingHost host{table_id, bytes};
+                    const bool created = run_instance(library, *plugin, host);
                     // Complete and longer tables must work. A short host or call table must be refused.
-                    if (bytes >= whole) CHECK(created);
-                    if (bytes < whole && (which == Which::host || which == Which::call)) CHECK_FALSE(created);
+                    if (bytes >= full_size) CHECK(created);
+                    if (bytes < full_size && (table_id == TableId::host || table_id == TableId::call))
+                        CHECK_FALSE(created);
                     refused += created ? 0 : 1;
                 }
             }

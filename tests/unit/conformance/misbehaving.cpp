@@ -18,15 +18,15 @@ public:
     static constexpr std::array options{conductor::option_string("mode", "good", "which rule")};
 
     explicit Misbehaving(conductor::Host host) : mode_{host.string("mode")} {
-        if (mode_ == "unmade") throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "not today");
+        if (mode_ == "fail-in-create") throw conductor::Failure(CONDUCTOR_BAD_CONFIG, "not today");
     }
 
     conductor::Finding judge(const conductor_call&) override {
         // Without `volatile`, clang removes the allocation.
         if (mode_ == "memory") [[maybe_unused]]
-            const auto* volatile lost = new std::array<char, 256>{};
+            const auto* volatile leaked = new std::array<char, 256>{};
         if (mode_ == "descriptor") [[maybe_unused]]
-            const int lost = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
+            const int leaked = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
         if (mode_ == "handler") (void)std::signal(SIGUSR2, [](int) {});
         if (mode_ == "thread" && !started_.exchange(true))
             std::thread{[] { std::this_thread::sleep_for(std::chrono::seconds{20}); }}.detach();
@@ -34,7 +34,7 @@ public:
         if (mode_ == "directory") (void)!::chdir("/");
         if (mode_ == "locale") (void)std::setlocale(LC_ALL, "C.UTF-8");
         if (mode_ == "environment") ::setenv("CONDUCTOR_MISBEHAVED", "1", 1);
-        if (mode_ == "deaf") std::this_thread::sleep_for(std::chrono::milliseconds{600});
+        if (mode_ == "ignore-deadline") std::this_thread::sleep_for(std::chrono::milliseconds{600});
         return conductor::Finding::healthy();
     }
 

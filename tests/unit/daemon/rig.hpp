@@ -12,8 +12,8 @@
 namespace conductor::daemon::test {
 
 using namespace std::chrono_literals;
-using plugin::test::Nodes;
 using plugin::test::recorded;
+using plugin::test::ScriptedNodes;
 using plugin::test::World;
 
 /// The core thread of the plugin tests, as a CoreLoop. Ports set no alarm.

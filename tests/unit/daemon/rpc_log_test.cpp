@@ -11,13 +11,13 @@ using namespace std::chrono_literals;
 namespace {
 
 rpc::CallRecord call_of(std::string_view method, bool changes) {
-    rpc::CallRecord facts;
-    facts.method = facts.asked = method;
-    facts.id = "7";
-    facts.peer = "10.0.0.9:4711";
-    facts.changes = changes;
-    facts.took = 2ms;
-    return facts;
+    rpc::CallRecord record;
+    record.method = record.asked = method;
+    record.id = "7";
+    record.peer = "10.0.0.9:4711";
+    record.changes = changes;
+    record.took = 2ms;
+    return record;
 }
 
 }  // namespace
@@ -26,15 +26,15 @@ TEST_CASE("a call that changes something leaves a line with method, parameters, 
           "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog rpc_log;
-    auto facts = call_of("conductor_removeServer", true);
-    facts.params = R"(["seq-2",0])";
-    rpc_log.call_answered(facts);
+    auto record = call_of("conductor_removeServer", true);
+    record.params = R"(["seq-2",0])";
+    rpc_log.call_answered(record);
     CHECK(log.contains(R"(lvl=info msg="operator's call" method=conductor_removeServer params="[\"seq-2\",0]" )"
                        R"(peer=10.0.0.9:4711 outcome=done event=audit)"));
 
-    facts.error = "node is not the leader";
-    facts.error_code = -32000;
-    rpc_log.call_answered(facts);
+    record.error = "node is not the leader";
+    record.error_code = -32000;
+    rpc_log.call_answered(record);
     CHECK(log.contains("outcome=\"node is not the leader\""));
     CHECK(log.contains(R"(lvl=warn msg="Served conductor_removeServer" conn=10.0.0.9:4711 reqid=7)"));
 }
@@ -52,25 +52,25 @@ TEST_CASE("reads, commits and proxied calls are not audited", "[daemon][rpc-log]
 TEST_CASE("a proxied miner_setMaxDASize is logged as in op-conductor", "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog rpc_log;
-    auto facts = call_of("miner_setMaxDASize", true);
-    rpc_log.call_answered(facts);
+    auto record = call_of("miner_setMaxDASize", true);
+    rpc_log.call_answered(record);
     CHECK(log.contains("lvl=debug msg=\"successfully proxied miner_setMaxDASize call\""));
-    facts.error_code = -32601;
-    facts.error = "the method miner_setMaxDASize does not exist/is not available";
-    rpc_log.call_answered(facts);
+    record.error_code = -32601;
+    record.error = "the method miner_setMaxDASize does not exist/is not available";
+    rpc_log.call_answered(record);
     CHECK(log.contains("lvl=debug msg=\"proxy miner_setMaxDASize call returned an RPC error\""));
-    facts.error_code = -32000;
-    facts.error = "Post \"http://127.0.0.1:1\": dial tcp 127.0.0.1:1: connect: connection refused";
-    rpc_log.call_answered(facts);
+    record.error_code = -32000;
+    record.error = "Post \"http://127.0.0.1:1\": dial tcp 127.0.0.1:1: connect: connection refused";
+    rpc_log.call_answered(record);
     CHECK(log.contains("lvl=warn msg=\"proxy miner_setMaxDASize call failed\""));
 }
 
 TEST_CASE("text from a client is truncated in the log", "[daemon][rpc-log]") {
     const logging::Capture log;
     daemon::RpcLog rpc_log;
-    const std::string much(100'000, 'x');
-    auto facts = call_of("conductor_stop", true);
-    facts.asked = facts.id = facts.params = much;
-    rpc_log.call_answered(facts);
+    const std::string long_text(100'000, 'x');
+    auto record = call_of("conductor_stop", true);
+    record.asked = record.id = record.params = long_text;
+    rpc_log.call_answered(record);
     for (const auto& line : log.lines()) CHECK(line.size() < 1000);
 }

@@ -16,14 +16,14 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-struct Ended {
+struct ChildExit {
     std::string last_line;
     int signal{0};
     int code{0};
 };
 
 // Runs `body` in a child process and captures its standard error.
-Ended in_child(const std::function<void()>& body) {
+ChildExit in_child(const std::function<void()>& body) {
     int pipe_fds[2];
     REQUIRE(::pipe(pipe_fds) == 0);
     const auto child = ::fork();
@@ -168,7 +168,7 @@ TEST_CASE("closed descriptors are blamed on a running third-party plugin before 
           "[plugin][crash]") {
     const TemporaryDirectory directory;
     const auto mark = directory.path() / "crashes";
-    const bool inside = GENERATE(true, false);
+    const bool third_party_running = GENERATE(true, false);
     const auto ended = in_child([&] {
         (void)install_crash_handler(mark);
         arm_process_guard([](const std::string&) {});
@@ -177,7 +177,7 @@ TEST_CASE("closed descriptors are blamed on a running third-party plugin before 
         std::promise<void> entered;
         std::thread calls{[&] {
             std::optional<CrashScope> scope;
-            if (inside) scope.emplace(other, "judge");
+            if (third_party_running) scope.emplace(other, "judge");
             entered.set_value();
             ::pause();
         }};
@@ -188,14 +188,15 @@ TEST_CASE("closed descriptors are blamed on a running third-party plugin before 
     });
     CHECK(ended.signal == SIGABRT);
     const std::string blamed =
-        inside ? "plugin \"extra\" (org.example.sample, /sample.so) closed" : "plugin \"sync\"";
+        third_party_running ? "plugin \"extra\" (org.example.sample, /sample.so) closed" : "plugin \"sync\"";
     CHECK(ended.last_line.find(blamed) != std::string::npos);
-    CHECK(ended.last_line.find(inside ? " in judge: exiting" : " in probe: exiting") != std::string::npos);
+    CHECK(ended.last_line.find(third_party_running ? " in judge: exiting" : " in probe: exiting") !=
+          std::string::npos);
 }
 
 TEST_CASE("damage to the process is also detected while a library is loaded", "[plugin][crash]") {
     const TemporaryDirectory directory;
-    const auto mapping = [&](const std::string& name) {
+    const auto load_in_child = [&](const std::string& name) {
         return in_child([&] {
             (void)install_crash_handler(directory.path() / "crashes");
             ::signal(SIGTERM, SIG_DFL);
@@ -205,14 +206,14 @@ TEST_CASE("damage to the process is also detected while a library is loaded", "[
             if (mapped) ::raise(SIGTERM);
         });
     };
-    const auto closed = mapping("closes-in-constructor");
+    const auto closed = load_in_child("closes-in-constructor");
     CHECK(closed.signal == SIGABRT);
     CHECK(closed.last_line.find(") closed descriptors of the daemon in its constructors: exiting") !=
           std::string::npos);
     CHECK(content(directory.path() / "crashes").ends_with(" org.example.raw.closes_in_constructor\n"));
-    const auto taken = mapping("takes-in-describe");
-    CHECK(taken.signal == SIGTERM);
-    CHECK(taken.last_line.ends_with(") replaced the handler of SIGTERM in describe, which is now restored"));
+    const auto replaced = load_in_child("takes-in-describe");
+    CHECK(replaced.signal == SIGTERM);
+    CHECK(replaced.last_line.ends_with(") replaced the handler of SIGTERM in describe, which is now restored"));
 }
 
 TEST_CASE("a replaced signal handler is restored, and the plugin is named", "[plugin][crash]") {

@@ -7,7 +7,7 @@ using namespace conductor::plugin::test;
 
 namespace {
 
-Finding found(const std::string& mode, std::vector<TomlEntry> more = {}) {
+Finding finding_in_mode(const std::string& mode, std::vector<TomlEntry> more = {}) {
     World world;
     const auto instance = world.sample(mode, std::move(more));
     auto finding = world.judge(*instance);
@@ -15,7 +15,7 @@ Finding found(const std::string& mode, std::vector<TomlEntry> more = {}) {
     return finding;
 }
 
-CallError refused(const std::string& file, const std::string& id, std::vector<TomlEntry> options = {}) {
+CallError open_error(const std::string& file, const std::string& id, std::vector<TomlEntry> options = {}) {
     World world;
     const auto instance = world.make(file, id, std::move(options));
     const auto opened = world.open(*instance);
@@ -27,62 +27,62 @@ CallError refused(const std::string& file, const std::string& id, std::vector<To
 }  // namespace
 
 TEST_CASE("verdict, class, reason and detail of a check are passed on", "[plugin][health]") {
-    const auto healthy = found("healthy");
+    const auto healthy = finding_in_mode("healthy");
     CHECK(healthy.status == CheckStatus::healthy);
     CHECK(healthy.reason.empty());
-    CHECK_FALSE(probe_failed(healthy));
+    CHECK_FALSE(check_failed(healthy));
 
-    const auto unhealthy = found("unhealthy");
+    const auto unhealthy = finding_in_mode("unhealthy");
     CHECK(unhealthy.status == CheckStatus::unhealthy);
     CHECK(unhealthy.fault == FaultClass::stale);
     CHECK(unhealthy.reason == "sample.bad");
     CHECK(unhealthy.detail == "it is bad");
-    CHECK(found("degraded").status == CheckStatus::degraded);
+    CHECK(finding_in_mode("degraded").status == CheckStatus::degraded);
 }
 
 TEST_CASE("a reason outside the declared set becomes other", "[plugin][health]") {
-    CHECK(found("undeclared").reason == "other");
-    CHECK(found("long-reason").reason == "other");
+    CHECK(finding_in_mode("undeclared").reason == "other");
+    CHECK(finding_in_mode("long-reason").reason == "other");
 }
 
 TEST_CASE("the detail is truncated and made printable", "[plugin][health]") {
-    CHECK(found("malformed-utf8").detail == "a\xef\xbf\xbd\xef\xbf\xbd( z");
-    CHECK(found("long").detail.size() == detail_bound);
-    CHECK(found("long").status == CheckStatus::unhealthy);
+    CHECK(finding_in_mode("malformed-utf8").detail == "a\xef\xbf\xbd\xef\xbf\xbd( z");
+    CHECK(finding_in_mode("long").detail.size() == detail_bound);
+    CHECK(finding_in_mode("long").status == CheckStatus::unhealthy);
 }
 
 TEST_CASE("a secret in the detail is masked", "[plugin][health]") {
     const TemporaryDirectory directory;
     const auto file = directory.write("token", "hunter2").string();
     const auto token = raw("token", secret_from("file", file));
-    CHECK(found("leak-secret", {token}).detail == "token is ***");
+    CHECK(finding_in_mode("leak-secret", {token}).detail == "token is ***");
 }
 
 TEST_CASE("an invalid verdict becomes unknown, and an invalid class becomes hard", "[plugin][health]") {
-    const auto odd = found("odd-verdict");
+    const auto odd = finding_in_mode("odd-verdict");
     CHECK(odd.status == CheckStatus::unknown);
-    CHECK(probe_failed(odd));
+    CHECK(check_failed(odd));
     CHECK(odd.detail == "malformed: verdict 9");
-    CHECK(found("odd-class").fault == FaultClass::hard);
-    CHECK(found("odd-class").status == CheckStatus::unhealthy);
+    CHECK(finding_in_mode("odd-class").fault == FaultClass::hard);
+    CHECK(finding_in_mode("odd-class").status == CheckStatus::unhealthy);
 }
 
 TEST_CASE("an exception from judge gives an unknown result", "[plugin][health]") {
-    CHECK(found("throw").detail == "judge threw");
-    CHECK(found("throw").status == CheckStatus::unknown);
-    CHECK(found("throw-int").detail == "unknown exception");
+    CHECK(finding_in_mode("throw").detail == "judge threw");
+    CHECK(finding_in_mode("throw").status == CheckStatus::unknown);
+    CHECK(finding_in_mode("throw-int").detail == "unknown exception");
 
     World world;
     const auto instance = world.make("throws-in-judge", raw_id("throws_in_judge"), {});
     REQUIRE(world.open(*instance));
     const auto finding = world.judge(*instance);
-    CHECK(probe_failed(finding));
+    CHECK(check_failed(finding));
     CHECK(finding.detail == "an exception left the plugin");
-    CHECK(probe_failed(world.judge(*instance)));
+    CHECK(check_failed(world.judge(*instance)));
     world.close(*instance);
 }
 
-TEST_CASE("a check that hangs is abandoned at its deadline while others go on", "[plugin][health]") {
+TEST_CASE("a check that hangs is abandoned at its deadline while other checks continue", "[plugin][health]") {
     World world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
@@ -90,7 +90,7 @@ TEST_CASE("a check that hangs is abandoned at its deadline while others go on", 
     const auto healthy = world.sample("healthy");
 
     const auto late = world.judge(*hanging, 200ms);
-    CHECK(probe_failed(late));
+    CHECK(check_failed(late));
     CHECK(late.status == CheckStatus::unknown);
     CHECK(late.detail == "no answer in time");
     CHECK_FALSE(world.try_judge(*hanging, 200ms).has_value());
@@ -102,29 +102,30 @@ TEST_CASE("a check that hangs is abandoned at its deadline while others go on", 
     world.close(*healthy);
 }
 
-TEST_CASE("a check that polls its descriptor ends with its deadline", "[plugin][health]") {
+TEST_CASE("a check that polls cancel_fd returns at its deadline", "[plugin][health]") {
     World world;
     const auto instance = world.sample("wait", {}, {.grace = 1s, .abandoned_in_row = 1});
-    CHECK(probe_failed(world.judge(*instance, 200ms)));
+    CHECK(check_failed(world.judge(*instance, 200ms)));
     while (instance->busy()) std::this_thread::sleep_for(1ms);
     CHECK(instance->abandoned() == 0);
     world.close(*instance);
 }
 
 TEST_CASE("a failed create reports the plugin's error", "[plugin][health]") {
-    const auto threw = refused("sample", "org.example.sample", {raw("mode", "throw-in-create")});
+    const auto threw = open_error("sample", "org.example.sample", {raw("mode", "throw-in-create")});
     CHECK(threw.text == "cannot be created");
     CHECK(threw.status == CONDUCTOR_INTERNAL);
-    const auto bad = refused("sample", "org.example.sample", {raw("mode", "bad-config")});
+    const auto bad = open_error("sample", "org.example.sample", {raw("mode", "bad-config")});
     CHECK(bad.text == "no such thing");
     CHECK(bad.status == CONDUCTOR_BAD_CONFIG);
-    CHECK(refused("throws-in-create", raw_id("throws_in_create")).text == "an exception left the plugin");
+    CHECK(open_error("throws-in-create", raw_id("throws_in_create")).text == "an exception left the plugin");
 }
 
 TEST_CASE("missing or short function tables are rejected before use", "[plugin][health]") {
-    CHECK(refused("short-table", raw_id("short_table")).text.find("missing, too short") != std::string::npos);
-    CHECK(refused("no-table", raw_id("no_table")).text.find("missing, too short") != std::string::npos);
-    CHECK(refused("empty-instance", raw_id("empty_instance")).text.find("empty or too short") !=
+    CHECK(open_error("short-table", raw_id("short_table")).text.find("missing, too short") !=
+          std::string::npos);
+    CHECK(open_error("no-table", raw_id("no_table")).text.find("missing, too short") != std::string::npos);
+    CHECK(open_error("empty-instance", raw_id("empty_instance")).text.find("empty or too short") !=
           std::string::npos);
 }
 
@@ -147,7 +148,7 @@ TEST_CASE("an instance may be closed without having been opened, and calls after
     World world;
     const auto never = world.make("sample", "org.example.sample", {});
     world.close(*never);
-    CHECK(probe_failed(world.judge(*never)));
+    CHECK(check_failed(world.judge(*never)));
 }
 
 TEST_CASE("two instances of one library live side by side", "[plugin][health]") {
@@ -171,7 +172,7 @@ TEST_CASE("closing an instance cancels its running call, then stops and destroys
     REQUIRE(world.core.run_until([&] { return ended.has_value(); }));
     CHECK(*ended);
     REQUIRE(found);
-    CHECK(probe_failed(*found));
+    CHECK(check_failed(*found));
 }
 
 TEST_CASE("closing an instance with a hanging call reports that it has not ended", "[plugin][health]") {
@@ -179,7 +180,7 @@ TEST_CASE("closing an instance with a hanging call reports that it has not ended
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto instance = world.sample("hang", {raw("release", release)}, {.grace = 5ms});
-    CHECK(probe_failed(world.judge(*instance, 200ms)));
+    CHECK(check_failed(world.judge(*instance, 200ms)));
     std::optional<bool> ended;
     instance->close(200ms, [&](bool good) { ended = good; });
     REQUIRE(world.core.run_until([&] { return ended.has_value(); }));
@@ -230,7 +231,8 @@ TEST_CASE("after a failed start the plugin is stopped before it is destroyed", "
 }
 
 TEST_CASE("an exception from start is reported, and one from stop is ignored", "[plugin][health]") {
-    CHECK(refused("sample", "org.example.sample", {raw("mode", "throw-in-start")}).text == "cannot be started");
+    CHECK(open_error("sample", "org.example.sample", {raw("mode", "throw-in-start")}).text ==
+          "cannot be started");
     World world;
     const auto instance = world.sample("throw-in-stop");
     std::optional<bool> ended;

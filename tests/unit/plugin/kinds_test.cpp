@@ -1,3 +1,4 @@
+// Calls to the plugin kinds other than health checks: drivers, transfer strategies and profile providers.
 #include "core/plugin/leader_transfer.hpp"
 #include "core/plugin/network_profile.hpp"
 #include "core/plugin/sequencer_driver.hpp"
@@ -13,33 +14,33 @@ using conductor::ServerId;
 namespace {
 
 /// A driver in plain C with a chain of ten blocks in memory.
-struct Chain {
+struct MemoryDriver {
     World world;
     std::unique_ptr<Instance> instance;
     SequencerDriver driver{*instance};
 
-    explicit Chain(const std::string& library = "memory")
+    explicit MemoryDriver(const std::string& library = "memory")
         : instance{world.make(library, "org.example.memory-driver", {})} {
         REQUIRE(world.open(*instance));
     }
-    ~Chain() { world.close(*instance); }
+    ~MemoryDriver() { world.close(*instance); }
 
     template <class T>
-    using Got = Result<T, CallError>;
+    using DriverResult = Result<T, CallError>;
     template <class T>
-    Got<T> answer(const std::function<void(SequencerDriver::Done<T>)>& ask_for) {
-        std::optional<Got<T>> got;
-        ask_for([&](Got<T> result) { got = std::move(result); });
+    DriverResult<T> answer(const std::function<void(SequencerDriver::Done<T>)>& ask_for) {
+        std::optional<DriverResult<T>> got;
+        ask_for([&](DriverResult<T> result) { got = std::move(result); });
         REQUIRE(world.core.run_until([&] { return got.has_value(); }));
         return *got;
     }
     template <class T>
-    Got<T> ask(void (SequencerDriver::*member)(Instance::Limit, SequencerDriver::Done<T>)) {
+    DriverResult<T> ask(void (SequencerDriver::*member)(Instance::Limit, SequencerDriver::Done<T>)) {
         return answer<T>([&](SequencerDriver::Done<T> done) { (driver.*member)(5s, std::move(done)); });
     }
     template <class T, class Arg>
-    Got<T> ask(void (SequencerDriver::*member)(Arg, Instance::Limit, SequencerDriver::Done<T>),
-               std::type_identity_t<Arg> arg) {
+    DriverResult<T> ask(void (SequencerDriver::*member)(Arg, Instance::Limit, SequencerDriver::Done<T>),
+                        std::type_identity_t<Arg> arg) {
         return answer<T>(
             [&](SequencerDriver::Done<T> done) { (driver.*member)(std::move(arg), 5s, std::move(done)); });
     }
@@ -64,48 +65,48 @@ TransferMember member(const std::string& id, Health health = Health::healthy, Tr
 
 TEST_CASE("a driver in plain C starts, stops and reports its head", "[plugin][driver]") {
     const std::string library = GENERATE("memory", "memory-frozen");
-    Chain chain{library};
-    const auto head = chain.ask<Block>(&SequencerDriver::unsafe_head);
+    MemoryDriver memory{library};
+    const auto head = memory.ask<Block>(&SequencerDriver::unsafe_head);
     REQUIRE(head);
     CHECK(head->number == BlockNumber{10});
     CHECK(head->hash == hash_of(10));
     CHECK(head->parent == hash_of(9));
     CHECK(head->timestamp_s == 1'700'000'020);
 
-    CHECK_FALSE(chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
-    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
-    CHECK(*chain.ask<bool>(&SequencerDriver::active));
-    const auto stopped = chain.ask<conductor::control::Done>(&SequencerDriver::stop);
+    CHECK_FALSE(memory.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
+    CHECK(memory.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(10))->already);
+    CHECK(*memory.ask<bool>(&SequencerDriver::active));
+    const auto stopped = memory.ask<conductor::control::Done>(&SequencerDriver::stop);
     REQUIRE(stopped);
     CHECK_FALSE(stopped->already);
     CHECK(stopped->head == hash_of(10));
-    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::stop)->already);
-    CHECK_FALSE(*chain.ask<bool>(&SequencerDriver::active));
+    CHECK(memory.ask<conductor::control::Done>(&SequencerDriver::stop)->already);
+    CHECK_FALSE(*memory.ask<bool>(&SequencerDriver::active));
 }
 
 TEST_CASE("a driver's error keeps its status and text", "[plugin][driver]") {
-    Chain chain;
-    const auto mismatch = chain.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(9));
+    MemoryDriver memory;
+    const auto mismatch = memory.ask<conductor::control::Done>(&SequencerDriver::start, hash_of(9));
     REQUIRE_FALSE(mismatch);
     CHECK(mismatch.error().status == CONDUCTOR_REMOTE_ERROR);
     CHECK(mismatch.error().text == "block hash does not match");
-    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::start, std::nullopt).error().status ==
+    CHECK(memory.ask<conductor::control::Done>(&SequencerDriver::start, std::nullopt).error().status ==
           CONDUCTOR_BAD_CONFIG);
-    CHECK(chain.ask<bool>(&SequencerDriver::conductor_enabled).error().status == CONDUCTOR_UNSUPPORTED);
-    CHECK(chain.ask<Block>(&SequencerDriver::block_at, BlockNumber{11}).error().status == CONDUCTOR_NOT_FOUND);
-    CHECK(chain.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}).error().status ==
+    CHECK(memory.ask<bool>(&SequencerDriver::conductor_enabled).error().status == CONDUCTOR_UNSUPPORTED);
+    CHECK(memory.ask<Block>(&SequencerDriver::block_at, BlockNumber{11}).error().status == CONDUCTOR_NOT_FOUND);
+    CHECK(memory.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}).error().status ==
           CONDUCTOR_NOT_FOUND);
 }
 
 TEST_CASE("a posted payload can be read back", "[plugin][driver]") {
-    Chain chain;
+    MemoryDriver memory;
     const std::string next = R"({"executionPayload":{"blockNumber":"0xb"}})";
-    CHECK_FALSE(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
-    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
-    CHECK(chain.ask<conductor::control::Done>(&SequencerDriver::post_payload, "{}").error().status ==
+    CHECK_FALSE(memory.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
+    CHECK(memory.ask<conductor::control::Done>(&SequencerDriver::post_payload, next)->already);
+    CHECK(memory.ask<conductor::control::Done>(&SequencerDriver::post_payload, "{}").error().status ==
           CONDUCTOR_REFUSED);
-    CHECK(*chain.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}) == next);
-    CHECK(chain.ask<Block>(&SequencerDriver::block_at, BlockNumber{11})->hash == hash_of(11));
+    CHECK(*memory.ask<std::string>(&SequencerDriver::payload_at, BlockNumber{11}) == next);
+    CHECK(memory.ask<Block>(&SequencerDriver::block_at, BlockNumber{11})->hash == hash_of(11));
 }
 
 TEST_CASE("a strategy sees members sorted by id and ranks the eligible ones", "[plugin][transfer]") {
@@ -142,8 +143,8 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
     };
     const auto driver = [&](auto ask) {
         return HangingCall{"org.example.hanging-driver", [ask, reporter](Instance& instance, Report report) {
-                               SequencerDriver driver_of{instance};
-                               ask(driver_of, reporter(std::move(report)));
+                               SequencerDriver wrapper{instance};
+                               ask(wrapper, reporter(std::move(report)));
                            }};
     };
     const auto provider = [&](auto ask) {
@@ -196,9 +197,9 @@ TEST_CASE("a zeroed block or one of the wrong height is an error", "[plugin][dri
     const auto instance = world.make("hangs", "org.example.hanging-driver", {raw("release", "/")});
     REQUIRE(world.open(*instance));
     SequencerDriver driver{*instance};
-    const auto ask = [&](auto question) {
+    const auto ask = [&](auto make_call) {
         std::optional<Result<Block, CallError>> got;
-        question([&](Result<Block, CallError> block) { got = std::move(block); });
+        make_call([&](Result<Block, CallError> block) { got = std::move(block); });
         REQUIRE(world.core.run_until([&] { return got.has_value(); }));
         REQUIRE_FALSE(*got);
         CHECK(got->error().status == CONDUCTOR_INTERNAL);

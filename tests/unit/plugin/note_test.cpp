@@ -41,7 +41,7 @@ TEST_CASE("a file that is not a plugin library is rejected with path and reason"
     CHECK(refusal(directory.write("empty.so", "")).ends_with(": not a shared library"));
 }
 
-TEST_CASE("a library for another machine is refused unmapped", "[plugin][note]") {
+TEST_CASE("a library for another machine is refused without being loaded", "[plugin][note]") {
     const TemporaryDirectory directory;
     auto bytes = content(library("sample"));
     Elf64_Ehdr elf;
@@ -63,7 +63,7 @@ TEST_CASE("a library that was cut off or stripped of its note is refused", "[plu
     CHECK(refusal(directory.write("stripped.so", bytes)).find("no conductord note") != std::string::npos);
 }
 
-TEST_CASE("a note without its lines is refused", "[plugin][note]") {
+TEST_CASE("a note that lacks a required key is refused", "[plugin][note]") {
     const TemporaryDirectory directory;
     for (const std::string key : {"abi=0.1", "kind=", "id=", "version="}) {
         auto bytes = content(library("memory"));
@@ -72,7 +72,7 @@ TEST_CASE("a note without its lines is refused", "[plugin][note]") {
     }
 }
 
-TEST_CASE("in 0.x a host takes its own ABI and no other", "[plugin][note]") {
+TEST_CASE("before ABI 1.0 a host accepts only its own version", "[plugin][note]") {
     CHECK(speaks_abi(0, 1));
     CHECK_FALSE(speaks_abi(0, 2));
     CHECK_FALSE(speaks_abi(0, 0));

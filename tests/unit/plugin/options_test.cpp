@@ -13,20 +13,20 @@ using namespace conductor::plugin::test;
 namespace {
 
 const Descriptor& sample() {
-    static const auto loaded = World::admit("sample", "org.example.sample");
+    static const auto loaded = World::load_plugin("sample", "org.example.sample");
     return *loaded.descriptor;
 }
 
-const Place whole{"conductord.toml", 10, 1};
-const Place spot{"conductord.toml", 12, 51};
+const Place table_place{"conductord.toml", 10, 1};
+const Place value_place{"conductord.toml", 12, 51};
 
 using Checked = conductor::Result<OptionValues, std::vector<std::string>>;
 Checked check(const std::vector<TomlEntry>& raw) {
-    return check_options("health \"data-disk\"", whole, sample(), raw, {"node", "execution"});
+    return check_options("health \"data-disk\"", table_place, sample(), raw, {"node", "execution"});
 }
 template <class T>
 TomlEntry option(const std::string& key, T value) {
-    return {key, {"conductord.toml", 12, 13}, {spot, std::move(value)}};
+    return {key, {"conductord.toml", 12, 13}, {value_place, std::move(value)}};
 }
 template <class T>
 std::string error_for(const std::string& key, T value) {
@@ -54,7 +54,8 @@ TEST_CASE("a missing option gets its default", "[plugin][options]") {
     CHECK(checked->values.count("token") == 0);
 }
 
-TEST_CASE("values of every type reach the instance in its unit", "[plugin][options]") {
+TEST_CASE("values of every type are converted, durations to nanoseconds and sizes to bytes",
+          "[plugin][options]") {
     const auto list = raw_list<std::string>("paths", {"/a", "/b"});
     const auto checked =
         check({option("min", std::int64_t{7}), option("time_limit", std::string{"90s"}),
@@ -113,7 +114,7 @@ TEST_CASE("the error for a missing required option includes its description", "[
     spec.summary = "any path on the file system";
     spec.required = true;
     descriptor.options.push_back(spec);
-    const auto checked = check_options("health \"data-disk\"", whole, descriptor, {}, {});
+    const auto checked = check_options("health \"data-disk\"", table_place, descriptor, {}, {});
     REQUIRE_FALSE(checked);
     CHECK(
         checked.error().front() ==
@@ -127,8 +128,8 @@ TEST_CASE("a required list must not be empty", "[plugin][options]") {
     spec.summary = "any path on each file system";
     spec.required = spec.list = true;
     descriptor.options.push_back(spec);
-    const TomlEntry nothing{"paths", spot, {spot, conductor::config::TomlArray{}}};
-    const auto checked = check_options("health \"data-disk\"", whole, descriptor, {nothing}, {});
+    const TomlEntry nothing{"paths", value_place, {value_place, conductor::config::TomlArray{}}};
+    const auto checked = check_options("health \"data-disk\"", table_place, descriptor, {nothing}, {});
     REQUIRE_FALSE(checked);
     CHECK(checked.error().front() ==
           "conductord.toml:12:51: health \"data-disk\": paths: is required and needs at least one value: "
@@ -149,11 +150,11 @@ TEST_CASE("bounds also apply to reals and secrets, and reals must be finite", "[
     token.max = 64;
     descriptor.options = {share, token};
     const auto why = [&](const TomlEntry& raw) {
-        const auto checked = check_options("health \"x\"", whole, descriptor, {raw}, {});
-        return checked ? std::string{"taken"} : checked.error().front();
+        const auto checked = check_options("health \"x\"", table_place, descriptor, {raw}, {});
+        return checked ? std::string{"accepted"} : checked.error().front();
     };
-    CHECK(why(option("share", 0.5)) == "taken");
-    CHECK(why(option("share", std::int64_t{1})) == "taken");
+    CHECK(why(option("share", 0.5)) == "accepted");
+    CHECK(why(option("share", std::int64_t{1})) == "accepted");
     CHECK(why(option("share", 1.5)).ends_with("share: 1.5 is out of range; it must lie between 0 and 1"));
     CHECK(why(option("share", std::int64_t{-1})).ends_with("must lie between 0 and 1"));
     for (const double odd : {std::numeric_limits<double>::infinity(), std::nan("")})

@@ -88,7 +88,7 @@ TEST_CASE("the id in the note decides, never the name of the file", "[plugin][re
     CHECK(installation.registry().find_and_load(request("org.example.sample")));
 }
 
-TEST_CASE("a listing reads notes and maps nothing", "[plugin][registry]") {
+TEST_CASE("a listing reads notes and loads no library", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.bundled(), "sample");
     (void)installation.install(installation.third_party(), "crash-in-constructor");
@@ -185,10 +185,10 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
     const auto before = registry.find_and_load(request("org.example.second"));
     REQUIRE(before);
     World world;
-    Instance instance{{"test", *before, {}}, world.ports(), world.watch, world.core.post()};
+    Instance instance{{"test", *before, {}}, world.ports(), world.timer, world.core.post()};
     REQUIRE(world.open(instance));
 
-    fs::rename(installation.install(installation.bundled(), "memory"), file);  // quite another library
+    fs::rename(installation.install(installation.bundled(), "memory"), file);  // a different library
     CHECK(world.judge(instance).status == CheckStatus::healthy);
     CHECK_FALSE(registry.find_and_load(request("org.example.second")));
     fs::rename(installation.install(installation.bundled(), "sample"), file);
@@ -233,14 +233,14 @@ TEST_CASE("a library that other users can modify is never loaded", "[plugin][reg
     const Installation installation;
     const auto file = installation.install(installation.third_party(), "crash-in-constructor");
     ::chmod(file.c_str(), 0777);
-    ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
+    ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // loading it now would abort this program
     const auto why = refusal(installation.registry(), request("org.example.unborn"));
     ::unsetenv("CONDUCTOR_TEST_CRASH");
     CHECK(why.find("is not trusted: ") != std::string::npos);
     CHECK(why.find("chmod go-w '") != std::string::npos);
 }
 
-TEST_CASE("a sha256 of the configuration must be the file's", "[plugin][registry]") {
+TEST_CASE("a library is rejected if its sha256 differs from the configured one", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.third_party(), "sample");
     auto lookup = request("org.example.sample");
@@ -251,7 +251,7 @@ TEST_CASE("a sha256 of the configuration must be the file's", "[plugin][registry
 TEST_CASE("find checks a library without loading it", "[plugin][registry]") {
     const Installation installation;
     const auto file = installation.install(installation.third_party(), "crash-in-constructor");
-    ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // mapping it now would end this program
+    ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // loading it now would abort this program
     CHECK(installation.registry().find(request("org.example.unborn")));
     ::chmod(file.c_str(), 0777);
     const auto checked = installation.registry().find(request("org.example.unborn"));
@@ -261,6 +261,6 @@ TEST_CASE("find checks a library without loading it", "[plugin][registry]") {
         checked.error().text.starts_with("conductord.toml:9:10: plugin \"org.example.unborn\" is not trusted"));
 }
 
-TEST_CASE("the executable this test runs is known", "[plugin][registry]") {
+TEST_CASE("own_executable returns the path of the running program", "[plugin][registry]") {
     CHECK(own_executable().filename() == "test_plugin");
 }

@@ -90,7 +90,7 @@ TEST_CASE("invalid JSON gives REMOTE_ERROR and no value", "[plugin][select]") {
     CHECK(select(std::string(100'000, '['), "").status == CONDUCTOR_REMOTE_ERROR);
 }
 
-TEST_CASE("a string that its sink cuts is truncated", "[plugin][select]") {
+TEST_CASE("a string that does not fit into the sink gives TRUNCATED", "[plugin][select]") {
     const auto cut = select(document, "/h", 5);
     CHECK(cut.status == CONDUCTOR_TRUNCATED);
     CHECK(cut.text == "0x111");
@@ -116,7 +116,7 @@ TEST_CASE("a slice found once can be searched again", "[plugin][select]") {
     CHECK_FALSE(json_slice("{", ""));
 }
 
-TEST_CASE("quoting and reading a string give it back", "[plugin][select]") {
+TEST_CASE("a quoted string is read back unchanged", "[plugin][select]") {
     const std::string text = "a\"b\\c\n\x01 ü";
     CHECK(select(conductor::json::quote(text), "").text == text);
 }

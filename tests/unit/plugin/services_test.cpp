@@ -10,11 +10,11 @@ using namespace conductor::plugin::test;
 namespace {
 
 /// The services of one instance, called as a plugin calls them.
-struct Served {
+struct ServicesFixture {
     World world;
     std::unique_ptr<HostServices> services;
 
-    explicit Served(const std::string& kind = CONDUCTOR_HEALTH_CHECK) {
+    explicit ServicesFixture(const std::string& kind = CONDUCTOR_HEALTH_CHECK) {
         Descriptor descriptor;
         descriptor.id = "org.example.any";
         descriptor.kind = kind;
@@ -80,22 +80,22 @@ struct Served {
 }  // namespace
 
 TEST_CASE("a service that does not exist is null, not an error", "[plugin][services]") {
-    const Served served;
-    CHECK(served.services->service(served.services.get(), "conductor.host.nothing/1") == nullptr);
-    CHECK(served.services->service(served.services.get(), nullptr) == nullptr);
+    const ServicesFixture fixture;
+    CHECK(fixture.services->service(fixture.services.get(), "conductor.host.nothing/1") == nullptr);
+    CHECK(fixture.services->service(fixture.services.get(), nullptr) == nullptr);
 }
 
 TEST_CASE("a transfer strategy is offered no network", "[plugin][services]") {
-    const Served strategy{CONDUCTOR_LEADER_TRANSFER};
+    const ServicesFixture strategy{CONDUCTOR_LEADER_TRANSFER};
     CHECK(strategy.services->service(strategy.services.get(), CONDUCTOR_RPC) == nullptr);
     CHECK(strategy.services->service(strategy.services.get(), CONDUCTOR_RPC_BATCH) == nullptr);
     CHECK(strategy.services->service(strategy.services.get(), CONDUCTOR_CONFIG) != nullptr);
 }
 
 TEST_CASE("options are read by key and index, and only with their own type", "[plugin][services]") {
-    const Served served;
-    const auto& config = served.table<conductor_config>(CONDUCTOR_CONFIG);
-    const auto* host = served.services.get();
+    const ServicesFixture fixture;
+    const auto& config = fixture.table<conductor_config>(CONDUCTOR_CONFIG);
+    const auto* host = fixture.services.get();
     std::int64_t n = 0;
     double d = 0;
     CHECK(config.count(host, "n") == 2);
@@ -111,32 +111,32 @@ TEST_CASE("options are read by key and index, and only with their own type", "[p
 }
 
 TEST_CASE("an RPC call returns the node's result or error object", "[plugin][services]") {
-    const Served served;
-    served.answers(200, R"({"jsonrpc":"2.0","id":1,"result":{"a":[1]}})");
-    CHECK(served.json("node", "m").status == CONDUCTOR_OK);
-    CHECK(served.json("node", "m").text == R"({"a":[1]})");
-    served.answers(200, R"({"jsonrpc":"2.0","id":1,"result":null})");
-    CHECK(served.json("node", "m").text == "null");
-    served.answers(200, R"({"jsonrpc":"2.0","id":1,"error":{"code":-32601,"message":"no such method"}})");
-    CHECK(served.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(served.json("node", "m").text == R"({"code":-32601,"message":"no such method"})");
+    const ServicesFixture fixture;
+    fixture.answers(200, R"({"jsonrpc":"2.0","id":1,"result":{"a":[1]}})");
+    CHECK(fixture.json("node", "m").status == CONDUCTOR_OK);
+    CHECK(fixture.json("node", "m").text == R"({"a":[1]})");
+    fixture.answers(200, R"({"jsonrpc":"2.0","id":1,"result":null})");
+    CHECK(fixture.json("node", "m").text == "null");
+    fixture.answers(200, R"({"jsonrpc":"2.0","id":1,"error":{"code":-32601,"message":"no such method"}})");
+    CHECK(fixture.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(fixture.json("node", "m").text == R"({"code":-32601,"message":"no such method"})");
 }
 
 TEST_CASE("a response that is not JSON-RPC is a remote error", "[plugin][services]") {
-    const Served served;
-    served.answers(413, "Request Entity Too Large");
-    CHECK(served.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(served.json("node", "m").text ==
+    const ServicesFixture fixture;
+    fixture.answers(413, "Request Entity Too Large");
+    CHECK(fixture.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(fixture.json("node", "m").text ==
           R"({"code":0,"message":"HTTP status 413: Request Entity Too Large","http":413})");
     for (const auto* body : {"<html>", "", "{}", "[]", R"({"jsonrpc":"2.0")"}) {
-        served.answers(200, body);
-        CHECK(served.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
-        CHECK(served.json("node", "m").text.find("the response is not JSON-RPC") != std::string::npos);
+        fixture.answers(200, body);
+        CHECK(fixture.json("node", "m").status == CONDUCTOR_REMOTE_ERROR);
+        CHECK(fixture.json("node", "m").text.find("the response is not JSON-RPC") != std::string::npos);
     }
 }
 
 TEST_CASE("each transport error has its own status", "[plugin][services]") {
-    const Served served;
+    const ServicesFixture fixture;
     using Kind = HttpError::Kind;
     const std::pair<Kind, conductor_status> kinds[] = {{Kind::timed_out, CONDUCTOR_TIMED_OUT},
                                                        {Kind::cancelled, CONDUCTOR_CANCELLED},
@@ -144,82 +144,82 @@ TEST_CASE("each transport error has its own status", "[plugin][services]") {
                                                        {Kind::too_large, CONDUCTOR_TRUNCATED},
                                                        {Kind::no_endpoint, CONDUCTOR_BAD_CONFIG}};
     for (const auto& [kind, status] : kinds) {
-        served.fails(kind, "connect: connection refused");
-        CHECK(served.json("node", "m").status == status);
-        CHECK(served.json("node", "m").text ==
+        fixture.fails(kind, "connect: connection refused");
+        CHECK(fixture.json("node", "m").status == status);
+        CHECK(fixture.json("node", "m").text ==
               R"({"code":0,"message":"connect: connection refused","http":0})");
     }
 }
 
-TEST_CASE("a request leaves out empty params and counts its id", "[plugin][services]") {
-    const Served served;
-    (void)served.json("node", "one");
-    (void)served.json("node", "two", R"(["0x1",false])");
-    CHECK(served.world.http->asked[0] == R"({"jsonrpc":"2.0","id":1,"method":"one"})");
-    CHECK(served.world.http->asked[1] == R"({"jsonrpc":"2.0","id":2,"method":"two","params":["0x1",false]})");
+TEST_CASE("a request omits empty params, and its id increases", "[plugin][services]") {
+    const ServicesFixture fixture;
+    (void)fixture.json("node", "one");
+    (void)fixture.json("node", "two", R"(["0x1",false])");
+    CHECK(fixture.world.http->asked[0] == R"({"jsonrpc":"2.0","id":1,"method":"one"})");
+    CHECK(fixture.world.http->asked[1] == R"({"jsonrpc":"2.0","id":2,"method":"two","params":["0x1",false]})");
 }
 
 TEST_CASE("only endpoints that the instance's own options name can be asked", "[plugin][services]") {
-    const Served served;
-    CHECK(served.json("execution", "m").status == CONDUCTOR_BAD_CONFIG);
-    CHECK(served.json("http://evil", "m").status == CONDUCTOR_BAD_CONFIG);
-    CHECK(served.world.http->asked.empty());
+    const ServicesFixture fixture;
+    CHECK(fixture.json("execution", "m").status == CONDUCTOR_BAD_CONFIG);
+    CHECK(fixture.json("http://evil", "m").status == CONDUCTOR_BAD_CONFIG);
+    CHECK(fixture.world.http->asked.empty());
 }
 
 TEST_CASE("a batch is one request, and responses are matched by id", "[plugin][services][batch]") {
-    const Served served;
-    served.answers(200, R"([{"id":3,"result":[1, 2]},{"id":1,"error":{"code":-32000,"message":"no"}},)"
-                        R"({"id":2,"error":null,"result":null}])");
-    const auto got = served.batch("node", {{"a", "[1]"}, {"b", "[]"}, {"c", ""}});
+    const ServicesFixture fixture;
+    fixture.answers(200, R"([{"id":3,"result":[1, 2]},{"id":1,"error":{"code":-32000,"message":"no"}},)"
+                         R"({"id":2,"error":null,"result":null}])");
+    const auto got = fixture.batch("node", {{"a", "[1]"}, {"b", "[]"}, {"c", ""}});
     CHECK(got.status == CONDUCTOR_OK);
     CHECK(got.answers ==
           std::vector<std::string>{R"(2 0 [1, 2])", R"(0 -6 {"code":-32000,"message":"no"})", "1 0 null"});
-    REQUIRE(served.world.http->asked.size() == 1);
-    CHECK(served.world.http->asked[0] == R"([{"jsonrpc":"2.0","id":1,"method":"a","params":[1]},)"
-                                         R"({"jsonrpc":"2.0","id":2,"method":"b"},)"
-                                         R"({"jsonrpc":"2.0","id":3,"method":"c"}])");
+    REQUIRE(fixture.world.http->asked.size() == 1);
+    CHECK(fixture.world.http->asked[0] == R"([{"jsonrpc":"2.0","id":1,"method":"a","params":[1]},)"
+                                          R"({"jsonrpc":"2.0","id":2,"method":"b"},)"
+                                          R"({"jsonrpc":"2.0","id":3,"method":"c"}])");
 }
 
 TEST_CASE("a rejected batch returns the node's error", "[plugin][services][batch]") {
-    const Served served;
-    served.answers(200,
-                   R"({"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"one by one, please"}})");
-    CHECK(served.batch("node", {{"a", ""}}).status == CONDUCTOR_REMOTE_ERROR);
-    CHECK(served.batch("node", {{"a", ""}}).text == R"({"code":-32600,"message":"one by one, please"})");
-    served.answers(500, "oops");
-    CHECK(served.batch("node", {{"a", ""}}).text.find("HTTP status 500: oops") != std::string::npos);
-    served.fails(HttpError::Kind::timed_out, "late");
-    CHECK(served.batch("node", {{"a", ""}}).status == CONDUCTOR_TIMED_OUT);
-    served.answers(200, "[]");
-    CHECK(served.batch("node", {{"a", ""}}).status == CONDUCTOR_OK);
-    CHECK(served.batch("elsewhere", {{"a", ""}}).status == CONDUCTOR_BAD_CONFIG);
+    const ServicesFixture fixture;
+    fixture.answers(200,
+                    R"({"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"one by one, please"}})");
+    CHECK(fixture.batch("node", {{"a", ""}}).status == CONDUCTOR_REMOTE_ERROR);
+    CHECK(fixture.batch("node", {{"a", ""}}).text == R"({"code":-32600,"message":"one by one, please"})");
+    fixture.answers(500, "oops");
+    CHECK(fixture.batch("node", {{"a", ""}}).text.find("HTTP status 500: oops") != std::string::npos);
+    fixture.fails(HttpError::Kind::timed_out, "late");
+    CHECK(fixture.batch("node", {{"a", ""}}).status == CONDUCTOR_TIMED_OUT);
+    fixture.answers(200, "[]");
+    CHECK(fixture.batch("node", {{"a", ""}}).status == CONDUCTOR_OK);
+    CHECK(fixture.batch("elsewhere", {{"a", ""}}).status == CONDUCTOR_BAD_CONFIG);
 }
 
 TEST_CASE("an empty batch, and one of more than a hundred calls, is refused before anything is sent",
           "[plugin][services][batch]") {
-    const Served served;
-    served.answers(200, "[]");
-    CHECK(served.batch("node", {}).status == CONDUCTOR_REFUSED);
-    CHECK(served.batch("node", std::vector<std::pair<std::string, std::string>>(101, {"a", ""})).status ==
+    const ServicesFixture fixture;
+    fixture.answers(200, "[]");
+    CHECK(fixture.batch("node", {}).status == CONDUCTOR_REFUSED);
+    CHECK(fixture.batch("node", std::vector<std::pair<std::string, std::string>>(101, {"a", ""})).status ==
           CONDUCTOR_REFUSED);
-    CHECK(served.world.http->asked.empty());
-    CHECK(served.batch("node", std::vector<std::pair<std::string, std::string>>(100, {"a", ""})).status ==
+    CHECK(fixture.world.http->asked.empty());
+    CHECK(fixture.batch("node", std::vector<std::pair<std::string, std::string>>(100, {"a", ""})).status ==
           CONDUCTOR_OK);
 }
 
-TEST_CASE("an answer that the plugin's sink cuts is truncated", "[plugin][services]") {
-    const Served served;
-    served.answers(200, R"({"result":"0123456789"})");
-    CHECK(served.json("node", "m", "[]", 4).status == CONDUCTOR_TRUNCATED);
+TEST_CASE("a response that does not fit into the plugin's sink gives TRUNCATED", "[plugin][services]") {
+    const ServicesFixture fixture;
+    fixture.answers(200, R"({"result":"0123456789"})");
+    CHECK(fixture.json("node", "m", "[]", 4).status == CONDUCTOR_TRUNCATED);
 }
 
 TEST_CASE("a GET succeeds with any HTTP status", "[plugin][services]") {
-    const Served served;
-    served.answers(503, "down");
-    const auto& rpc = served.table<conductor_rpc>(CONDUCTOR_RPC);
+    const ServicesFixture fixture;
+    fixture.answers(503, "down");
+    const auto& rpc = fixture.table<conductor_rpc>(CONDUCTOR_RPC);
     BoundedText out{100};
     std::int32_t http = 0;
-    CHECK(rpc.get(served.services.get(), nullptr, as_slice("node"), as_slice("/healthz"), &http, out.sink()) ==
+    CHECK(rpc.get(fixture.services.get(), nullptr, as_slice("node"), as_slice("/healthz"), &http, out.sink()) ==
           CONDUCTOR_OK);
     CHECK(http == 503);
     CHECK(out.text() == "down");
@@ -232,25 +232,25 @@ TEST_CASE("a request times out shortly before the deadline of its call", "[plugi
     CHECK(exchange_deadline(SteadyTime::max(), now) == SteadyTime::max());
 }
 
-TEST_CASE("a call of the plugin's own thread has no deadline and is cancelled by the beginning of stop",
+TEST_CASE("a request from the plugin's own thread has no deadline and is cancelled when the stop begins",
           "[plugin][services]") {
-    const Served served;
+    const ServicesFixture fixture;
     int fd = -1;
     SteadyTime deadline{};
-    served.world.http->answer = [&](const HttpCall& call) {
+    fixture.world.http->answer = [&](const HttpCall& call) {
         fd = call.cancel_fd;
         deadline = call.deadline;
         return HttpReply{200, R"({"result":1})"};
     };
-    (void)served.json("node", "m");
+    (void)fixture.json("node", "m");
     CHECK(deadline == SteadyTime::max());
     pollfd poller{fd, POLLIN, 0};
     CHECK(::poll(&poller, 1, 0) == 0);
-    served.services->begin_stop();
+    fixture.services->begin_stop();
     CHECK(::poll(&poller, 1, 0) == 1);
 }
 
-TEST_CASE("a chatty plugin floods neither log nor metrics", "[plugin][services]") {
+TEST_CASE("a plugin's log lines and label values are limited", "[plugin][services]") {
     World world;
     const auto instance = world.sample("chatter");
     CHECK(world.judge(*instance).status == CheckStatus::healthy);
@@ -259,35 +259,37 @@ TEST_CASE("a chatty plugin floods neither log nor metrics", "[plugin][services]"
     CHECK(world.log->lines[0].instance == "test");
     CHECK(world.log->lines[0].id == "org.example.sample");
     CHECK(world.log->lines[0].pairs == std::vector<LogPair>{{"i", "0"}});
-    CHECK(world.metrics->gauges.size() == 33);  // 32 values and the rest
+    CHECK(world.metrics->gauges.size() == 33);  // 32 label values and "other"
     CHECK(world.metrics->gauges.count("level/other") == 1);
     CHECK(world.metrics->gauges.count("undeclared/") == 0);
     CHECK(world.metrics->counts["calls"] == 1);
 }
 
-TEST_CASE("log credit comes back with time", "[plugin][services]") {
-    const Served served;
-    const auto& log = served.table<conductor_log>(CONDUCTOR_LOG);
-    const auto write = [&] { log.write(served.services.get(), CONDUCTOR_LOG_WARN, as_slice("x"), nullptr, 0); };
+TEST_CASE("a plugin may log ten more lines for each second that passes", "[plugin][services]") {
+    const ServicesFixture fixture;
+    const auto& log = fixture.table<conductor_log>(CONDUCTOR_LOG);
+    const auto write = [&] {
+        log.write(fixture.services.get(), CONDUCTOR_LOG_WARN, as_slice("x"), nullptr, 0);
+    };
     for (int i = 0; i < 60; ++i) write();
-    CHECK(served.world.log->lines.size() == 50);
-    served.world.clock->monotonic += 1'000'000'000;
+    CHECK(fixture.world.log->lines.size() == 50);
+    fixture.world.clock->monotonic += 1'000'000'000;
     for (int i = 0; i < 60; ++i) write();
-    CHECK(served.world.log->lines.size() == 60);
+    CHECK(fixture.world.log->lines.size() == 60);
     // The next line reports the dropped ones.
-    CHECK(served.world.log->lines[49].pairs.empty());
-    CHECK(served.world.log->lines[50].pairs == std::vector<LogPair>{{"dropped_lines", "10"}});
-    CHECK(served.world.log->lines[51].pairs.empty());
+    CHECK(fixture.world.log->lines[49].pairs.empty());
+    CHECK(fixture.world.log->lines[50].pairs == std::vector<LogPair>{{"dropped_lines", "10"}});
+    CHECK(fixture.world.log->lines[51].pairs.empty());
 }
 
 TEST_CASE("each part of a log line is limited in size, and secrets are masked", "[plugin][services]") {
-    Served served;
-    const auto& log = served.table<conductor_log>(CONDUCTOR_LOG);
+    ServicesFixture fixture;
+    const auto& log = fixture.table<conductor_log>(CONDUCTOR_LOG);
     const std::string huge(1 << 20, 'x');
     const conductor_pair pairs[] = {{as_slice(huge), as_slice(huge)},
                                     {as_slice("hunter2"), as_slice("hunter2")}};
-    log.write(served.services.get(), 99, as_slice(huge), pairs, 2);
-    const auto& line = served.world.log->lines.at(0);
+    log.write(fixture.services.get(), 99, as_slice(huge), pairs, 2);
+    const auto& line = fixture.world.log->lines.at(0);
     CHECK(line.level == LogLevel::error);  // a level of a newer ABI is clamped
     CHECK(line.message.size() == detail_bound);
     CHECK(line.pairs.at(0).first.size() == reason_bound);
@@ -295,7 +297,7 @@ TEST_CASE("each part of a log line is limited in size, and secrets are masked", 
     CHECK(line.pairs.at(1) == LogPair{"***", "***"});
 }
 
-TEST_CASE("a plugin asks through the host and reads the answer with its selector", "[plugin][services]") {
+TEST_CASE("a plugin sends a request through the host and reads the node's error", "[plugin][services]") {
     World world;
     world.http->answer = [](const HttpCall&) {
         return HttpReply{200, R"({"error":{"code":-32000,"message":"not now"}})"};

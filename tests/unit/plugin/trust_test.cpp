@@ -44,7 +44,7 @@ TEST_CASE("a file that others can write is rejected with the command that fixes 
               fs::canonical(file).string() + "'");
 }
 
-TEST_CASE("a directory above that others may write is refused", "[plugin][trust]") {
+TEST_CASE("a library below a directory that others can write is rejected", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
     ::chmod(directory.path().c_str(), 0777);
@@ -62,27 +62,27 @@ TEST_CASE("the target of a link is checked", "[plugin][trust]") {
 
 TEST_CASE("a link in a world-writable directory is rejected", "[plugin][trust]") {
     const TemporaryDirectory safe;
-    const TemporaryDirectory open;
-    fs::create_symlink(good_library(safe), open.path() / "link.so");
-    ::chmod(open.path().c_str(), 0777);
-    CHECK(refusal(check_trust(open.path() / "link.so", Trust::user)).find("a directory above") !=
+    const TemporaryDirectory writable;
+    fs::create_symlink(good_library(safe), writable.path() / "link.so");
+    ::chmod(writable.path().c_str(), 0777);
+    CHECK(refusal(check_trust(writable.path() / "link.so", Trust::user)).find("a directory above") !=
           std::string::npos);
 }
 
 TEST_CASE("a link in the middle of a chain is checked", "[plugin][trust]") {
     const TemporaryDirectory safe;
-    const TemporaryDirectory open;
+    const TemporaryDirectory writable;
     const auto file = good_library(safe);
     // Both ends are safe, but a user who can replace the middle link controls the result.
-    fs::create_symlink(file, open.path() / "middle.so");
-    fs::create_symlink(open.path() / "middle.so", safe.path() / "first.so");
+    fs::create_symlink(file, writable.path() / "middle.so");
+    fs::create_symlink(writable.path() / "middle.so", safe.path() / "first.so");
     CHECK(check_trust(safe.path() / "first.so", Trust::user));
-    ::chmod(open.path().c_str(), 0777);
+    ::chmod(writable.path().c_str(), 0777);
     CHECK(refusal(check_trust(safe.path() / "first.so", Trust::user))
-              .find(open.path().string() + ": a directory") != std::string::npos);
+              .find(writable.path().string() + ": a directory") != std::string::npos);
     // The same for directories that are links.
-    fs::create_directory_symlink(safe.path(), open.path() / "plugins");
-    fs::create_directory_symlink(open.path() / "plugins", safe.path() / "dir");
+    fs::create_directory_symlink(safe.path(), writable.path() / "plugins");
+    fs::create_directory_symlink(writable.path() / "plugins", safe.path() / "dir");
     CHECK(refusal(check_trust(safe.path() / "dir/good.so", Trust::user)).find("a directory above") !=
           std::string::npos);
 }
@@ -105,18 +105,18 @@ TEST_CASE("relative links are followed, and loops and dangling links are rejecte
 
 TEST_CASE("a directory that the path leaves through .. is checked", "[plugin][trust]") {
     const TemporaryDirectory safe;
-    const TemporaryDirectory open;
+    const TemporaryDirectory writable;
     const auto file = good_library(safe);
-    fs::create_directory(open.path() / "turn");
-    const auto way = open.path() / "turn/../.." / fs::relative(file, open.path().parent_path());
-    REQUIRE(fs::equivalent(way, file));
-    CHECK(check_trust(way, Trust::user));
-    ::chmod(open.path().c_str(), 0777);
-    CHECK(refusal(check_trust(way, Trust::user)).find(open.path().string() + ": a directory") !=
+    fs::create_directory(writable.path() / "turn");
+    const auto detour = writable.path() / "turn/../.." / fs::relative(file, writable.path().parent_path());
+    REQUIRE(fs::equivalent(detour, file));
+    CHECK(check_trust(detour, Trust::user));
+    ::chmod(writable.path().c_str(), 0777);
+    CHECK(refusal(check_trust(detour, Trust::user)).find(writable.path().string() + ": a directory") !=
           std::string::npos);
 }
 
-TEST_CASE("set-uid bits and odd files are refused", "[plugin][trust]") {
+TEST_CASE("a set-uid file, a pipe and a missing file are rejected", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = good_library(directory);
     ::chmod(file.c_str(), 04755);
@@ -153,7 +153,7 @@ TEST_CASE("a bundled library must be protected as well as the executable", "[plu
     CHECK(check_bundled(file, program));
 }
 
-TEST_CASE("a sha256 that differs names both sums", "[plugin][trust]") {
+TEST_CASE("the error for a wrong sha256 names the actual one", "[plugin][trust]") {
     const TemporaryDirectory directory;
     const auto file = directory.write("abc", "abc");
     CHECK(check_sha256(file, "BA7816BF8F01CFEA414140DE5DAE2223B00361A396177A9CB410FF61F20015AD"));

@@ -26,12 +26,12 @@ private:
     std::function<void(TestJob&)> work_;
 };
 
-struct Bench {
-    Core core;
-    std::shared_ptr<TimerThread> watch = std::make_shared<TimerThread>();
+struct WorkerFixture {
+    FakeCoreThread core;
+    std::shared_ptr<TimerThread> timer = std::make_shared<TimerThread>();
 
     std::unique_ptr<PluginWorker> worker(WorkerLimits limits = {}) {
-        return std::make_unique<PluginWorker>(watch, core.post(),
+        return std::make_unique<PluginWorker>(timer, core.post(),
                                               CrashLabel{"test", "org.example.test", "/test.so"}, limits);
     }
     std::shared_ptr<TestJob> submit(PluginWorker& worker, std::chrono::nanoseconds limit,
@@ -70,30 +70,30 @@ struct Gate {
 }  // namespace
 
 TEST_CASE("a call in time is delivered on the core thread, after it ran on another", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker();
+    WorkerFixture fixture;
+    const auto worker = fixture.worker();
     std::thread::id ran;
-    const auto job = bench.submit(*worker, 5s, [&](TestJob&) { ran = std::this_thread::get_id(); });
-    CHECK(bench.outcome(job) == CallOutcome::finished);
+    const auto job = fixture.submit(*worker, 5s, [&](TestJob&) { ran = std::this_thread::get_id(); });
+    CHECK(fixture.outcome(job) == CallOutcome::finished);
     CHECK(ran != std::this_thread::get_id());
     CHECK_FALSE(worker->busy());
 }
 
 TEST_CASE("hanging workers do not delay another worker", "[plugin][worker]") {
-    Bench bench;
+    WorkerFixture fixture;
     Gate gate;
     std::atomic<int> begun{0};
     std::vector<std::unique_ptr<PluginWorker>> stuck;
     for (int i = 0; i < 64; ++i) {
-        stuck.push_back(bench.worker());
-        (void)bench.submit(*stuck.back(), 60s, [&](TestJob&) {
+        stuck.push_back(fixture.worker());
+        (void)fixture.submit(*stuck.back(), 60s, [&](TestJob&) {
             ++begun;
             gate.wait();
         });
     }
     while (begun < 64) std::this_thread::sleep_for(1ms);
-    const auto worker = bench.worker();
-    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
+    const auto worker = fixture.worker();
+    CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
     gate.open = true;
     for (const auto& one : stuck)
         while (one->busy()) std::this_thread::sleep_for(1ms);
@@ -103,117 +103,118 @@ TEST_CASE("a worker has one thread, even if calls arrive while it hangs", "[plug
     const auto threads = [] {
         return std::distance(fs::directory_iterator{"/proc/self/task"}, fs::directory_iterator{});
     };
-    Bench bench;
+    WorkerFixture fixture;
     auto before = threads();
-    for (int calm = 0; calm < 20; ++calm) {  // those of earlier tests may be about to end
+    for (int stable_rounds = 0; stable_rounds < 20;
+         ++stable_rounds) {  // threads of earlier tests may still be ending
         std::this_thread::sleep_for(5ms);
         const auto now = threads();
-        if (now != before) calm = 0;
+        if (now != before) stable_rounds = 0;
         before = now;
     }
     const auto gate = std::make_shared<Gate>();
-    auto worker = bench.worker({.grace = 1ms});
+    auto worker = fixture.worker({.grace = 1ms});
     CHECK(threads() == before + 1);
-    (void)bench.begin(*worker, 500ms, [gate](TestJob&) { gate->wait(); });
-    for (int i = 0; i < 100; ++i) (void)bench.submit(*worker, 1ms, [](TestJob&) {});
+    (void)fixture.begin(*worker, 500ms, [gate](TestJob&) { gate->wait(); });
+    for (int i = 0; i < 100; ++i) (void)fixture.submit(*worker, 1ms, [](TestJob&) {});
     while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
     CHECK(threads() == before + 1);
     worker.reset();
-    CHECK(threads() == before + 1);  // left behind with its call
+    CHECK(threads() == before + 1);  // the thread is detached and still in its call
     gate->open = true;
     while (threads() > before) std::this_thread::sleep_for(1ms);
 }
 
-TEST_CASE("a late call is given up at its deadline and its result dropped", "[plugin][worker]") {
-    Bench bench;
+TEST_CASE("a late call is reported at its deadline, and its result is dropped", "[plugin][worker]") {
+    WorkerFixture fixture;
     Gate gate;
-    const auto worker = bench.worker();
-    const auto job = bench.begin(*worker, 20ms, [&](TestJob&) { gate.wait(); });
-    CHECK(bench.outcome(job) == CallOutcome::late);
+    const auto worker = fixture.worker();
+    const auto job = fixture.begin(*worker, 20ms, [&](TestJob&) { gate.wait(); });
+    CHECK(fixture.outcome(job) == CallOutcome::late);
     CHECK(worker->busy());
     gate.open = true;
     const auto idle = [&] { return !worker->busy(); };
     while (!idle()) std::this_thread::sleep_for(1ms);
-    CHECK_FALSE(bench.core.run_until([&] { return job->delivered > 1; }, 20ms));
+    CHECK_FALSE(fixture.core.run_until([&] { return job->delivered > 1; }, 20ms));
 }
 
 TEST_CASE("a worker with a running call reports busy immediately", "[plugin][worker]") {
-    Bench bench;
+    WorkerFixture fixture;
     Gate gate;
-    const auto worker = bench.worker();
-    const auto first = bench.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
-    const auto second = bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); });
-    CHECK(bench.outcome(second) == CallOutcome::busy);
+    const auto worker = fixture.worker();
+    const auto first = fixture.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
+    const auto second = fixture.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); });
+    CHECK(fixture.outcome(second) == CallOutcome::busy);
     gate.open = true;
-    CHECK(bench.outcome(first) == CallOutcome::finished);
+    CHECK(fixture.outcome(first) == CallOutcome::finished);
 }
 
 TEST_CASE("at the deadline the descriptor becomes readable and cancelled() returns true", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker();
+    WorkerFixture fixture;
+    const auto worker = fixture.worker();
     std::atomic<int> polled{0};
     std::atomic<int> cancelled{0};
-    const auto job = bench.begin(*worker, 20ms, [&](TestJob& self) {
+    const auto job = fixture.begin(*worker, 20ms, [&](TestJob& self) {
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         polled = ::poll(&fd, 1, 5000);
         cancelled = self.frame.cancelled(&self.frame);
     });
-    CHECK(bench.outcome(job) == CallOutcome::late);
+    CHECK(fixture.outcome(job) == CallOutcome::late);
     while (worker->busy()) std::this_thread::sleep_for(1ms);
     CHECK(polled == 1);
     CHECK(cancelled == 1);
 }
 
 TEST_CASE("a call that honours its cancellation does not count as abandoned", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker({.grace = 200ms, .abandoned_in_row = 1});
-    const auto job = bench.begin(*worker, 10ms, [](TestJob& self) {
+    WorkerFixture fixture;
+    const auto worker = fixture.worker({.grace = 200ms, .abandoned_in_row = 1});
+    const auto job = fixture.begin(*worker, 10ms, [](TestJob& self) {
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
     });
-    CHECK(bench.outcome(job) == CallOutcome::late);
+    CHECK(fixture.outcome(job) == CallOutcome::late);
     std::this_thread::sleep_for(250ms);
     CHECK_FALSE(worker->out_of_service());
     CHECK(worker->abandoned() == 0);
 }
 
 TEST_CASE("three abandoned calls in a row put the instance out of service", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker({.grace = 5ms});
+    WorkerFixture fixture;
+    const auto worker = fixture.worker({.grace = 5ms});
     for (int i = 0; i < 3; ++i) {
         CHECK_FALSE(worker->out_of_service());
         Gate gate;
-        const auto job = bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
-        CHECK(bench.outcome(job) == CallOutcome::late);
+        const auto job = fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+        CHECK(fixture.outcome(job) == CallOutcome::late);
         const auto before = static_cast<std::uint64_t>(i);
         while (worker->abandoned() == before) std::this_thread::sleep_for(1ms);
         gate.open = true;
         while (worker->busy()) std::this_thread::sleep_for(1ms);
     }
     CHECK(worker->out_of_service());
-    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
+    CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
           CallOutcome::out_of_service);
 }
 
 TEST_CASE("a call in time between abandoned ones keeps the instance in service", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 2});
+    WorkerFixture fixture;
+    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 2});
     for (std::uint64_t i = 0; i < 3; ++i) {
         Gate gate;
-        (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+        (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
         while (worker->abandoned() == i) std::this_thread::sleep_for(1ms);
         gate.open = true;
         while (worker->busy()) std::this_thread::sleep_for(1ms);
-        CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
+        CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) {})) == CallOutcome::finished);
     }
     CHECK_FALSE(worker->out_of_service());
 }
 
-TEST_CASE("a call that is stuck for too long puts the instance out of service alone", "[plugin][worker]") {
-    Bench bench;
+TEST_CASE("a single call that is stuck for too long puts the instance out of service", "[plugin][worker]") {
+    WorkerFixture fixture;
     Gate gate;
-    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 100, .stuck = 30ms});
-    (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 100, .stuck = 30ms});
+    (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
     while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
     CHECK(worker->abandoned() == 1);
     gate.open = true;
@@ -221,62 +222,62 @@ TEST_CASE("a call that is stuck for too long puts the instance out of service al
 }
 
 TEST_CASE("each call has its own deadline, regardless of earlier calls", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 100});
+    WorkerFixture fixture;
+    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 100});
     // A distant alarm, then a nearer one, then a distant one that expires.
-    CHECK(bench.outcome(bench.submit(*worker, 300ms, [](TestJob&) {})) == CallOutcome::finished);
+    CHECK(fixture.outcome(fixture.submit(*worker, 300ms, [](TestJob&) {})) == CallOutcome::finished);
     Gate gate;
-    const auto late = bench.begin(*worker, 10ms, [&](TestJob&) { gate.wait(); });
-    CHECK(bench.outcome(late) == CallOutcome::late);
+    const auto late = fixture.begin(*worker, 10ms, [&](TestJob&) { gate.wait(); });
+    CHECK(fixture.outcome(late) == CallOutcome::late);
     while (worker->abandoned() == 0) std::this_thread::sleep_for(1ms);
     gate.open = true;
     while (worker->busy()) std::this_thread::sleep_for(1ms);
     Gate last;
     const auto begun = std::chrono::steady_clock::now();
-    const auto patient = bench.begin(*worker, 600ms, [&](TestJob&) { last.wait(); });
-    CHECK(bench.outcome(patient) == CallOutcome::late);
+    const auto slow = fixture.begin(*worker, 600ms, [&](TestJob&) { last.wait(); });
+    CHECK(fixture.outcome(slow) == CallOutcome::late);
     CHECK(std::chrono::steady_clock::now() - begun >= 600ms);  // not at the alarm of an earlier call
     last.open = true;
     while (worker->busy()) std::this_thread::sleep_for(1ms);
 }
 
 TEST_CASE("destroying a worker reports its hanging call as stopped without waiting", "[plugin][worker]") {
-    Bench bench;
+    WorkerFixture fixture;
     auto gate = std::make_shared<Gate>();
     auto begun = std::make_shared<Gate>();
     auto done = std::make_shared<Gate>();
-    auto worker = bench.worker({.grace = 5ms});
-    const auto job = bench.submit(*worker, 60s, [gate, begun, done](TestJob&) {
+    auto worker = fixture.worker({.grace = 5ms});
+    const auto job = fixture.submit(*worker, 60s, [gate, begun, done](TestJob&) {
         begun->open = true;
         gate->wait();
         done->open = true;
     });
     begun->wait();
     worker.reset();
-    CHECK(bench.outcome(job) == CallOutcome::stopped);
+    CHECK(fixture.outcome(job) == CallOutcome::stopped);
     gate->open = true;
     done->wait();
 }
 
 TEST_CASE("a cancelled call still delivers its result", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker();
+    WorkerFixture fixture;
+    const auto worker = fixture.worker();
     std::atomic<bool> begun{false};
-    const auto job = bench.submit(*worker, 60s, [&](TestJob& self) {
+    const auto job = fixture.submit(*worker, 60s, [&](TestJob& self) {
         begun = true;
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
     });
     while (!begun) std::this_thread::sleep_for(1ms);
     worker->cancel();
-    CHECK(bench.outcome(job) == CallOutcome::finished);
+    CHECK(fixture.outcome(job) == CallOutcome::finished);
 }
 
 TEST_CASE("the final call cancels the running one and starts after it", "[plugin][worker]") {
-    Bench bench;
-    const auto worker = bench.worker();
+    WorkerFixture fixture;
+    const auto worker = fixture.worker();
     std::atomic<bool> begun{false};
-    const auto first = bench.submit(*worker, 60s, [&](TestJob& self) {
+    const auto first = fixture.submit(*worker, 60s, [&](TestJob& self) {
         begun = true;
         pollfd fd{self.frame.cancel_fd, POLLIN, 0};
         (void)::poll(&fd, 1, 5000);
@@ -286,65 +287,65 @@ TEST_CASE("the final call cancels the running one and starts after it", "[plugin
     const auto last =
         std::make_shared<TestJob>(5s, [&](TestJob&) { cancelled = first->frame.cancelled(&first->frame); });
     worker->finish(last);
-    CHECK(bench.outcome(first) == CallOutcome::finished);
-    CHECK(bench.outcome(last) == CallOutcome::finished);
+    CHECK(fixture.outcome(first) == CallOutcome::finished);
+    CHECK(fixture.outcome(last) == CallOutcome::finished);
     CHECK(cancelled == 1);
-    CHECK(bench.outcome(bench.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
+    CHECK(fixture.outcome(fixture.submit(*worker, 5s, [](TestJob&) { FAIL("must not run"); })) ==
           CallOutcome::stopped);
     const auto again = std::make_shared<TestJob>(5s, [](TestJob&) { FAIL("must not run"); });
     worker->finish(again);
-    CHECK(bench.outcome(again) == CallOutcome::stopped);
+    CHECK(fixture.outcome(again) == CallOutcome::stopped);
 }
 
 TEST_CASE("the final call times out if the running one hangs", "[plugin][worker]") {
-    Bench bench;
+    WorkerFixture fixture;
     auto gate = std::make_shared<Gate>();
-    auto worker = bench.worker({.grace = 5ms});
+    auto worker = fixture.worker({.grace = 5ms});
     auto begun = std::make_shared<Gate>();
-    const auto stuck = bench.submit(*worker, 60s, [gate, begun](TestJob&) {
+    const auto stuck = fixture.submit(*worker, 60s, [gate, begun](TestJob&) {
         begun->open = true;
         gate->wait();
     });
     begun->wait();
     const auto last = std::make_shared<TestJob>(20ms, [](TestJob&) { FAIL("must not run"); });
     worker->finish(last);
-    CHECK(bench.outcome(last) == CallOutcome::late);
+    CHECK(fixture.outcome(last) == CallOutcome::late);
     CHECK(stuck->delivered == 0);
     std::this_thread::sleep_for(50ms);
-    CHECK(worker->abandoned() == 0);  // it never began, and broke no contract
+    CHECK(worker->abandoned() == 0);  // the final call never started, so it does not count
     worker.reset();
-    CHECK(bench.outcome(stuck) == CallOutcome::stopped);
+    CHECK(fixture.outcome(stuck) == CallOutcome::stopped);
     gate->open = true;
 }
 
-TEST_CASE("the last call runs on a worker that is out of service", "[plugin][worker]") {
-    Bench bench;
+TEST_CASE("the final call runs on a worker that is out of service", "[plugin][worker]") {
+    WorkerFixture fixture;
     Gate gate;
-    const auto worker = bench.worker({.grace = 5ms, .abandoned_in_row = 1});
-    (void)bench.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
+    const auto worker = fixture.worker({.grace = 5ms, .abandoned_in_row = 1});
+    (void)fixture.begin(*worker, 5ms, [&](TestJob&) { gate.wait(); });
     while (!worker->out_of_service()) std::this_thread::sleep_for(1ms);
     gate.open = true;
     const auto last = std::make_shared<TestJob>(5s, [](TestJob&) {});
     worker->finish(last);
-    CHECK(bench.outcome(last) == CallOutcome::finished);
+    CHECK(fixture.outcome(last) == CallOutcome::finished);
 }
 
 TEST_CASE("when_free calls back immediately, or before the result of the running call", "[plugin][worker]") {
-    Bench bench;
+    WorkerFixture fixture;
     Gate gate;
-    const auto worker = bench.worker();
+    const auto worker = fixture.worker();
     int callbacks = 0;
     worker->when_free([&] { ++callbacks; });
-    CHECK(bench.core.run_until([&] { return callbacks == 1; }));
+    CHECK(fixture.core.run_until([&] { return callbacks == 1; }));
 
-    const auto job = bench.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
+    const auto job = fixture.submit(*worker, 5s, [&](TestJob&) { gate.wait(); });
     bool first = false;
     worker->when_free([&] {
         ++callbacks;
         first = job->delivered == 0;
     });
     gate.open = true;
-    CHECK(bench.outcome(job) == CallOutcome::finished);
+    CHECK(fixture.outcome(job) == CallOutcome::finished);
     CHECK(callbacks == 2);
     CHECK(first);
 }

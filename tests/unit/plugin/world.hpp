@@ -42,7 +42,7 @@ using control::FaultClass;
 using control::Finding;
 
 /// True if the check itself failed, as opposed to returning the verdict "unknown".
-inline bool probe_failed(const Finding& finding) {
+inline bool check_failed(const Finding& finding) {
     return finding.status == CheckStatus::unknown && finding.reason.empty();
 }
 
@@ -60,7 +60,7 @@ inline std::string content(const fs::path& file) {
 }
 
 /// The core thread: functions run where the test waits for them.
-class Core {
+class FakeCoreThread {
 public:
     Post post() {
         return [this](std::function<void()> f) {
@@ -185,16 +185,16 @@ inline config::TomlTable secret_from(const std::string& source, const std::strin
 
 /// The ports of one daemon, and its core thread.
 struct World {
-    Core core;
+    FakeCoreThread core;
     std::shared_ptr<FakeLog> log = std::make_shared<FakeLog>();
     std::shared_ptr<FakeMetrics> metrics = std::make_shared<FakeMetrics>();
     std::shared_ptr<FakeClock> clock = std::make_shared<FakeClock>();
     std::shared_ptr<FakeHttp> http = std::make_shared<FakeHttp>();
-    std::shared_ptr<TimerThread> watch = std::make_shared<TimerThread>();
+    std::shared_ptr<TimerThread> timer = std::make_shared<TimerThread>();
 
     [[nodiscard]] Ports ports() const { return {log, metrics, clock, http}; }
 
-    static LoadedPlugin admit(const std::string& file, const std::string& id) {
+    static LoadedPlugin load_plugin(const std::string& file, const std::string& id) {
         const auto notes = read_notes(library(file));
         REQUIRE(notes);
         const auto mapped = load_library(library(file), *notes);
@@ -207,10 +207,10 @@ struct World {
 
     std::unique_ptr<Instance> make(const std::string& file, const std::string& id,
                                    std::vector<TomlEntry> options, WorkerLimits limits = {}) {
-        const auto loaded = admit(file, id);
+        const auto loaded = load_plugin(file, id);
         auto values = check_options("health \"test\"", {}, *loaded.descriptor, options, {"node", "execution"});
         if (!values) FAIL(values.error().front());
-        return std::make_unique<Instance>(InstanceSpec{"test", loaded, std::move(*values)}, ports(), watch,
+        return std::make_unique<Instance>(InstanceSpec{"test", loaded, std::move(*values)}, ports(), timer,
                                           core.post(), limits);
     }
 

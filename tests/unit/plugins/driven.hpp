@@ -6,56 +6,56 @@
 
 namespace conductor::plugin::test {
 
-class Driving {
+class DriverFixture {
 public:
     World world;
-    Nodes nodes{world};
+    ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 
-    Driving(const std::string& library, const std::string& id, std::vector<TomlEntry> options)
+    DriverFixture(const std::string& library, const std::string& id, std::vector<TomlEntry> options)
         : instance{world.make(library, id, std::move(options))} {
         REQUIRE(world.open(*instance));
     }
-    ~Driving() { world.close(*instance); }
-    Driving(const Driving&) = delete;
-    Driving& operator=(const Driving&) = delete;
+    ~DriverFixture() { world.close(*instance); }
+    DriverFixture(const DriverFixture&) = delete;
+    DriverFixture& operator=(const DriverFixture&) = delete;
 
     template <class T>
-    using Got = Result<T, CallError>;
+    using DriverResult = Result<T, CallError>;
     template <class T>
-    Got<T> wait(const std::function<void(SequencerDriver&, SequencerDriver::Done<T>)>& ask) {
-        std::optional<Got<T>> got;
+    DriverResult<T> wait(const std::function<void(SequencerDriver&, SequencerDriver::Done<T>)>& ask) {
+        std::optional<DriverResult<T>> got;
         SequencerDriver driver{*instance};
-        ask(driver, [&](Got<T> result) { got = std::move(result); });
+        ask(driver, [&](DriverResult<T> result) { got = std::move(result); });
         REQUIRE(world.core.run_until([&] { return got.has_value(); }));
         return *got;
     }
-    Got<conductor::control::Done> start(std::optional<BlockHash> head) {
+    DriverResult<conductor::control::Done> start(std::optional<BlockHash> head) {
         return wait<conductor::control::Done>(
             [&](auto& driver, auto done) { driver.start(head, 5s, std::move(done)); });
     }
-    Got<conductor::control::Done> stop() {
+    DriverResult<conductor::control::Done> stop() {
         return wait<conductor::control::Done>(
             [](auto& driver, auto done) { driver.stop(5s, std::move(done)); });
     }
-    Got<bool> active() {
+    DriverResult<bool> active() {
         return wait<bool>([](auto& driver, auto done) { driver.active(5s, std::move(done)); });
     }
-    Got<bool> conductor_enabled() {
+    DriverResult<bool> conductor_enabled() {
         return wait<bool>([](auto& driver, auto done) { driver.conductor_enabled(5s, std::move(done)); });
     }
-    Got<Block> unsafe_head() {
+    DriverResult<Block> unsafe_head() {
         return wait<Block>([](auto& driver, auto done) { driver.unsafe_head(5s, std::move(done)); });
     }
-    Got<Block> block_at(std::uint64_t number) {
+    DriverResult<Block> block_at(std::uint64_t number) {
         return wait<Block>(
             [&](auto& driver, auto done) { driver.block_at(BlockNumber{number}, 5s, std::move(done)); });
     }
-    Got<conductor::control::Done> post(const std::string& envelope) {
+    DriverResult<conductor::control::Done> post(const std::string& envelope) {
         return wait<conductor::control::Done>(
             [&](auto& driver, auto done) { driver.post_payload(envelope, 5s, std::move(done)); });
     }
-    Got<std::string> payload_at(std::uint64_t number) {
+    DriverResult<std::string> payload_at(std::uint64_t number) {
         return wait<std::string>(
             [&](auto& driver, auto done) { driver.payload_at(BlockNumber{number}, 5s, std::move(done)); });
     }

@@ -19,7 +19,7 @@ using conductor::plugin::HttpError;
 using conductor::plugin::HttpReply;
 using conductor::plugin::Instance;
 using conductor::plugin::json_slice;
-using conductor::plugin::test::Driving;
+using conductor::plugin::test::DriverFixture;
 using conductor::plugin::test::raw;
 using conductor::plugin::test::string_at;
 using conductor::rpc::test::recorded_lines;
@@ -27,32 +27,32 @@ using conductor::rpc::test::recorded_lines;
 struct RecordedCall {
     double seconds{0};
     std::string method;
-    std::string text;  ///< as Nodes::asked() writes it
+    std::string text;  ///< as ScriptedNodes::asked() writes it
     std::string params;
     HttpReply reply;
     bool matched{false};
 };
 /// The requests of one conductor in one flow.
-using Story = std::vector<RecordedCall>;
+using Recording = std::vector<RecordedCall>;
 
-std::map<std::string, Story> recorded_stories() {
-    std::map<std::string, Story> stories;
+std::map<std::string, Recording> read_recordings() {
+    std::map<std::string, Recording> recordings;
     for (const auto& line : recorded_lines("engine/flows.jsonl.gz")) {
         const auto link = line.need("link");
         if (link.starts_with("conductor-")) continue;
         const auto body = line.object("request")->need("body");
         const auto response = line.object("response");
-        RecordedCall asked;
-        asked.seconds = std::stod(std::string{line.raw("t")->raw});
-        asked.method = string_at(body, "/method");
-        asked.params = json_slice(body, "/params").value_or("-");
-        asked.text = (link.starts_with("cl-") ? "node " : "execution ") + asked.method + " " + asked.params;
-        asked.reply = {static_cast<int>(response->number("status")), response->bytes("body")};
-        stories[line.need("flow") + ", node " + link.substr(3)].push_back(std::move(asked));
+        RecordedCall call;
+        call.seconds = std::stod(std::string{line.raw("t")->raw});
+        call.method = string_at(body, "/method");
+        call.params = json_slice(body, "/params").value_or("-");
+        call.text = (link.starts_with("cl-") ? "node " : "execution ") + call.method + " " + call.params;
+        call.reply = {static_cast<int>(response->number("status")), response->bytes("body")};
+        recordings[line.need("flow") + ", node " + link.substr(3)].push_back(std::move(call));
     }
-    for (auto& [name, recording] : stories)
+    for (auto& [name, recording] : recordings)
         std::ranges::stable_sort(recording, {}, [](const RecordedCall& asked) { return asked.seconds; });
-    return stories;
+    return recordings;
 }
 
 BlockHash hash_in(const std::string& text) {
@@ -68,36 +68,36 @@ std::uint64_t number_in(const std::string& quantity) {
 }
 
 /// A conductor with the real plugins, whose nodes return the recorded responses.
-class Conducted {
+class FlowReplay {
 public:
-    explicit Conducted(Story& recording)
+    explicit FlowReplay(Recording& recording)
         : recording_{recording},
-          driving_{"driver-op-node", "io.conductord.op-node", {}},
+          driver_{"driver-op-node", "io.conductord.op-node", {}},
           sync_{health("io.conductord.op-node-sync", {raw("unsafe_interval", "12s")})},
           peers_{health("io.conductord.op-node-peers", {})},
-          loop_{begins(recording), {}} {
-        driving_.world.http->answer = [this](const HttpCall& call) { return answer(call); };
+          loop_{initial_settings(recording), {}} {
+        driver_.world.http->answer = [this](const HttpCall& call) { return answer(call); };
         if (recording.front().method == "admin_conductorEnabled") return;
         // If the first recorded action is a stop, the conductor was the active leader before.
         const auto action = std::ranges::find_if(recording, is_action);
-        produces_ = action != recording.end() && action->method == "admin_stopSequencer";
-        if (produces_) loop_.sequence();
+        sequencing_ = action != recording.end() && action->method == "admin_stopSequencer";
+        if (sequencing_) loop_.sequence();
     }
-    ~Conducted() {
-        driving_.world.close(*sync_);
-        driving_.world.close(*peers_);
+    ~FlowReplay() {
+        driver_.world.close(*sync_);
+        driver_.world.close(*peers_);
     }
-    Conducted(const Conducted&) = delete;
-    Conducted& operator=(const Conducted&) = delete;
+    FlowReplay(const FlowReplay&) = delete;
+    FlowReplay& operator=(const FlowReplay&) = delete;
 
-    void live() {
+    void run() {
         for (auto& next : recording_) {
             if (!next.matched) trigger(next);
-            while (!next.matched && act()) {
+            while (!next.matched && make_next_call()) {
             }
         }
         loop_.judge(ctl_test::well());  // every round checks health, recorded or not
-        while (act()) {
+        while (make_next_call()) {
         }
     }
     [[nodiscard]] const std::vector<std::string>& asked() const { return asked_; }
@@ -107,14 +107,14 @@ private:
         return asked.method == "admin_startSequencer" || asked.method == "admin_stopSequencer" ||
                asked.method == "admin_postUnsafePayload";
     }
-    static ctl::PolicySettings begins(const Story& recording) {
+    static ctl::PolicySettings initial_settings(const Recording& recording) {
         auto settings = ctl_test::settings();
         if (recording.front().method == "admin_conductorEnabled") settings.active = ctl::Active::unknown;
         return settings;
     }
     std::unique_ptr<Instance> health(const std::string& id, std::vector<conductor::config::TomlEntry> options) {
-        auto check = driving_.world.make("health-op-node", id, std::move(options));
-        REQUIRE(driving_.world.open(*check));
+        auto check = driver_.world.make("health-op-node", id, std::move(options));
+        REQUIRE(driver_.world.open(*check));
         return check;
     }
 
@@ -133,24 +133,24 @@ private:
         if (method != "admin_sequencerActive")
             return HttpError{HttpError::Kind::unreachable, "the recording has no such request here"};
         return HttpReply{
-            200, std::string{R"({"jsonrpc":"2.0","id":1,"result":)"} + (produces_ ? "true}" : "false}")};
+            200, std::string{R"({"jsonrpc":"2.0","id":1,"result":)"} + (sequencing_ ? "true}" : "false}")};
     }
 
     /// Triggers the event that caused the next recorded request.
     void trigger(const RecordedCall& next) {
         next_ = &next;
         if (next.method == "optimism_syncStatus") {
-            (void)driving_.world.judge(*sync_);
+            (void)driver_.world.judge(*sync_);
         } else if (next.method == "opp2p_peerStats") {
-            (void)driving_.world.judge(*peers_);
+            (void)driver_.world.judge(*peers_);
         } else if (next.method == "admin_conductorEnabled") {
-            CHECK(*driving_.conductor_enabled());
+            CHECK(*driver_.conductor_enabled());
         } else if (next.method == "admin_sequencerActive") {
             if (loop_.is_flying("active")) return;
-            loop_.give(ctl::PauseRequest{ctl::OperatorRequestId{++orders_}});
+            loop_.give(ctl::PauseRequest{ctl::OperatorRequestId{++operator_requests_}});
             if (next.reply.body.find("true") != std::string::npos && !loop_.policy.situation().leads)
                 loop_.lead();
-            loop_.give(ctl::ResumeRequest{ctl::OperatorRequestId{++orders_}});
+            loop_.give(ctl::ResumeRequest{ctl::OperatorRequestId{++operator_requests_}});
         } else if (next.method == "admin_stopSequencer") {
             loop_.follow();
         } else if (next.method != "optimism_rollupConfig" && !loop_.policy.situation().leads) {
@@ -159,7 +159,7 @@ private:
     }
 
     /// The replicated head in this term: the block that the recording starts on or posts.
-    ctl::Head replicated() const {
+    ctl::Head replicated_head() const {
         const auto action = std::ranges::find_if(recording_, [](const RecordedCall& asked) {
             return !asked.matched && is_action(asked) && asked.method != "admin_stopSequencer";
         });
@@ -175,35 +175,36 @@ private:
                 hash_in(string_at(action->params, "/0"))};
     }
 
-    /// Makes one of the calls that are in flight; false: there is none.
-    bool act() {
+    /// Executes the policy's oldest pending call. Returns false if there is none, or if the query of the head
+    /// fails.
+    bool make_next_call() {
         if (loop_.in_flight.empty()) return false;
         const auto action = loop_.in_flight.front();
         const auto name = std::string{ctl::name_of(action.task)};
         if (name == "confirm") {
-            const auto head = replicated();
+            const auto head = replicated_head();
             loop_.confirm(head, head.number);
         } else if (name == "active") {
-            produces_ = *driving_.active();
-            loop_.answer(name, ctl::ActiveIs{produces_});
+            sequencing_ = *driver_.active();
+            loop_.answer(name, ctl::ActiveIs{sequencing_});
         } else if (name == "stop") {
-            const auto stopped = driving_.stop();
+            const auto stopped = driver_.stop();
             REQUIRE(stopped);
             CHECK(stopped->head.has_value());
-            produces_ = false;
+            sequencing_ = false;
             loop_.answer(name, ctl::Done{false, stopped->head});
         } else if (name == "head") {
-            const auto head = driving_.unsafe_head();
+            const auto head = driver_.unsafe_head();
             if (!head) return false;
             loop_.answer(name, ctl::HeadIs{{head->number, head->hash}});
         } else if (name == "start") {
-            REQUIRE(driving_.start(std::get<ctl::StartSequencer>(action.task).head));
-            produces_ = true;
+            REQUIRE(driver_.start(std::get<ctl::StartSequencer>(action.task).head));
+            sequencing_ = true;
             loop_.answer(name, ctl::Done{});
         } else if (name == "post") {
             const auto posted = std::ranges::find(recording_, "admin_postUnsafePayload", &RecordedCall::method);
             REQUIRE(posted != recording_.end());
-            REQUIRE(driving_.post(std::string{*json_slice(posted->params, "/0")}));
+            REQUIRE(driver_.post(std::string{*json_slice(posted->params, "/0")}));
             loop_.answer(name, ctl::Done{});
         } else {
             FAIL("the recording has no such request: " << name);
@@ -211,14 +212,14 @@ private:
         return true;
     }
 
-    Story& recording_;
-    Driving driving_;
+    Recording& recording_;
+    DriverFixture driver_;
     std::unique_ptr<Instance> sync_, peers_;
     ctl_test::Loop loop_;
     std::vector<std::string> asked_;
     const RecordedCall* next_{nullptr};  ///< the next recorded request
-    std::uint64_t orders_{0};
-    bool produces_{false};
+    std::uint64_t operator_requests_{0};
+    bool sequencing_{false};
 };
 
 /// `+ request` if only conductord sends it, `- request` if only the recording has it.
@@ -252,20 +253,20 @@ TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the
           "[plugins][recorded][flows]") {
     const auto admitted =
         conductor::rpc::test::admitted_differences("plugins: recorded flows in which ours ask more or less");
-    std::size_t deeds = 0;
+    std::size_t starts_and_stops = 0;
     std::size_t request_count = 0;
-    auto stories = recorded_stories();
-    for (auto& [name, recording] : stories) {
+    auto recordings = read_recordings();
+    for (auto& [name, recording] : recordings) {
         CAPTURE(name);
-        Conducted conducted{recording};
-        conducted.live();
+        FlowReplay replay{recording};
+        replay.run();
         std::vector<std::string> expected;
         for (const auto& asked : recording) {
             expected.push_back(asked.text);
-            if (asked.matched && asked.text.find("admin_st") != std::string::npos) ++deeds;
+            if (asked.matched && asked.text.find("admin_st") != std::string::npos) ++starts_and_stops;
         }
         request_count += expected.size();
-        for (const auto& differs : difference(conducted.asked(), expected)) {
+        for (const auto& differs : difference(replay.asked(), expected)) {
             const auto row = std::ranges::find_if(
                 admitted, [&](const auto& one) { return one.covers(std::string_view{differs}.substr(2)); });
             INFO(differs);
@@ -281,7 +282,7 @@ TEST_CASE("in each recorded flow conductord sends op-conductor's requests in the
         INFO(row.cases);
         CHECK(row.used);
     }
-    CHECK(stories.size() > 40);
+    CHECK(recordings.size() > 40);
     CHECK(request_count > 500);
-    CHECK(deeds > 25);
+    CHECK(starts_and_stops > 25);
 }

@@ -6,15 +6,15 @@
 
 namespace conductor::plugin::test {
 
-class Providing {
+class ProfileFixture {
 public:
-    Providing(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
+    ProfileFixture(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
         : instance_{world_.make(library, id, std::move(options))} {
         REQUIRE(world_.open(*instance_));
     }
-    ~Providing() { world_.close(*instance_); }
-    Providing(const Providing&) = delete;
-    Providing& operator=(const Providing&) = delete;
+    ~ProfileFixture() { world_.close(*instance_); }
+    ProfileFixture(const ProfileFixture&) = delete;
+    ProfileFixture& operator=(const ProfileFixture&) = delete;
 
     std::vector<std::string> list() {
         const auto names =
@@ -22,12 +22,12 @@ public:
         if (!names) FAIL(names.error().text);
         return *names;
     }
-    Result<std::optional<std::string>, CallError> asked(const std::string& name) {
+    Result<std::optional<std::string>, CallError> try_resolve(const std::string& name) {
         return *wait<std::optional<std::string>>(
             [&](auto done) { NetworkProfile{*instance_}.resolve(name, 5s, done); });
     }
     std::optional<std::string> resolve(const std::string& name) {
-        const auto answer = asked(name);
+        const auto answer = try_resolve(name);
         if (!answer) FAIL(answer.error().text);
         return *answer;
     }

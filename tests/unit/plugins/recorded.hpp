@@ -37,9 +37,9 @@ inline Exchange recorded(const std::string& flavour, const std::string& name) {
 }
 
 /// Both nodes of one sequencer. Each method returns its queued responses in order and repeats the last one.
-class Nodes {
+class ScriptedNodes {
 public:
-    explicit Nodes(World& world) : http_{world.http} {
+    explicit ScriptedNodes(World& world) : http_{world.http} {
         http_->answer = [this](const HttpCall& call) { return reply(call); };
     }
     void responds(const std::string& method, HttpReply reply) {
@@ -57,7 +57,7 @@ public:
         answers_[method].push_back(Answer{std::move(error)});
     }
     /// Sets the whole response to the next batch. By default each call in a batch gets its queued response.
-    void batch_says(HttpReply reply) { batches_.push_back(std::move(reply)); }
+    void batch_responds(HttpReply reply) { batches_.push_back(std::move(reply)); }
     /// Queues a response for a GET of `path`.
     void page(const std::string& path, HttpReply reply) { responds("GET " + path, std::move(reply)); }
 
@@ -98,8 +98,8 @@ private:
         batches_.pop_front();
         return next;
     }
-    Answer next_of(const std::string& what) {
-        auto& queue = answers_[what];
+    Answer next_of(const std::string& method) {
+        auto& queue = answers_[method];
         if (queue.empty()) return HttpError{HttpError::Kind::unreachable, "connect: connection refused"};
         auto next = queue.front();
         if (queue.size() > 1) queue.pop_front();

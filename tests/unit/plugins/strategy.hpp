@@ -14,17 +14,17 @@ inline TransferMember voter(const std::string& id) {
     return member;
 }
 
-class Strategy {
+class StrategyFixture {
 public:
-    Strategy(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
+    StrategyFixture(const std::string& library, const std::string& id, std::vector<TomlEntry> options = {})
         : instance_{world_.make(library, id, std::move(options))} {
         REQUIRE(world_.open(*instance_));
     }
-    ~Strategy() { world_.close(*instance_); }
-    Strategy(const Strategy&) = delete;
-    Strategy& operator=(const Strategy&) = delete;
+    ~StrategyFixture() { world_.close(*instance_); }
+    StrategyFixture(const StrategyFixture&) = delete;
+    StrategyFixture& operator=(const StrategyFixture&) = delete;
 
-    /// The ids it names, best first.
+    /// The ids that the strategy returns, best first.
     std::vector<std::string> ranked(const std::string& own, std::vector<TransferMember> members,
                                     std::optional<BlockNumber> head) {
         const auto order = ask({Cause::unhealthy, ServerId{own}, head, std::move(members)});

@@ -17,8 +17,8 @@ consensus::Server server_at(const std::string& id, const std::string& address) {
 }
 
 /// The warnings after the check has seen each of `memberships`.
-std::vector<std::string> lines_about(const std::vector<std::string>& networks,
-                                     const std::vector<std::vector<consensus::Server>>& memberships) {
+std::vector<std::string> warnings_for(const std::vector<std::string>& networks,
+                                      const std::vector<std::vector<consensus::Server>>& memberships) {
     const logging::Capture capture;
     config::RaftSettings raft;
     raft.server_id = "seq-1";
@@ -40,19 +40,19 @@ std::vector<std::string> lines_about(const std::vector<std::string>& networks,
 
 TEST_CASE("a member whose address lies outside raft.allow-cidr gets one warning with its id",
           "[daemon][log][S-69]") {
-    const std::vector<consensus::Server> group{
+    const std::vector<consensus::Server> members{
         server_at("seq-1", "192.168.0.1:50050"),  // this node itself
         server_at("seq-2", "10.0.0.2:50050"), server_at("seq-3", "192.168.0.3:50050"),
         server_at("seq-4", "localhost:50050"), server_at("seq-5", "nowhere")};
-    const auto lines = lines_about({"10.0.0.0/8", "127.0.0.0/8", "::1"}, {group, group});
+    const auto lines = warnings_for({"10.0.0.0/8", "127.0.0.0/8", "::1"}, {members, members});
     REQUIRE(lines.size() == 1);
     CHECK(lines.front().find("lvl=warn") != std::string::npos);
     CHECK(lines.front().find("id=seq-3 addr=192.168.0.3:50050 event=member_not_allowed") != std::string::npos);
-    CHECK(lines_about({}, {group}).empty());
+    CHECK(warnings_for({}, {members}).empty());
 }
 
 TEST_CASE("a member that is added later or changes its address is checked too", "[daemon][log]") {
-    const auto lines = lines_about(
+    const auto lines = warnings_for(
         {"10.0.0.0/8"}, {{server_at("seq-2", "10.0.0.2:50050")},
                          {server_at("seq-2", "192.168.0.2:50050")},
                          {server_at("seq-2", "192.168.0.2:50050"), server_at("seq-3", "[fd00::3]:1")}});

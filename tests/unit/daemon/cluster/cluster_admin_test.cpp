@@ -136,7 +136,7 @@ TEST_CASE("an invalid address is rejected with Go's error text", "[daemon][admin
         {"host:-1", "address -1: invalid port"},
         {"host:nosuchservice", "lookup tcp/nosuchservice: unknown port"},
         {"host:1x", "lookup tcp/1x: unknown port"},
-        // Go dials these: this host, and port 0.
+        // Go accepts these, and dials the local host or port 0.
         {":1", "address :1: missing host in address"},
         {"[]:1", "address []:1: missing host in address"},
         {"host:", "address host:: no port to connect to"},
@@ -149,19 +149,19 @@ TEST_CASE("an invalid address is rejected with Go's error text", "[daemon][admin
 }
 
 TEST_CASE("membership changes check the version that the caller gives", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    cluster_admin.lead();
-    const Listener listener{cluster_admin.node.core};
-    REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
-    CHECK(cluster_admin.members() == 2);
-    const auto version = cluster_admin.node.raft_node->membership().version.value();
-    CHECK(cluster_admin.change(MemberChange::remove, "b", {}, version + 7) ==
+    AdminFixture admin;
+    admin.lead();
+    const Listener listener{admin.node.core};
+    REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
+    CHECK(admin.members() == 2);
+    const auto version = admin.node.raft_node->membership().version.value();
+    CHECK(admin.change(MemberChange::remove, "b", {}, version + 7) ==
           "configuration changed since " + std::to_string(version + 7) + " (latest is " +
               std::to_string(version) + ")");
-    CHECK(cluster_admin.change(MemberChange::remove, "b", {}, version).empty());
-    CHECK(cluster_admin.members() == 1);
-    CHECK(cluster_admin.change(MemberChange::remove, "nobody").empty());
-    CHECK(cluster_admin.change(MemberChange::demote_voter, "nobody").empty());
+    CHECK(admin.change(MemberChange::remove, "b", {}, version).empty());
+    CHECK(admin.members() == 1);
+    CHECK(admin.change(MemberChange::remove, "nobody").empty());
+    CHECK(admin.change(MemberChange::demote_voter, "nobody").empty());
 }
 
 TEST_CASE("the leader waits for the Raft port of a member that is starting", "[daemon][admin]") {
@@ -178,63 +178,64 @@ TEST_CASE("the leader waits for the Raft port of a member that is starting", "[d
 }
 
 TEST_CASE("another name for a member's address is rejected as a duplicate", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    cluster_admin.lead();
-    const Listener listener{cluster_admin.node.core};
+    AdminFixture admin;
+    admin.lead();
+    const Listener listener{admin.node.core};
     const auto port = listener.address().substr(listener.address().rfind(':'));
-    REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
+    REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
     for (const auto change : {MemberChange::add_voter, MemberChange::add_nonvoter})
-        CHECK(cluster_admin.change(change, "c", "localhost" + port) ==
+        CHECK(admin.change(change, "c", "localhost" + port) ==
               "found duplicate address in configuration: localhost" + port + " leads to b at " +
                   listener.address());
-    CHECK(cluster_admin.members() == 2);
-    // The same member may be called otherwise.
-    CHECK(cluster_admin.change(MemberChange::add_nonvoter, "b", "localhost" + port).empty());
-    CHECK(cluster_admin.members() == 2);
+    CHECK(admin.members() == 2);
+    // The member itself may be added again under the other name.
+    CHECK(admin.change(MemberChange::add_nonvoter, "b", "localhost" + port).empty());
+    CHECK(admin.members() == 2);
 }
 
-TEST_CASE("a configuration without a voter or with an empty id is refused in Go's words", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    cluster_admin.lead();
-    CHECK(cluster_admin.change(MemberChange::remove, "a")
-              .starts_with("need at least one voter in configuration: "));
-    const Listener listener{cluster_admin.node.core};
-    CHECK(cluster_admin.change(MemberChange::add_nonvoter, "", listener.address())
+TEST_CASE("a configuration without a voter or with an empty id is rejected with Go's error text",
+          "[daemon][admin]") {
+    AdminFixture admin;
+    admin.lead();
+    CHECK(admin.change(MemberChange::remove, "a").starts_with("need at least one voter in configuration: "));
+    const Listener listener{admin.node.core};
+    CHECK(admin.change(MemberChange::add_nonvoter, "", listener.address())
               .starts_with("empty ID in configuration: {[{Voter a 10.0.0.1:50050} {Nonvoter  127.0.0.1:"));
 }
 
 TEST_CASE("a sole voter cannot transfer leadership", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    CHECK(cluster_admin.transfer("a") == "cannot transfer leadership to itself");
-    CHECK(cluster_admin.transfer("b") == "node is not the leader");
-    CHECK(cluster_admin.transfer("") == "node is not the leader");
-    CHECK(cluster_admin.transfer_to_any() == "node is not the leader");
-    cluster_admin.lead();
-    CHECK(cluster_admin.transfer("a") == "cannot transfer leadership to itself");
-    CHECK(cluster_admin.transfer_to_any() == "cannot find peer");
-    CHECK(cluster_admin.transfer("") ==
-          "cannot find replication state for \"\"");  // an empty variable of a script
-    CHECK(cluster_admin.transfer("nobody", "127.0.0.1:1") == "cannot find replication state for nobody");
+    AdminFixture admin;
+    CHECK(admin.transfer("a") == "cannot transfer leadership to itself");
+    CHECK(admin.transfer("b") == "node is not the leader");
+    CHECK(admin.transfer("") == "node is not the leader");
+    CHECK(admin.transfer_to_any() == "node is not the leader");
+    admin.lead();
+    CHECK(admin.transfer("a") == "cannot transfer leadership to itself");
+    CHECK(admin.transfer_to_any() == "cannot find peer");
+    CHECK(admin.transfer("") ==
+          "cannot find replication state for \"\"");  // as from an unset variable in a script
+    CHECK(admin.transfer("nobody", "127.0.0.1:1") == "cannot find replication state for nobody");
 }
 
 TEST_CASE("a second transfer is rejected, also after TimeoutNow was sent", "[daemon][admin]") {
     const logging::Capture quiet;
     MemoryDisk disk;
-    raft_node::test::ScriptedCluster group{disk};
-    ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 5s};
-    group.lead();
-    cluster_admin.open(*group.raft_node);
+    raft_node::test::ScriptedCluster cluster{disk};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 5s};
+    cluster.lead();
+    cluster_admin.open(*cluster.raft_node);
     cluster_admin.transfer(ServerId{"b"}, {}, [](const std::string&) {});
-    REQUIRE(group.until([&] { return group.handed_over(); }));
+    REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
 
     std::optional<std::string> second;
     cluster_admin.transfer(std::nullopt, {}, [&](std::string error) { second = std::move(error); });
-    REQUIRE(group.until([&] { return second.has_value(); }));
+    REQUIRE(cluster.until([&] { return second.has_value(); }));
     CHECK(second == "leadership transfer in progress");
 
     bool stopped = false;
-    boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
-    CHECK(group.until([&] { return stopped; }));
+    boost::asio::co_spawn(cluster.core, cluster_admin.stop(),
+                          [&](const std::exception_ptr&) { stopped = true; });
+    CHECK(cluster.until([&] { return stopped; }));
 }
 
 TEST_CASE("a transfer succeeds only if the named member leads, also after a timeout", "[daemon][admin]") {
@@ -250,33 +251,34 @@ TEST_CASE("a transfer succeeds only if the named member leads, also after a time
     chain_log::Options options;
     options.raft.heartbeat_timeout = 200ms;
     options.raft.election_timeout = late ? 200ms : 20s;
-    raft_node::test::ScriptedCluster group{disk, options};
-    ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 20s};
-    group.lead();
-    cluster_admin.open(*group.raft_node);
-    const auto last = group.raft_node->raft().last();
+    raft_node::test::ScriptedCluster cluster{disk, options};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 20s};
+    cluster.lead();
+    cluster_admin.open(*cluster.raft_node);
+    const auto last = cluster.raft_node->raft().last();
     std::optional<std::string> reply;
     cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
-    REQUIRE(group.until([&] { return group.handed_over(); }));
+    REQUIRE(cluster.until([&] { return cluster.handed_over(); }));
     CHECK_FALSE(reply.has_value());
 
     if (winner != "a") {
-        group.lagging = {ServerId{"b"}, ServerId{"c"}};
-        if (late) REQUIRE(group.until([&] { return group.raft_node->raft().last() > last; }));
+        cluster.lagging = {ServerId{"b"}, ServerId{"c"}};
+        if (late) REQUIRE(cluster.until([&] { return cluster.raft_node->raft().last() > last; }));
         consensus::Entry noop;
         noop.position = {last.term.next(), last.index.next()};
         noop.type = consensus::EntryType::noop;
         const consensus::AppendRequest append{noop.position.term, false, last, noop.position.index, 1, {noop},
                                               noop.position.index};
-        group.raft_node->receive(
+        cluster.raft_node->receive(
             {consensus::Exchange{1'000'001}, {ServerId{winner}, winner + ":50050"}, append, {}});
     }
-    REQUIRE(group.until([&] { return reply.has_value(); }));
+    REQUIRE(cluster.until([&] { return reply.has_value(); }));
     CHECK(*reply == expected);
     CHECK(log.contains("leader_id=b addr=b:50050 event=handed_over") == expected.empty());
     bool stopped = false;
-    boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
-    CHECK(group.until([&] { return stopped; }));
+    boost::asio::co_spawn(cluster.core, cluster_admin.stop(),
+                          [&](const std::exception_ptr&) { stopped = true; });
+    CHECK(cluster.until([&] { return stopped; }));
 }
 
 TEST_CASE("a transfer to a member that does not catch up fails without further waiting", "[daemon][admin]") {
@@ -284,87 +286,88 @@ TEST_CASE("a transfer to a member that does not catch up fails without further w
     MemoryDisk disk;
     chain_log::Options options;
     options.raft.heartbeat_timeout = options.raft.election_timeout = 200ms;
-    raft_node::test::ScriptedCluster group{disk, options};
-    ClusterAdmin cluster_admin{group.core, ServerId{"a"}, 30s};
-    group.lead();
-    cluster_admin.open(*group.raft_node);
-    group.lagging.insert(ServerId{"b"});
-    REQUIRE(group.committed(raft_node::test::block(7)) == "ok");
+    raft_node::test::ScriptedCluster cluster{disk, options};
+    ClusterAdmin cluster_admin{cluster.core, ServerId{"a"}, 30s};
+    cluster.lead();
+    cluster_admin.open(*cluster.raft_node);
+    cluster.lagging.insert(ServerId{"b"});
+    REQUIRE(cluster.committed(raft_node::test::block(7)) == "ok");
     std::optional<std::string> reply;
     cluster_admin.transfer(ServerId{"b"}, {}, [&](std::string error) { reply = std::move(error); });
-    CHECK(group.until([&] { return reply.has_value(); }));
+    CHECK(cluster.until([&] { return reply.has_value(); }));
     CHECK(reply == "leadership transfer timeout: the leader is a");
-    CHECK_FALSE(group.handed_over());
+    CHECK_FALSE(cluster.handed_over());
     bool stopped = false;
-    boost::asio::co_spawn(group.core, cluster_admin.stop(), [&](const std::exception_ptr&) { stopped = true; });
-    CHECK(group.until([&] { return stopped; }));
+    boost::asio::co_spawn(cluster.core, cluster_admin.stop(),
+                          [&](const std::exception_ptr&) { stopped = true; });
+    CHECK(cluster.until([&] { return stopped; }));
 }
 
 TEST_CASE("a reset sets the head to the node's newest block, only if all members are conductord",
           "[daemon][admin]") {
-    AdminFixture cluster_admin;
+    AdminFixture admin;
     const auto wanted = raft_node::test::block(7);
-    cluster_admin.newest = wanted;
-    CHECK(cluster_admin.reset(wanted.hash) == "node is not the leader");
-    cluster_admin.lead();
-    REQUIRE(cluster_admin.node.committed(raft_node::test::block(10)) == "ok");
-    CHECK(cluster_admin.node.committed(wanted) == "ok");
-    CHECK(cluster_admin.node.head() == 10);  // as any lower number
+    admin.newest = wanted;
+    CHECK(admin.reset(wanted.hash) == "node is not the leader");
+    admin.lead();
+    REQUIRE(admin.node.committed(raft_node::test::block(10)) == "ok");
+    CHECK(admin.node.committed(wanted) == "ok");
+    CHECK(admin.node.head() == 10);  // a commit never lowers the head
 
-    CHECK(cluster_admin.reset(wanted.hash).empty());
-    CHECK(cluster_admin.fetched == std::vector<BlockHash>{wanted.hash});
-    CHECK(cluster_admin.node.head() == 7);
-    CHECK(cluster_admin.node.committed(raft_node::test::block(8)) == "ok");
-    CHECK(cluster_admin.node.head() == 8);
+    CHECK(admin.reset(wanted.hash).empty());
+    CHECK(admin.fetched == std::vector<BlockHash>{wanted.hash});
+    CHECK(admin.node.head() == 7);
+    CHECK(admin.node.committed(raft_node::test::block(8)) == "ok");
+    CHECK(admin.node.head() == 8);
 
-    const Listener listener{cluster_admin.node.core};
-    REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
+    const Listener listener{admin.node.core};
+    REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
     const std::string refusal{"cannot reset: not every member is known to be conductord: b"};
-    CHECK(cluster_admin.reset(wanted.hash) == refusal);
-    cluster_admin.view.rows = {member("b", peer_status::Protocol::go)};
-    CHECK(cluster_admin.reset(wanted.hash) == refusal);
-    cluster_admin.view.rows = {member("b", peer_status::Protocol::conductord)};
-    cluster_admin.view.rows[0].known = false;
-    CHECK(cluster_admin.reset(wanted.hash) == refusal);
-    CHECK(cluster_admin.fetched.size() == 1);  // nothing was asked of the node
-    CHECK(cluster_admin.node.head() == 8);
+    CHECK(admin.reset(wanted.hash) == refusal);
+    admin.view.rows = {member("b", peer_status::Protocol::go)};
+    CHECK(admin.reset(wanted.hash) == refusal);
+    admin.view.rows = {member("b", peer_status::Protocol::conductord)};
+    admin.view.rows[0].known = false;
+    CHECK(admin.reset(wanted.hash) == refusal);
+    CHECK(admin.fetched.size() == 1);  // nothing was asked of the node
+    CHECK(admin.node.head() == 8);
 }
 
 TEST_CASE("a reset without the payload changes nothing, and only one runs at a time", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    cluster_admin.lead();
-    REQUIRE(cluster_admin.node.committed(raft_node::test::block(10)) == "ok");
-    cluster_admin.newest = ErrorText{"context deadline exceeded"};
-    CHECK(cluster_admin.reset(raft_node::test::block(7).hash) == "cannot reset: context deadline exceeded");
-    cluster_admin.newest.reset();
-    cluster_admin.cluster_admin.reset_head(raft_node::test::block(7).hash,
-                                           [](const std::string&) { FAIL("the node is silent"); });
-    CHECK(cluster_admin.reset(raft_node::test::block(7).hash) == "cannot reset: another reset is under way");
-    CHECK(cluster_admin.node.head() == 10);
+    AdminFixture admin;
+    admin.lead();
+    REQUIRE(admin.node.committed(raft_node::test::block(10)) == "ok");
+    admin.newest = ErrorText{"context deadline exceeded"};
+    CHECK(admin.reset(raft_node::test::block(7).hash) == "cannot reset: context deadline exceeded");
+    admin.newest.reset();
+    admin.cluster_admin.reset_head(raft_node::test::block(7).hash,
+                                   [](const std::string&) { FAIL("the node is silent"); });
+    CHECK(admin.reset(raft_node::test::block(7).hash) == "cannot reset: another reset is under way");
+    CHECK(admin.node.head() == 10);
 }
 
 TEST_CASE("a transfer with a wrong address for the target is rejected", "[daemon][admin]") {
-    AdminFixture cluster_admin;
-    cluster_admin.lead();
-    const Listener listener{cluster_admin.node.core};
-    REQUIRE(cluster_admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
-    CHECK(cluster_admin.transfer("b", "127.0.0.1:1") ==
+    AdminFixture admin;
+    admin.lead();
+    const Listener listener{admin.node.core};
+    REQUIRE(admin.change(MemberChange::add_nonvoter, "b", listener.address()).empty());
+    CHECK(admin.transfer("b", "127.0.0.1:1") ==
           "failed to make TimeoutNow RPC to b: 127.0.0.1:1 is not its address, " + listener.address() + " is");
-    CHECK(cluster_admin.transfer("b", listener.address()) == "node is not a voter");
+    CHECK(admin.transfer("b", listener.address()) == "node is not a voter");
     const auto port = listener.address().substr(listener.address().rfind(':'));
-    CHECK(cluster_admin.transfer("b", "localhost" + port) == "node is not a voter");  // the same place
-    CHECK(cluster_admin.node.raft_node->holds_lease());
+    CHECK(admin.transfer("b", "localhost" + port) == "node is not a voter");  // the same address
+    CHECK(admin.node.raft_node->holds_lease());
 }
 
 TEST_CASE("stop does not wait for a hanging membership change", "[daemon][admin]") {
     bool answered = false;
     {
-        AdminFixture cluster_admin;
-        cluster_admin.lead();
-        cluster_admin.disk.hang();
-        cluster_admin.cluster_admin.change({MemberChange::remove, ServerId{"x"}, {}, {}},
-                                           [&](const std::string&) { answered = true; });
-        REQUIRE(cluster_admin.node.until([&] { return cluster_admin.disk.hangs(); }));
+        AdminFixture admin;
+        admin.lead();
+        admin.disk.hang();
+        admin.cluster_admin.change({MemberChange::remove, ServerId{"x"}, {}, {}},
+                                   [&](const std::string&) { answered = true; });
+        REQUIRE(admin.node.until([&] { return admin.disk.hangs(); }));
     }
     CHECK_FALSE(answered);
 }

@@ -15,9 +15,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-class Group {
+class SoleVoter {
 public:
-    Group() { port.open(*node.raft_node); }
+    SoleVoter() { port.open(*node.raft_node); }
     CallResult ask(control::Task task) {
         CallResult outcome;
         port.make({control::Call{++calls_}, std::move(task), 5s}, outcome.done());
@@ -35,10 +35,11 @@ public:
     ClusterPort port{ServerId{"a"}, fetched_payload};
 };
 
-/// A node that has bootstrapped a group of four, alone, with a strategy.
-class Strategic {
+/// A ClusterPort with a real transfer strategy. The cluster has four voters, and only `a` runs.
+class RankingFixture {
 public:
-    Strategic(const std::string& library, const std::string& id) : instance_{world_.make(library, id, {})} {
+    RankingFixture(const std::string& library, const std::string& id)
+        : instance_{world_.make(library, id, {})} {
         REQUIRE(world_.open(*instance_));
         REQUIRE(node_.until([&] { return node_.ready; }));
         consensus::Configuration four;
@@ -51,9 +52,9 @@ public:
         port_.open(*node_.raft_node);
         port_.rank_by(strategy_, [this] { return view; });
     }
-    ~Strategic() { world_.close(*instance_); }
-    Strategic(const Strategic&) = delete;
-    Strategic& operator=(const Strategic&) = delete;
+    ~RankingFixture() { world_.close(*instance_); }
+    RankingFixture(const RankingFixture&) = delete;
+    RankingFixture& operator=(const RankingFixture&) = delete;
 
     control::Ranked ranked(std::vector<control::FailedTarget> failed = {}) {
         const CallResult outcome;
@@ -75,7 +76,7 @@ private:
     ClusterPort port_{ServerId{"a"}, fetched_payload_};
 };
 
-peer_status::PeerEntry saying(const std::string& id, peer_status::Health health) {
+peer_status::PeerEntry peer_reporting(const std::string& id, peer_status::Health health) {
     peer_status::PeerEntry row;
     row.member = {ServerId{id}, true, peer_status::Reach::configured};
     row.known = row.asked = true;
@@ -101,54 +102,56 @@ TEST_CASE("the node is not the leader before its log is open", "[daemon][cluster
 }
 
 TEST_CASE("a leader's confirmation carries term, head and the oldest stored block", "[daemon][cluster]") {
-    Group group;
-    group.node.bootstrap();
-    const auto empty = group.ask(control::ConfirmLead{}).as<control::Confirmed>();
+    SoleVoter cluster;
+    cluster.node.bootstrap();
+    const auto empty = cluster.ask(control::ConfirmLead{}).as<control::Confirmed>();
     CHECK(empty.term == Term{2});
     CHECK_FALSE(empty.head.has_value());
-    REQUIRE(group.node.committed(block(5)) == "ok");
-    const auto full = group.ask(control::ConfirmLead{}).as<control::Confirmed>();
+    REQUIRE(cluster.node.committed(block(5)) == "ok");
+    const auto full = cluster.ask(control::ConfirmLead{}).as<control::Confirmed>();
     CHECK(full.head == head_of(block(5)));
     CHECK(full.postable_from == BlockNumber{5});
 }
 
 TEST_CASE("a follower cannot confirm", "[daemon][cluster]") {
-    Group group;
-    REQUIRE(group.node.until([&] { return group.node.ready; }));
-    CHECK(group.ask(control::ConfirmLead{}).as<control::Failed>().kind == FailureKind::not_leader);
+    SoleVoter cluster;
+    REQUIRE(cluster.node.until([&] { return cluster.node.ready; }));
+    CHECK(cluster.ask(control::ConfirmLead{}).as<control::Failed>().kind == FailureKind::not_leader);
 }
 
 TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon][cluster]") {
-    Group group;
-    group.node.bootstrap();
+    SoleVoter cluster;
+    cluster.node.bootstrap();
     const auto payload = block(9);
-    group.fetched_payload.put(payload);
-    (void)group.ask(control::CommitPayload{head_of(payload)}).as<control::Done>();
-    CHECK(group.node.head() == 9);
-    const auto again = group.ask(control::CommitPayload{head_of(payload)}).as<control::Failed>();
+    cluster.fetched_payload.put(payload);
+    (void)cluster.ask(control::CommitPayload{head_of(payload)}).as<control::Done>();
+    CHECK(cluster.node.head() == 9);
+    const auto again = cluster.ask(control::CommitPayload{head_of(payload)}).as<control::Failed>();
     CHECK(again.text == "the payload that was fetched is gone");
 }
 
 TEST_CASE("without a strategy no target is ranked, and consensus finds no peer", "[daemon][cluster][S-24]") {
-    Group group;
-    group.node.bootstrap();
-    CHECK(group.ask(control::RankTargets{control::Cause::unhealthy, {}}).as<control::Ranked>().targets.empty());
-    CHECK(group.ask(control::TransferLead{}).as<control::Failed>().text == "cannot find peer");
+    SoleVoter cluster;
+    cluster.node.bootstrap();
+    CHECK(
+        cluster.ask(control::RankTargets{control::Cause::unhealthy, {}}).as<control::Ranked>().targets.empty());
+    CHECK(cluster.ask(control::TransferLead{}).as<control::Failed>().text == "cannot find peer");
 }
 
 TEST_CASE("the strategy gets the peer table, and its order of targets is kept", "[daemon][cluster]") {
-    Strategic group{"transfer-health-aware", "io.conductord.health-aware"};
-    group.view.rows = {saying("b", peer_status::Health::unhealthy), saying("c", peer_status::Health::stalled),
-                       saying("d", peer_status::Health::healthy)};
-    CHECK(group.ranked().targets == std::vector{ServerId{"d"}, ServerId{"c"}});
-    CHECK(group.ranked({{ServerId{"d"}, 5s}}).targets == std::vector{ServerId{"c"}, ServerId{"d"}});
-    group.view.rows.clear();
-    CHECK(group.ranked().targets.empty());
+    RankingFixture cluster{"transfer-health-aware", "io.conductord.health-aware"};
+    cluster.view.rows = {peer_reporting("b", peer_status::Health::unhealthy),
+                         peer_reporting("c", peer_status::Health::stalled),
+                         peer_reporting("d", peer_status::Health::healthy)};
+    CHECK(cluster.ranked().targets == std::vector{ServerId{"d"}, ServerId{"c"}});
+    CHECK(cluster.ranked({{ServerId{"d"}, 5s}}).targets == std::vector{ServerId{"c"}, ServerId{"d"}});
+    cluster.view.rows.clear();
+    CHECK(cluster.ranked().targets.empty());
 }
 
 TEST_CASE("the round-robin strategy supplies the fields of op-conductor's log lines", "[daemon][cluster]") {
-    Strategic group{"transfer-round-robin", "io.conductord.round-robin"};
-    const auto ranked = group.ranked();
+    RankingFixture cluster{"transfer-round-robin", "io.conductord.round-robin"};
+    const auto ranked = cluster.ranked();
     CHECK(ranked.targets == std::vector{ServerId{"b"}, ServerId{"c"}, ServerId{"d"}});
     REQUIRE(ranked.round_robin.has_value());
     CHECK(ranked.round_robin->voters == 4);

@@ -1,3 +1,4 @@
+// The asynchronous check of block hashes (`commit.check-hash=async`).
 #include "core/daemon/cluster/hash_check.hpp"
 
 #include <dirent.h>
@@ -17,7 +18,7 @@ using raft_node::test::block;
 
 namespace {
 
-struct Passed final : control::Committer {
+struct RecordingCommitter final : control::Committer {
     void commit(payload::Envelope envelope, control::CommitDone done) override {
         numbers.push_back(envelope.number.value());
         if (hold) {
@@ -32,7 +33,7 @@ struct Passed final : control::Committer {
 };
 
 /// The block at this height, with its correct hash.
-payload::Envelope honest_block(std::uint64_t number) {
+payload::Envelope valid_block(std::uint64_t number) {
     const auto made = block(number);
     const auto hash = payload::block_hash(made);
     REQUIRE(hash.has_value());
@@ -64,45 +65,45 @@ std::set<int> priorities_of_threads() {
 }  // namespace
 
 TEST_CASE("a payload with a wrong hash is committed and then counted", "[daemon][commit]") {
-    Passed passed;
-    daemon::HashCheck check{passed};
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
     int answers = 0;
-    check.commit(honest_block(1), [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
-    check.commit(raft_node::test::sibling_of(honest_block(2)),
+    check.commit(valid_block(1), [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
+    check.commit(raft_node::test::sibling_of(valid_block(2)),
                  [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
     CHECK(answers == 2);
-    CHECK(passed.numbers == std::vector<std::uint64_t>{1, 2});
+    CHECK(committer.numbers == std::vector<std::uint64_t>{1, 2});
     REQUIRE(eventually_checked(check, 2));
     CHECK(check.stats().wrong == 1);
 }
 
 TEST_CASE("commits pass when the hash check cannot keep up", "[daemon][commit]") {
-    Passed passed;
-    daemon::HashCheck check{passed};
-    const auto one = honest_block(1);
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
+    const auto one = valid_block(1);
     for (int i = 0; i < 200; ++i) check.commit(one, [](const auto&) {});
-    CHECK(passed.numbers.size() == 200);
+    CHECK(committer.numbers.size() == 200);
     REQUIRE(eventually_checked(check, 200));
     CHECK(check.stats().wrong == 0);
 }
 
 TEST_CASE("no payload is hashed while a commit is in progress", "[daemon][commit]") {
-    Passed passed;
-    daemon::HashCheck check{passed};
-    passed.hold = true;
-    check.commit(honest_block(1), [](const auto&) {});
-    passed.hold = false;
-    check.commit(honest_block(2), [](const auto&) {});
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
+    committer.hold = true;
+    check.commit(valid_block(1), [](const auto&) {});
+    committer.hold = false;
+    check.commit(valid_block(2), [](const auto&) {});
     std::this_thread::sleep_for(100ms);
     CHECK(check.stats().checked == 0);
-    passed.held({});
+    committer.held({});
     CHECK(eventually_checked(check, 2));
 }
 
 TEST_CASE("the hashing thread has the lowest priority", "[daemon][commit]") {
-    Passed passed;
-    daemon::HashCheck check{passed};
-    check.commit(honest_block(1), [](const auto&) {});
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
+    check.commit(valid_block(1), [](const auto&) {});
     REQUIRE(eventually_checked(check, 1));
     CHECK(priorities_of_threads().contains(19));
 }

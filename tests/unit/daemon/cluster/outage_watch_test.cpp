@@ -10,7 +10,7 @@ namespace {
 
 const Instant outage_began{1000s};
 
-peer_status::View seen(bool known, peer_status::Tristate active) {
+peer_status::View view_with_peer(bool known, peer_status::Tristate active) {
     peer_status::PeerEntry row;
     row.known = known;
     row.status.active = active;
@@ -46,9 +46,11 @@ TEST_CASE("an interval counts as idle only if all sequencers are known to be sto
           "[daemon][outage]") {
     OutageWatch watch;
     CHECK(watch.sample(outage_began, true, {}) == Duration::zero());
-    CHECK(watch.sample(outage_began + 1s, true, seen(true, peer_status::Tristate::no)) == Duration{1s});
-    CHECK(watch.sample(outage_began + 2s, true, seen(true, peer_status::Tristate::yes)) == Duration::zero());
-    CHECK(watch.sample(outage_began + 3s, true, seen(false, peer_status::Tristate::unknown)) ==
+    CHECK(watch.sample(outage_began + 1s, true, view_with_peer(true, peer_status::Tristate::no)) ==
+          Duration{1s});
+    CHECK(watch.sample(outage_began + 2s, true, view_with_peer(true, peer_status::Tristate::yes)) ==
+          Duration::zero());
+    CHECK(watch.sample(outage_began + 3s, true, view_with_peer(false, peer_status::Tristate::unknown)) ==
           Duration::zero());
     CHECK(watch.sample(outage_began + 4s, true, {}) == Duration::zero());
     CHECK(watch.sample(outage_began + 6s, true, {}) == Duration{2s});

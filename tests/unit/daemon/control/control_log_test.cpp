@@ -10,8 +10,8 @@ using namespace conductor::daemon;
 
 TEST_CASE("a line keeps its level, message and keys, and its event comes last", "[daemon][log]") {
     const logging::Capture capture;
-    metrics::Metrics recorded{"v0"};
-    ControlLog log{true, recorded};
+    metrics::Metrics registry{"v0"};
+    ControlLog log{true, registry};
     log.write_log({control::Level::warn,
                    "another voter should lead",
                    "lead_handed_on",
@@ -23,8 +23,8 @@ TEST_CASE("a line keeps its level, message and keys, and its event comes last", 
 
 TEST_CASE("a line without an event has no such key", "[daemon][log]") {
     const logging::Capture capture;
-    metrics::Metrics recorded{"v0"};
-    ControlLog log{true, recorded};
+    metrics::Metrics registry{"v0"};
+    ControlLog log{true, registry};
     log.write_log({control::Level::debug, "comparing unsafe head", "", {}});
     CHECK_FALSE(capture.contains("event="));
     CHECK(capture.contains("lvl=debug"));
@@ -34,8 +34,8 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
           "[daemon][log]") {
     const bool compat = GENERATE(true, false);
     const logging::Capture capture{logging::Level::info};
-    metrics::Metrics recorded{"v0"};
-    ControlLog log{compat, recorded};
+    metrics::Metrics registry{"v0"};
+    ControlLog log{compat, registry};
     control::HealthStatus unhealthy;
     unhealthy.healthy = false;
     for (const auto& verdict :
@@ -46,13 +46,13 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
 
 TEST_CASE("counts and rounds are passed on to the metrics", "[daemon][log]") {
     const logging::Capture capture;
-    metrics::Metrics recorded{"v0"};
-    ControlLog log{true, recorded};
+    metrics::Metrics registry{"v0"};
+    ControlLog log{true, registry};
     control::Count start;
     start.counter = control::Counter::starts;
     start.success = true;
     log.count(start);
     log.round_ended({});
-    CHECK_THAT(recorded.scrape(), Catch::Contains("sequencer_starts_count{success=\"true\"} 1\n"));
-    CHECK_THAT(recorded.scrape(), Catch::Contains("healthchecks_count{error=\"\",success=\"true\"} 1\n"));
+    CHECK_THAT(registry.scrape(), Catch::Contains("sequencer_starts_count{success=\"true\"} 1\n"));
+    CHECK_THAT(registry.scrape(), Catch::Contains("healthchecks_count{error=\"\",success=\"true\"} 1\n"));
 }

@@ -4,7 +4,6 @@
 #include <catch2/catch.hpp>
 
 #include "core/daemon/cluster/peer_watch.hpp"
-#include "core/daemon/node/execution_head.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/rpc/metrics_route.hpp"
 
@@ -15,30 +14,30 @@ using namespace std::chrono_literals;
 namespace {
 
 config::Settings settings() {
-    config::Settings built;
-    built.raft.server_id = "seq-1";
-    built.values.set("raft.apply-timeout", "6s");
-    built.raft.transfer_timeout = 7s;
-    built.node.timeout = 8s;
-    built.health.interval = 2s;
-    built.health.unsafe_interval = 12s;
-    built.values.set("control.startup-grace", "3s");
-    built.values.set("control.recovery-grace", "31s");
-    built.values.set("control.catchup-timeout", "9s");
-    built.values.set("control.stop-soft-timeout", "1500ms");
-    built.values.set("control.retry-min", "60ms");
-    built.values.set("control.retry-max", "3s");
-    built.values.set("unsafe-repair-depth", "32");
-    return built;
+    config::Settings configured;
+    configured.raft.server_id = "seq-1";
+    configured.values.set("raft.apply-timeout", "6s");
+    configured.raft.transfer_timeout = 7s;
+    configured.node.timeout = 8s;
+    configured.health.interval = 2s;
+    configured.health.unsafe_interval = 12s;
+    configured.values.set("control.startup-grace", "3s");
+    configured.values.set("control.recovery-grace", "31s");
+    configured.values.set("control.catchup-timeout", "9s");
+    configured.values.set("control.stop-soft-timeout", "1500ms");
+    configured.values.set("control.retry-min", "60ms");
+    configured.values.set("control.retry-max", "3s");
+    configured.values.set("unsafe-repair-depth", "32");
+    return configured;
 }
 
 }  // namespace
 
 TEST_CASE("each option of the control loop reaches its setting", "[daemon][settings]") {
-    auto built = settings();
-    built.values.set("paused", "true");
-    built.values.set("control.warn-active-sequencer", "false");
-    const auto policy = policy_settings(built, 7);
+    auto configured = settings();
+    configured.values.set("paused", "true");
+    configured.values.set("control.warn-active-sequencer", "false");
+    const auto policy = policy_settings(configured, 7);
     CHECK(policy.self == ServerId{"seq-1"});
     CHECK(policy.paused);
     CHECK_FALSE(policy.fencing);
@@ -56,9 +55,9 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(policy.backoff.min == 60ms);
     CHECK(policy.backoff.max == 3s);
     CHECK(policy.backoff.seed == 7);
-    const auto rounds = health_scheduler_settings(built, {});
-    CHECK(rounds.beat == 2s);
-    CHECK(rounds.wall_tolerance == 12s);
+    const auto scheduler = health_scheduler_settings(configured, {});
+    CHECK(scheduler.beat == 2s);
+    CHECK(scheduler.wall_tolerance == 12s);
 }
 
 TEST_CASE("a recovering leader gets five block times to make progress", "[daemon][settings]") {
@@ -72,54 +71,54 @@ TEST_CASE("a recovering leader gets five block times to make progress", "[daemon
 }
 
 TEST_CASE("automatic timeouts follow the election timeout and the unsafe interval", "[daemon][settings]") {
-    config::Settings built;
-    built.raft.election_timeout = 1s;
-    built.health.unsafe_interval = 12s;
-    const auto policy = policy_settings(built, 1);
+    config::Settings configured;
+    configured.raft.election_timeout = 1s;
+    configured.health.unsafe_interval = 12s;
+    const auto policy = policy_settings(configured, 1);
     CHECK(policy.rules.startup_grace_span == 3s);
     CHECK(policy.start.catchup_timeout == 36s);
     CHECK(policy.rules.recovery_grace == 36s);
-    built.health.unsafe_interval = config::longest_duration;
-    CHECK(policy_settings(built, 1).start.catchup_timeout > config::longest_duration);
+    configured.health.unsafe_interval = config::longest_duration;
+    CHECK(policy_settings(configured, 1).start.catchup_timeout > config::longest_duration);
 }
 
 TEST_CASE("a startup grace of zero is off, a catch-up timeout of zero has no limit", "[daemon][settings]") {
-    auto built = settings();
-    built.values.set("control.startup-grace", "0s");
-    built.values.set("control.catchup-timeout", "0s");
-    const auto policy = policy_settings(built, 1);
+    auto configured = settings();
+    configured.values.set("control.startup-grace", "0s");
+    configured.values.set("control.catchup-timeout", "0s");
+    const auto policy = policy_settings(configured, 1);
     CHECK(policy.rules.startup_grace_span == 0s);
     CHECK(policy.start.catchup_timeout > 24h);
 }
 
 TEST_CASE("compat=go disables the rules that have no option, and an explicit depth wins",
           "[daemon][settings][S-74]") {
-    auto built = settings();
-    built.compat_go = true;
-    built.values.set("unsafe-repair-depth", "1");
-    const auto go = policy_settings(built, 1);
+    auto configured = settings();
+    configured.compat_go = true;
+    configured.values.set("unsafe-repair-depth", "1");
+    const auto go = policy_settings(configured, 1);
     CHECK_FALSE(go.start.repairs);
     CHECK_FALSE(go.start.empty_rule);
     CHECK_FALSE(go.start.peers_withhold);
     CHECK_FALSE(go.rules.start_after_failed_transfer);
-    built.values.set("unsafe-repair-depth", "5");
-    CHECK(policy_settings(built, 1).start.repairs);
-    built.compat_go = false;
-    built.values.set("unsafe-repair-depth", "1");
-    CHECK(policy_settings(built, 1).start.repairs);
+    configured.values.set("unsafe-repair-depth", "5");
+    CHECK(policy_settings(configured, 1).start.repairs);
+    configured.compat_go = false;
+    configured.values.set("unsafe-repair-depth", "1");
+    CHECK(policy_settings(configured, 1).start.repairs);
 }
 
 TEST_CASE("an unsafe interval of zero still tolerates a clock step of one second", "[daemon][settings]") {
-    auto built = settings();
-    built.health.unsafe_interval = 0s;
-    CHECK(health_scheduler_settings(built, {}).wall_tolerance == 1s);
+    auto configured = settings();
+    configured.health.unsafe_interval = 0s;
+    CHECK(health_scheduler_settings(configured, {}).wall_tolerance == 1s);
 }
 
-TEST_CASE("peers that cannot be dialled as configured are refused at start, by name", "[daemon][settings]") {
-    auto built = settings();
+TEST_CASE("an invalid entry of peers.rpc fails the start, and the error names it", "[daemon][settings]") {
+    auto configured = settings();
     const auto refusal = [&](config::PeerRpc entry) {
-        built.peers.rpc = {std::move(entry)};
-        const auto book = address_book(built);
+        configured.peers.rpc = {std::move(entry)};
+        const auto book = address_book(configured);
         return book ? std::string{} : book.error().text;
     };
     CHECK(refusal({"seq-2", "http://10.0.0.2:8547", {}, {}}).empty());
@@ -134,30 +133,19 @@ TEST_CASE("peers that cannot be dialled as configured are refused at start, by n
     CHECK(refusal({"seq-1", "https://10.0.0.1:8547", "/ca.pem", {}}).empty());
 }
 
-TEST_CASE("an address that does not resolve is named after its server", "[daemon][settings]") {
-    metrics::Metrics figures{"v1"};
-    rpc::MetricsRoute route{figures};
+TEST_CASE("the error for a listen address that does not resolve names the server", "[daemon][settings]") {
+    metrics::Metrics registry{"v1"};
+    rpc::MetricsRoute route{registry};
     rpc::RpcObserver silent;
     boost::asio::io_context net;
-    auto built = settings();
-    built.rpc.addr = built.metrics.addr = std::string(64, 'x');  // too long for DNS, so no query is sent
+    auto configured = settings();
+    configured.rpc.addr = configured.metrics.addr =
+        std::string(64, 'x');  // too long for DNS, so no query is sent
     const auto listen_error = [&](const http::HttpServerOptions& options) {
         http::HttpServer server{[&] { return net.get_executor(); }, route, silent, options};
         return server.listen().error().text;
     };
-    CHECK(listen_error(rpc_server_options(built.rpc)).starts_with("cannot resolve rpc address xxx"));
-    CHECK(
-        listen_error(metrics_server_options(built.metrics)).starts_with("cannot resolve metrics address xxx"));
-}
-
-TEST_CASE("the execution layer's head is read whole or not at all", "[daemon]") {
-    const std::string hash{"0x" + std::string(62, '0') + "2a"};
-    const auto head = head_in(R"({"number":"0x1b4","parentHash":"0x00","hash":")" + hash + "\"}");
-    REQUIRE(head);
-    CHECK(head->number == BlockNumber{436});
-    CHECK(to_hex(head->hash) == hash);
-    for (const std::string text : {"null", "[]", "{}", R"({"number":"0x1"})", R"({"number":1,"hash":"0x00"})"})
-        CHECK_FALSE(head_in(text));
-    CHECK_FALSE(head_in(R"({"number":"0x","hash":")" + hash + "\"}"));
-    CHECK_FALSE(head_in(R"({"number":"0xg","hash":")" + hash + "\"}"));
+    CHECK(listen_error(rpc_server_options(configured.rpc)).starts_with("cannot resolve rpc address xxx"));
+    CHECK(listen_error(metrics_server_options(configured.metrics))
+              .starts_with("cannot resolve metrics address xxx"));
 }

@@ -25,7 +25,7 @@ ChainFacts base_mainnet() {
     return *facts;
 }
 
-std::string named(const std::vector<Mismatch>& all) {
+std::string described(const std::vector<Mismatch>& all) {
     std::string out;
     for (const auto& mismatch : all)
         out += mismatch.fact + ": " + mismatch.configured + " / " + mismatch.node + "\n";
@@ -36,8 +36,8 @@ std::string named(const std::vector<Mismatch>& all) {
 
 TEST_CASE("a node of the network contradicts no fact of its profile", "[daemon][profile]") {
     CHECK(base_mainnet().at("chain_id") == "8453");
-    CHECK(named(mismatches(base_mainnet(), facts_in_rollup_config(base_config))).empty());
-    CHECK(named(mismatches(base_mainnet(), facts_in_chain_id("\"0x2105\""))).empty());
+    CHECK(described(mismatches(base_mainnet(), facts_in_rollup_config(base_config))).empty());
+    CHECK(described(mismatches(base_mainnet(), facts_in_chain_id("\"0x2105\""))).empty());
 }
 
 TEST_CASE("each fact that a node contradicts is named with both values", "[daemon][profile]") {
@@ -49,16 +49,16 @@ TEST_CASE("each fact that a node contradicts is named with both values", "[daemo
     change("\"block_time\":2", "\"block_time\":1");
     change("\"canyon_time\":1704992401", "\"canyon_time\":7");
     change("\"jovian_time\":1764691201", "\"jovian_time\":null");
-    CHECK(named(mismatches(base_mainnet(), facts_in_rollup_config(other))) ==
+    CHECK(described(mismatches(base_mainnet(), facts_in_rollup_config(other))) ==
           "block_time_s: 2 / 1\nchain_id: 8453 / 84532\nforks.canyon: 1704992401 / 7\n"
           "forks.jovian: 1764691201 / not scheduled\n");
-    CHECK(named(mismatches(base_mainnet(), facts_in_chain_id("\"0x385\""))) == "chain_id: 8453 / 901\n");
+    CHECK(described(mismatches(base_mainnet(), facts_in_chain_id("\"0x385\""))) == "chain_id: 8453 / 901\n");
 }
 
 TEST_CASE("forks that only the node knows are ignored", "[daemon][profile]") {
     CHECK(mismatches({{"forks.canyon", "1"}}, {{"forks.canyon", "1"}, {"forks.karst", "9"}}).empty());
-    CHECK(named(mismatches({{"forks.pectra_blob_schedule", "5"}},
-                           facts_in_rollup_config(R"({"pectra_blob_schedule_time":6})"))) ==
+    CHECK(described(mismatches({{"forks.pectra_blob_schedule", "5"}},
+                               facts_in_rollup_config(R"({"pectra_blob_schedule_time":6})"))) ==
           "forks.pectra_blob_schedule: 5 / 6\n");
 }
 

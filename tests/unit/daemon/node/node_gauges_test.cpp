@@ -18,8 +18,8 @@ plugin::MetricSeries series(std::string_view instance, std::string_view name) {
 
 TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics are forwarded",
           "[daemon][gauges]") {
-    const auto served = std::make_shared<metrics::Metrics>("v1");
-    NodeGauges gauges{served};
+    const auto registry = std::make_shared<metrics::Metrics>("v1");
+    NodeGauges gauges{registry};
     gauges.know("sync", "io.conductord.op-node-sync");
     gauges.know("peers", "io.conductord.op-node-peers");
     gauges.gauge(series("sync", "unsafe_head_number"), 41);
@@ -27,7 +27,7 @@ TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics ar
     gauges.gauge(series("peers", "connected_peers"), 5);
     gauges.gauge(series("foreign", "connected_peers"), 99);
     gauges.count(series("foreign", "looks_total"), 1);
-    const auto scrape = served->scrape();
+    const auto scrape = registry->scrape();
     for (const auto* line :
          {R"(unsafe_head_number{plugin="sync"} 41)", R"(unsafe_head_age_seconds{plugin="sync"} 2)",
           R"(connected_peers{plugin="peers"} 5)", R"(connected_peers{plugin="foreign"} 99)",

@@ -19,9 +19,9 @@ BlockHash filled(std::uint8_t byte) {
     return hash;
 }
 
-class Rig {
+class NodePortFixture {
 public:
-    Rig() {
+    NodePortFixture() {
         REQUIRE(world_.open(*driver_));
         answer_ = world_.http->answer;
         world_.http->answer =
@@ -45,7 +45,7 @@ public:
                                              },
                                              [](const std::function<void()>& work) { work(); }});
     }
-    ~Rig() {
+    ~NodePortFixture() {
         hanging_.clear();
         port_.reset();
         world_.close(*driver_);
@@ -83,7 +83,7 @@ public:
         for (int i = 0; i < 1000 && !hangs_; ++i) std::this_thread::sleep_for(5ms);
         REQUIRE(hangs_);
     }
-    void forget_port() { port_.reset(); }
+    void destroy_port() { port_.reset(); }
 
 private:
     World world_;
@@ -97,7 +97,7 @@ private:
     std::optional<NodePort> port_;
 
 public:
-    Nodes nodes{world_};
+    ScriptedNodes nodes{world_};
     FetchedPayload fetched_payload;
     std::string stored;
     std::vector<std::uint64_t> log_reads;
@@ -106,11 +106,11 @@ public:
 };
 
 /// A block that op-geth holds, as op-node would post it.
-struct Recorded {
+struct RecordedBlock {
     plugin::test::Exchange block{recorded("okx", "eth_getBlockByNumber [\"0x1\", false]")};
     peer_status::Head head{BlockNumber{1}, {}};
 
-    void answered_by(Nodes& nodes) {
+    void serve_from(ScriptedNodes& nodes) {
         const auto known = recorded("okx", "postUnsafePayload: old block, known");
         const auto envelope = *plugin::json_slice(known.params, "/0");
         const auto payload = payload::envelope_from_json(envelope, {});
@@ -125,36 +125,36 @@ struct Recorded {
 }  // namespace
 
 TEST_CASE("each task calls the driver and returns its own result type", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.result("admin_sequencerActive", "true");
-    rig.nodes.responds("eth_getBlockByNumber", recorded("okx", "latest"));
-    rig.nodes.responds("admin_startSequencer", recorded("okx", "start with the head's hash"));
-    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
+    NodePortFixture fixture;
+    fixture.nodes.result("admin_sequencerActive", "true");
+    fixture.nodes.responds("eth_getBlockByNumber", recorded("okx", "latest"));
+    fixture.nodes.responds("admin_startSequencer", recorded("okx", "start with the head's hash"));
+    fixture.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
 
-    CHECK(rig.ask(control::AskActive{}).as<control::ActiveIs>().active);
-    const auto head = rig.ask(control::AskHead{}).as<control::HeadIs>().head;
+    CHECK(fixture.ask(control::AskActive{}).as<control::ActiveIs>().active);
+    const auto head = fixture.ask(control::AskHead{}).as<control::HeadIs>().head;
     CHECK(head.number.value() > 0);
-    CHECK(rig.ask(control::AskBlock{head.number}).as<control::HeadIs>().head == head);
-    CHECK_FALSE(rig.ask(control::StartSequencer{filled(0x11)}).as<control::Done>().already);
-    CHECK(rig.nodes.asked().back() == "node admin_startSequencer [\"" + to_hex(filled(0x11)) + "\"]");
-    CHECK(rig.ask(control::StopSequencer{}).as<control::Done>().head.has_value());
+    CHECK(fixture.ask(control::AskBlock{head.number}).as<control::HeadIs>().head == head);
+    CHECK_FALSE(fixture.ask(control::StartSequencer{filled(0x11)}).as<control::Done>().already);
+    CHECK(fixture.nodes.asked().back() == "node admin_startSequencer [\"" + to_hex(filled(0x11)) + "\"]");
+    CHECK(fixture.ask(control::StopSequencer{}).as<control::Done>().head.has_value());
 }
 
-TEST_CASE("starting a running sequencer reports already", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.responds("admin_startSequencer", recorded("base", "start when running"));
-    CHECK(rig.ask(control::StartSequencer{filled(1)}).as<control::Done>().already);
+TEST_CASE("a start of a running sequencer succeeds and sets the flag `already`", "[daemon][node]") {
+    NodePortFixture fixture;
+    fixture.nodes.responds("admin_startSequencer", recorded("base", "start when running"));
+    CHECK(fixture.ask(control::StartSequencer{filled(1)}).as<control::Done>().already);
 }
 
 TEST_CASE("a failure keeps its kind and the node's error text", "[daemon][node]") {
-    Rig rig;
-    CHECK(rig.ask(control::AskActive{}).as<control::Failed>().kind == FailureKind::unreachable);
-    rig.nodes.responds("admin_startSequencer", recorded("okx", "start on a follower"));
-    const auto refused = rig.ask(control::StartSequencer{filled(1)}).as<control::Failed>();
+    NodePortFixture fixture;
+    CHECK(fixture.ask(control::AskActive{}).as<control::Failed>().kind == FailureKind::unreachable);
+    fixture.nodes.responds("admin_startSequencer", recorded("okx", "start on a follower"));
+    const auto refused = fixture.ask(control::StartSequencer{filled(1)}).as<control::Failed>();
     CHECK(refused.kind == FailureKind::remote_error);
     CHECK(refused.text == "sequencer is not the leader, aborting");
-    rig.nodes.error("admin_stopSequencer", -32000, "sequencer is not enabled");
-    CHECK(rig.ask(control::StopSequencer{}).as<control::Failed>().kind == FailureKind::bad_config);
+    fixture.nodes.error("admin_stopSequencer", -32000, "sequencer is not enabled");
+    CHECK(fixture.ask(control::StopSequencer{}).as<control::Failed>().kind == FailureKind::bad_config);
 }
 
 TEST_CASE("each call outcome maps to a failure kind", "[daemon][node]") {
@@ -169,93 +169,94 @@ TEST_CASE("each call outcome maps to a failure kind", "[daemon][node]") {
 }
 
 TEST_CASE("a stop waits for an abandoned start to return", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
-    rig.hang_on("admin_startSequencer");
-    const auto start = rig.make(control::StartSequencer{filled(1)}, 10s);
-    rig.wait_until_it_hangs();
-    rig.abandon_last();
-    const auto stop = rig.make(control::StopSequencer{});
-    REQUIRE(rig.until([&] { return stop.arrived(); }));
+    NodePortFixture fixture;
+    fixture.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
+    fixture.hang_on("admin_startSequencer");
+    const auto start = fixture.make(control::StartSequencer{filled(1)}, 10s);
+    fixture.wait_until_it_hangs();
+    fixture.abandon_last();
+    const auto stop = fixture.make(control::StopSequencer{});
+    REQUIRE(fixture.until([&] { return stop.arrived(); }));
     (void)stop.as<control::Done>();
     CHECK(start.count() == 0);  // abandoned calls get no callback
 }
 
 TEST_CASE("a call that is abandoned in the queue is never made", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.result("admin_sequencerActive", "false");
-    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
-    rig.hang_on("admin_startSequencer");
-    (void)rig.make(control::StartSequencer{filled(1)});
-    rig.wait_until_it_hangs();
-    rig.abandon_last();
-    const auto stop = rig.make(control::StopSequencer{});
-    rig.abandon_last();
-    const auto active = rig.make(control::AskActive{});
-    REQUIRE(rig.until([&] { return active.arrived(); }));
+    NodePortFixture fixture;
+    fixture.nodes.result("admin_sequencerActive", "false");
+    fixture.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
+    fixture.hang_on("admin_startSequencer");
+    (void)fixture.make(control::StartSequencer{filled(1)});
+    fixture.wait_until_it_hangs();
+    fixture.abandon_last();
+    const auto stop = fixture.make(control::StopSequencer{});
+    fixture.abandon_last();
+    const auto active = fixture.make(control::AskActive{});
+    REQUIRE(fixture.until([&] { return active.arrived(); }));
     CHECK(stop.count() == 0);
-    for (const auto& asked : rig.nodes.asked()) CHECK(asked.find("admin_stopSequencer") == std::string::npos);
+    for (const auto& asked : fixture.nodes.asked())
+        CHECK(asked.find("admin_stopSequencer") == std::string::npos);
 }
 
 TEST_CASE("an abandoned log read does not delay other calls", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
-    rig.read_hangs = true;
-    const auto post = rig.make(control::PostPayload{BlockNumber{7}});
-    REQUIRE(rig.pending_reads.size() == 1);
-    rig.abandon_last();
-    const auto stop = rig.make(control::StopSequencer{});
-    REQUIRE(rig.until([&] { return stop.arrived(); }));
+    NodePortFixture fixture;
+    fixture.nodes.responds("admin_stopSequencer", recorded("okx", "stop"));
+    fixture.read_hangs = true;
+    const auto post = fixture.make(control::PostPayload{BlockNumber{7}});
+    REQUIRE(fixture.pending_reads.size() == 1);
+    fixture.abandon_last();
+    const auto stop = fixture.make(control::StopSequencer{});
+    REQUIRE(fixture.until([&] { return stop.arrived(); }));
     (void)stop.as<control::Done>();
 
     // The late result of the first read must not complete the second call.
-    const auto other = rig.make(control::PostPayload{BlockNumber{8}});
-    REQUIRE(rig.pending_reads.size() == 2);
-    rig.pending_reads[0](ErrorText{"late"});
-    rig.run_for(20ms);
+    const auto other = fixture.make(control::PostPayload{BlockNumber{8}});
+    REQUIRE(fixture.pending_reads.size() == 2);
+    fixture.pending_reads[0](ErrorText{"late"});
+    fixture.run_for(20ms);
     CHECK(other.count() == 0);
-    rig.pending_reads[1](ErrorText{"payload is not in the log"});
-    REQUIRE(rig.until([&] { return other.arrived(); }));
+    fixture.pending_reads[1](ErrorText{"payload is not in the log"});
+    REQUIRE(fixture.until([&] { return other.arrived(); }));
     CHECK(other.as<control::Failed>().text == "payload is not in the log");
     CHECK(post.count() == 0);
 }
 
 TEST_CASE("abandoning a completed call has no effect", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.result("admin_sequencerActive", "false");
-    (void)rig.ask(control::AskActive{});
-    rig.abandon(1);
-    CHECK_FALSE(rig.ask(control::AskActive{}).as<control::ActiveIs>().active);
+    NodePortFixture fixture;
+    fixture.nodes.result("admin_sequencerActive", "false");
+    (void)fixture.ask(control::AskActive{});
+    fixture.abandon(1);
+    CHECK_FALSE(fixture.ask(control::AskActive{}).as<control::ActiveIs>().active);
 }
 
 TEST_CASE("a payload to post comes from the log, and a missing one is not posted", "[daemon][node]") {
-    Rig rig;
-    const auto missing = rig.ask(control::PostPayload{BlockNumber{7}}).as<control::Failed>();
+    NodePortFixture fixture;
+    const auto missing = fixture.ask(control::PostPayload{BlockNumber{7}}).as<control::Failed>();
     CHECK(missing.text == "payload is not in the log");
-    CHECK(rig.nodes.asked().empty());
+    CHECK(fixture.nodes.asked().empty());
 
     const auto known = recorded("okx", "postUnsafePayload: old block, known");
-    rig.stored = std::string{*plugin::json_slice(known.params, "/0")};
-    rig.nodes.responds("admin_postUnsafePayload", known);
-    (void)rig.ask(control::PostPayload{BlockNumber{8}}).as<control::Done>();
-    CHECK(rig.log_reads == std::vector<std::uint64_t>{7, 8});
-    CHECK(rig.nodes.asked().back() == "node admin_postUnsafePayload [" + rig.stored + "]");
+    fixture.stored = std::string{*plugin::json_slice(known.params, "/0")};
+    fixture.nodes.responds("admin_postUnsafePayload", known);
+    (void)fixture.ask(control::PostPayload{BlockNumber{8}}).as<control::Done>();
+    CHECK(fixture.log_reads == std::vector<std::uint64_t>{7, 8});
+    CHECK(fixture.nodes.asked().back() == "node admin_postUnsafePayload [" + fixture.stored + "]");
 }
 
 TEST_CASE("a fetched payload is stored after its hash is verified", "[daemon][node][S-65]") {
-    Rig rig;
-    Recorded block;
-    block.answered_by(rig.nodes);
-    (void)rig.ask(control::FetchPayload{block.head}).as<control::Done>();
+    NodePortFixture fixture;
+    RecordedBlock block;
+    block.serve_from(fixture.nodes);
+    (void)fixture.ask(control::FetchPayload{block.head}).as<control::Done>();
     auto other = block.head;
     other.hash = filled(9);
-    CHECK_FALSE(rig.fetched_payload.take(other).has_value());
+    CHECK_FALSE(fixture.fetched_payload.take(other).has_value());
 
-    (void)rig.ask(control::FetchPayload{block.head}).as<control::Done>();
-    const auto taken = rig.fetched_payload.take(block.head);
+    (void)fixture.ask(control::FetchPayload{block.head}).as<control::Done>();
+    const auto taken = fixture.fetched_payload.take(block.head);
     REQUIRE(taken.has_value());
     CHECK(taken->hash == block.head.hash);
-    CHECK_FALSE(rig.fetched_payload.take(block.head).has_value());
+    CHECK_FALSE(fixture.fetched_payload.take(block.head).has_value());
 }
 
 TEST_CASE("a block from before Isthmus is fetched as the payload that its node had committed",
@@ -265,33 +266,33 @@ TEST_CASE("a block from before Isthmus is fetched as the payload that its node h
     const auto committed = payload::envelope_from_ssz(Bytes::adopt({ssz.begin(), ssz.end()}));
     REQUIRE(committed.has_value());
     REQUIRE(committed->version == payload::Version::v3);
-    Rig rig;
-    rig.nodes.responds("eth_getBlockByNumber", recorded("base", "latest, an Ecotone block"));
+    NodePortFixture fixture;
+    fixture.nodes.responds("eth_getBlockByNumber", recorded("base", "latest, an Ecotone block"));
     const auto json = payload::envelope_to_json(*committed);
     const auto transaction = [&](int at) {
         return plugin::json_slice(json, "/executionPayload/transactions/" + std::to_string(at));
     };
     for (int at = 0; transaction(at); ++at)
-        rig.nodes.result("eth_getRawTransactionByBlockHashAndIndex", std::string{*transaction(at)});
+        fixture.nodes.result("eth_getRawTransactionByBlockHashAndIndex", std::string{*transaction(at)});
     const peer_status::Head head{committed->number, committed->hash};
-    (void)rig.ask(control::FetchPayload{head}).as<control::Done>();
-    const auto taken = rig.fetched_payload.take(head);
+    (void)fixture.ask(control::FetchPayload{head}).as<control::Done>();
+    const auto taken = fixture.fetched_payload.take(head);
     REQUIRE(taken.has_value());
     CHECK((taken->ssz == committed->ssz));
 }
 
-TEST_CASE("a payload of another block, or one that does not hash to its block, is not taken",
+TEST_CASE("a payload of another block, or one that does not hash to its block, is rejected",
           "[daemon][node][S-65]") {
-    Rig rig;
-    Recorded block;
-    block.answered_by(rig.nodes);
+    NodePortFixture fixture;
+    RecordedBlock block;
+    block.serve_from(fixture.nodes);
     auto other = block.head;
     other.hash = filled(9);
-    CHECK(rig.ask(control::FetchPayload{other}).as<control::Failed>().text.find("expected") !=
+    CHECK(fixture.ask(control::FetchPayload{other}).as<control::Failed>().text.find("expected") !=
           std::string::npos);
 
-    Rig forged;
-    Recorded changed;
+    NodePortFixture forged;
+    RecordedBlock changed;
     changed.head = block.head;
     forged.nodes.responds("eth_getBlockByNumber", changed.block);
     forged.nodes.result("eth_getRawTransactionByBlockHashAndIndex", "\"0x7e00\"");
@@ -299,56 +300,56 @@ TEST_CASE("a payload of another block, or one that does not hash to its block, i
     CHECK_FALSE(forged.fetched_payload.take(changed.head).has_value());
 }
 
-TEST_CASE("newest_payload returns the latest block if the hash matches, next to calls of the loop",
+TEST_CASE("newest_payload returns the latest block if the hash matches, also while the control loop calls",
           "[daemon][node]") {
-    Rig rig;
-    Recorded block;
-    block.answered_by(rig.nodes);
-    rig.nodes.result("admin_sequencerActive", "true");
-    const auto active = rig.make(control::AskActive{});
-    const auto newest = rig.newest(block.head.hash);
-    REQUIRE(rig.until([&] { return newest->has_value() && active.arrived(); }));
+    NodePortFixture fixture;
+    RecordedBlock block;
+    block.serve_from(fixture.nodes);
+    fixture.nodes.result("admin_sequencerActive", "true");
+    const auto active = fixture.make(control::AskActive{});
+    const auto newest = fixture.newest(block.head.hash);
+    REQUIRE(fixture.until([&] { return newest->has_value() && active.arrived(); }));
     REQUIRE((*newest)->has_value());
     CHECK((**newest)->hash == block.head.hash);
     CHECK((**newest)->number == block.head.number);
-    CHECK_FALSE(rig.fetched_payload.take(block.head).has_value());  // only for the control loop
+    CHECK_FALSE(fixture.fetched_payload.take(block.head).has_value());  // only for the control loop
 
-    const auto other = rig.newest(filled(9));
-    REQUIRE(rig.until([&] { return other->has_value(); }));
+    const auto other = fixture.newest(filled(9));
+    REQUIRE(fixture.until([&] { return other->has_value(); }));
     REQUIRE((*other)->has_error());
     CHECK((*other)->error().text == "the newest block of the execution layer is " + to_hex(block.head.hash) +
                                         ", not " + to_hex(filled(9)));
-    Rig silent;
+    NodePortFixture silent;
     const auto nothing = silent.newest(filled(9));
     REQUIRE(silent.until([&] { return nothing->has_value(); }));
     CHECK((*nothing)->has_error());
 }
 
 TEST_CASE("the probe and a call of the control loop are queued", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.result("admin_conductorEnabled", "true");
-    rig.nodes.result("admin_sequencerActive", "false");
-    const auto probe = rig.probe();
-    const auto active = rig.make(control::AskActive{});
-    REQUIRE(rig.until([&] { return active.arrived() && probe.arrived(); }));
+    NodePortFixture fixture;
+    fixture.nodes.result("admin_conductorEnabled", "true");
+    fixture.nodes.result("admin_sequencerActive", "false");
+    const auto probe = fixture.probe();
+    const auto active = fixture.make(control::AskActive{});
+    REQUIRE(fixture.until([&] { return active.arrived() && probe.arrived(); }));
     CHECK(probe.as<control::ActiveIs>().active);
     CHECK_FALSE(active.as<control::ActiveIs>().active);
 }
 
 TEST_CASE("a node without admin_conductorEnabled gives unsupported", "[daemon][node]") {
-    Rig rig;
-    rig.nodes.error("admin_conductorEnabled", -32601, "the method admin_conductorEnabled does not exist");
-    const auto probe = rig.probe();
-    REQUIRE(rig.until([&] { return probe.arrived(); }));
+    NodePortFixture fixture;
+    fixture.nodes.error("admin_conductorEnabled", -32601, "the method admin_conductorEnabled does not exist");
+    const auto probe = fixture.probe();
+    REQUIRE(fixture.until([&] { return probe.arrived(); }));
     CHECK(probe.as<control::Failed>().kind == FailureKind::unsupported);
 }
 
 TEST_CASE("a result is dropped after the port is destroyed", "[daemon][node]") {
-    Rig rig;
-    rig.hang_on("admin_startSequencer");
-    const auto start = rig.make(control::StartSequencer{filled(1)}, 200ms);
-    rig.wait_until_it_hangs();
-    rig.forget_port();
-    rig.run_for(400ms);
+    NodePortFixture fixture;
+    fixture.hang_on("admin_startSequencer");
+    const auto start = fixture.make(control::StartSequencer{filled(1)}, 200ms);
+    fixture.wait_until_it_hangs();
+    fixture.destroy_port();
+    fixture.run_for(400ms);
     CHECK(start.count() == 0);
 }

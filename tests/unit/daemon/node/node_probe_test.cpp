@@ -14,7 +14,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-class Probed {
+class ProbeFixture {
 public:
     void answer(control::Answer with) {
         REQUIRE(waiting_);
@@ -26,14 +26,14 @@ public:
         probe.emplace(
             core, 10s,
             [this](Duration, std::function<void(control::Answer)> done) {
-                ++asked;
+                ++attempts;
                 waiting_ = std::move(done);
             },
             [this](NodeProbe::Outcome outcome) { outcomes.push_back(std::move(outcome)); });
         core.run();
     }
     HandCore core;
-    int asked{0};
+    int attempts{0};
     std::vector<NodeProbe::Outcome> outcomes;
     std::optional<NodeProbe> probe;
 
@@ -46,79 +46,79 @@ const Failed refused{FailureKind::unreachable, "connection refused"};
 }  // namespace
 
 TEST_CASE("a node with a conductor enabled is ready", "[daemon][probe]") {
-    Probed probed;
-    probed.start();
-    CHECK(probed.asked == 1);
-    probed.answer(ActiveIs{true});
-    REQUIRE(probed.outcomes.size() == 1);
-    CHECK(probed.outcomes[0].error.empty());
-    CHECK_FALSE(probed.outcomes[0].cannot_tell);
-    probed.core.pass(1h);
-    CHECK(probed.asked == 1);
+    ProbeFixture fixture;
+    fixture.start();
+    CHECK(fixture.attempts == 1);
+    fixture.answer(ActiveIs{true});
+    REQUIRE(fixture.outcomes.size() == 1);
+    CHECK(fixture.outcomes[0].error.empty());
+    CHECK_FALSE(fixture.outcomes[0].cannot_tell);
+    fixture.core.pass(1h);
+    CHECK(fixture.attempts == 1);
 }
 
 TEST_CASE("the probe waits without limit for a node that has no conductor enabled", "[daemon][probe][S-49]") {
     const logging::Capture capture;
-    Probed probed;
-    probed.start();
+    ProbeFixture fixture;
+    fixture.start();
     for (int i = 0; i < 120; ++i) {
-        probed.answer(ActiveIs{false});
-        probed.core.pass(5s);
+        fixture.answer(ActiveIs{false});
+        fixture.core.pass(5s);
     }
     CHECK(capture.lines().size() == 10);  // one a minute
-    probed.answer(refused);               // the operator restarts the node
-    probed.core.pass(5s);
-    probed.answer(ActiveIs{true});
-    REQUIRE(probed.outcomes.size() == 1);
-    CHECK(probed.outcomes[0].error.empty());
+    fixture.answer(refused);              // the operator restarts the node
+    fixture.core.pass(5s);
+    fixture.answer(ActiveIs{true});
+    REQUIRE(fixture.outcomes.size() == 1);
+    CHECK(fixture.outcomes[0].error.empty());
 }
 
 TEST_CASE("a node without the method counts as ready, and the outcome says so", "[daemon][probe][S-49]") {
-    Probed probed;
-    probed.start();
-    probed.answer(Failed{FailureKind::unsupported, "the method does not exist"});
-    REQUIRE(probed.outcomes.size() == 1);
-    CHECK(probed.outcomes[0].error.empty());
-    CHECK(probed.outcomes[0].cannot_tell);
+    ProbeFixture fixture;
+    fixture.start();
+    fixture.answer(Failed{FailureKind::unsupported, "the method does not exist"});
+    REQUIRE(fixture.outcomes.size() == 1);
+    CHECK(fixture.outcomes[0].error.empty());
+    CHECK(fixture.outcomes[0].cannot_tell);
 }
 
 TEST_CASE("a node that is not up yet is asked again every five seconds", "[daemon][probe][S-49]") {
-    Probed probed;
-    probed.start();
+    ProbeFixture fixture;
+    fixture.start();
     for (int refusals = 1; refusals <= 3; ++refusals) {
-        probed.answer(refused);
-        CHECK(probed.asked == refusals);
-        probed.core.pass(5s);
-        CHECK(probed.asked == refusals + 1);
+        fixture.answer(refused);
+        CHECK(fixture.attempts == refusals);
+        fixture.core.pass(5s);
+        CHECK(fixture.attempts == refusals + 1);
     }
-    CHECK(probed.outcomes.empty());
-    probed.answer(ActiveIs{true});
-    CHECK(probed.outcomes.size() == 1);
+    CHECK(fixture.outcomes.empty());
+    fixture.answer(ActiveIs{true});
+    CHECK(fixture.outcomes.size() == 1);
 }
 
 TEST_CASE("after sixty tries the last error ends the wait", "[daemon][probe]") {
-    Probed probed;
-    probed.start();
+    ProbeFixture fixture;
+    fixture.start();
     for (int i = 0; i < 59; ++i) {
-        probed.answer(refused);
-        probed.core.pass(5s);
+        fixture.answer(refused);
+        fixture.core.pass(5s);
     }
-    CHECK(probed.outcomes.empty());
-    probed.answer(refused);
-    REQUIRE(probed.outcomes.size() == 1);
-    CHECK(probed.outcomes[0].error ==
+    CHECK(fixture.outcomes.empty());
+    fixture.answer(refused);
+    REQUIRE(fixture.outcomes.size() == 1);
+    CHECK(fixture.outcomes[0].error ==
           "failed to connect to sequencer: operation failed permanently after 60 attempts: connection refused");
-    probed.core.pass(1min);
-    CHECK(probed.asked == 60);
+    fixture.core.pass(1min);
+    CHECK(fixture.attempts == 60);
 }
 
 TEST_CASE("the wait for the node is logged at once and then every minute", "[daemon][probe]") {
     const logging::Capture capture;
-    Probed probed;
-    probed.start();
+    ProbeFixture fixture;
+    fixture.start();
     for (int i = 0; i < 13; ++i) {
-        probed.answer(refused);
-        probed.core.pass(5s);
+        fixture.answer(refused);
+        fixture.core.pass(5s);
     }
     std::vector<std::string> warnings;
     for (const auto& line : capture.lines())
@@ -129,10 +129,10 @@ TEST_CASE("the wait for the node is logged at once and then every minute", "[dae
 }
 
 TEST_CASE("a destroyed probe makes no further call", "[daemon][probe]") {
-    Probed probed;
-    probed.start();
-    probed.answer(refused);
-    probed.probe.reset();
-    probed.core.pass(1min);
-    CHECK(probed.asked == 1);
+    ProbeFixture fixture;
+    fixture.start();
+    fixture.answer(refused);
+    fixture.probe.reset();
+    fixture.core.pass(1min);
+    CHECK(fixture.attempts == 1);
 }

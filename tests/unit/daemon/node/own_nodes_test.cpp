@@ -107,3 +107,15 @@ TEST_CASE("an unknown network is an error only if the node rejects optimism_roll
     CHECK(nodes.server.requests == 1);
     CHECK(capture.contains("event=network_unidentified") == rejects);
 }
+
+TEST_CASE("a block without a valid number and hash gives no head", "[daemon]") {
+    const std::string hash{"0x" + std::string(62, '0') + "2a"};
+    const auto head = head_in(R"({"number":"0x1b4","parentHash":"0x00","hash":")" + hash + "\"}");
+    REQUIRE(head);
+    CHECK(head->number == BlockNumber{436});
+    CHECK(to_hex(head->hash) == hash);
+    for (const std::string text : {"null", "[]", "{}", R"({"number":"0x1"})", R"({"number":1,"hash":"0x00"})"})
+        CHECK_FALSE(head_in(text));
+    CHECK_FALSE(head_in(R"({"number":"0x","hash":")" + hash + "\"}"));
+    CHECK_FALSE(head_in(R"({"number":"0xg","hash":")" + hash + "\"}"));
+}

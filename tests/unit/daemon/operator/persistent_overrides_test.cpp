@@ -20,10 +20,10 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A control loop that records its requests.
-class Loop final : public control::ControlOperator {
+class RecordingOperator final : public control::ControlOperator {
 public:
     void pause(std::string by, control::OperatorDone done) override {
-        take(by.empty() ? "pause" : "pause by " + by, pause_comes_later ? [](const auto&) {} : done);
+        take(by.empty() ? "pause" : "pause by " + by, delays_pause ? [](const auto&) {} : done);
     }
     void resume(control::OperatorDone done) override {
         if (before_resume) std::exchange(before_resume, nullptr)();
@@ -31,59 +31,59 @@ public:
     }
     void waive_peer_check(control::OperatorDone done) override { take("waive", done); }
     void stop(control::OperatorDone done) override { take("stop", done); }
-    void override_leader(control::LeaderOverride order, control::OperatorDone done) override {
-        take(order.on ? "on" : "off", done);
+    void override_leader(control::LeaderOverride request, control::OperatorDone done) override {
+        take(request.on ? "on" : "off", done);
     }
 
     std::vector<std::string> requests;
-    std::string refusal;                  ///< of a resume
+    std::string resume_error;             ///< the response to a resume; empty: success
     std::function<void()> before_resume;  ///< runs just before the loop receives a resume
-    bool pause_comes_later{false};        ///< the loop does not answer a pause yet
+    bool delays_pause{false};             ///< the loop does not answer a pause yet
 
 private:
     void take(const std::string& request, const control::OperatorDone& done) {
         requests.push_back(request);
-        done(request == "resume" ? refusal : std::string{});
+        done(request == "resume" ? resume_error : std::string{});
     }
 };
 
-class Fixture {
+class OverridesFixture {
 public:
-    Fixture() {
-        std::string pattern = (fs::temp_directory_path() / "conductor-orders-XXXXXX").string();
+    OverridesFixture() {
+        std::string pattern = (fs::temp_directory_path() / "conductor-overrides-XXXXXX").string();
         root_ = ::mkdtemp(pattern.data());
     }
-    ~Fixture() { fs::remove_all(root_); }
+    ~OverridesFixture() { fs::remove_all(root_); }
     [[nodiscard]] std::string directory() const { return (root_ / "seq-1").string(); }
     [[nodiscard]] SavedOverrides saved() { return read_overrides(files, directory()); }
 
     storage::PosixFiles files;
     boost::asio::io_context core;
-    Loop loop;
+    RecordingOperator loop;
 
-    /// The response time of the request that `give` makes; empty after 2 s.
-    template <class Give>
-    std::optional<std::chrono::milliseconds> answered(Give give) {
+    /// Sends a request and returns its response time. Empty if there is no response within 2 s.
+    template <class Request>
+    std::optional<std::chrono::milliseconds> answered(Request send_request) {
         std::optional<std::string> answer;
         const auto began = now();
-        give([&](const std::string& error) { answer = error; });
+        send_request([&](const std::string& error) { answer = error; });
         const auto work = boost::asio::make_work_guard(core);
         core.restart();
         while (!answer && now() - began < 2s) core.run_one_for(10ms);
         if (!answer) return std::nullopt;
-        last_answer = *answer;
+        last_error = *answer;
         return std::chrono::duration_cast<std::chrono::milliseconds>(now() - began);
     }
-    std::string last_answer;
+    std::string last_error;
 
-    /// Whether `holds` comes true while core runs.
-    template <class Holds>
-    bool until(Holds holds, std::chrono::milliseconds limit = 5s) {
+    /// Whether `condition` comes true while core runs.
+    template <class Condition>
+    bool until(Condition condition, std::chrono::milliseconds limit = 5s) {
         const auto began = now();
         const auto work = boost::asio::make_work_guard(core);
         core.restart();
-        while (!holds() && now() - began < limit) core.run_one_for(10ms);
-        return holds();
+        while (!condition() && now() - began < limit) core.run_one_for(10ms);
+        return condition();
     }
 
 private:
@@ -94,7 +94,7 @@ private:
 
 TEST_CASE("an override is on disk before it is acknowledged, and outlives the process until it is cleared",
           "[daemon][overrides][S-65]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     CHECK_FALSE(fixture.saved().overridden.has_value());
     {
         PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
@@ -111,7 +111,7 @@ TEST_CASE("an override is on disk before it is acknowledged, and outlives the pr
 
 TEST_CASE("the end of an override is remembered across restarts until a resume succeeds",
           "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     const logging::Capture capture;
     {
         PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
@@ -126,17 +126,17 @@ TEST_CASE("the end of an override is remembered across restarts until a resume s
     }
     PersistentOverrides again{fixture.core, fixture.loop, fixture.files, fixture.directory(), KeepPause::no};
     again.restore(fixture.saved());
-    fixture.loop.refusal = "the node does not respond";
+    fixture.loop.resume_error = "the node does not respond";
     CHECK(fixture.answered([&](auto done) { again.resume(done); }));
     CHECK(again.override_ended());
-    fixture.loop.refusal.clear();
+    fixture.loop.resume_error.clear();
     CHECK(fixture.answered([&](auto done) { again.resume(done); }));
     CHECK_FALSE(again.override_ended());
     CHECK(fixture.until([&] { return !fixture.saved().override_ended; }));
 }
 
 TEST_CASE("an override with a duration expires, and its file is removed", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     const logging::Capture capture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
@@ -155,7 +155,7 @@ TEST_CASE("an override with a duration expires, and its file is removed", "[daem
 
 TEST_CASE("a later override request cancels the expiry of the earlier one", "[daemon][overrides]") {
     const bool stays = GENERATE(true, false);
-    Fixture fixture;
+    OverridesFixture fixture;
     const logging::Capture capture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
@@ -167,10 +167,10 @@ TEST_CASE("a later override request cancels the expiry of the earlier one", "[da
 }
 
 TEST_CASE("after a restart an override lasts for its remaining time, if any", "[daemon][overrides][S-65]") {
-    const bool over = GENERATE(false, true);
-    Fixture fixture;
-    const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
-    const OverrideRecord record{asked, asked + (over ? 9s : 11s), "10.0.0.9:4711"};
+    const bool expired = GENERATE(false, true);
+    OverridesFixture fixture;
+    const auto since = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) - 10s;
+    const OverrideRecord record{since, since + (expired ? 9s : 11s), "10.0.0.9:4711"};
     REQUIRE(write_record(fixture.files, fixture.directory(), "override", record).has_value());
     REQUIRE(fixture.saved().overridden == record);
 
@@ -178,17 +178,17 @@ TEST_CASE("after a restart an override lasts for its remaining time, if any", "[
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
     overrides.restore(fixture.saved());
-    if (!over) CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
+    if (!expired) CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     CHECK(fixture.until([&] { return fixture.loop.requests.back() == "off" && !fixture.saved().overridden; }));
-    CHECK(fixture.loop.requests.size() == (over ? 1U : 2U));
+    CHECK(fixture.loop.requests.size() == (expired ? 1U : 2U));
     CHECK(capture.contains("leadership override has expired"));
-    CHECK(capture.contains("leadership is still overridden by an operator") != over);
+    CHECK(capture.contains("leadership is still overridden by an operator") != expired);
 }
 
 TEST_CASE("an expired override ends after its hook, unless the operator has renewed it",
           "[daemon][overrides]") {
     const bool renewed = GENERATE(false, true);
-    Fixture fixture;
+    OverridesFixture fixture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
     std::function<void()> clear;
@@ -202,9 +202,9 @@ TEST_CASE("an expired override ends after its hook, unless the operator has rene
 }
 
 TEST_CASE("a clock that was set back does not prolong an override", "[daemon][overrides]") {
-    Fixture fixture;
-    const auto asked = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;
-    REQUIRE(write_record(fixture.files, fixture.directory(), "override", {asked, asked + 1s, {}}).has_value());
+    OverridesFixture fixture;
+    const auto since = std::chrono::floor<std::chrono::milliseconds>(wall_clock()) + 24h;
+    REQUIRE(write_record(fixture.files, fixture.directory(), "override", {since, since + 1s, {}}).has_value());
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
     overrides.restore(fixture.saved());
@@ -222,7 +222,7 @@ TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][o
     CHECK(parse_record(to_text({OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"})) ==
           OverrideRecord{OverrideRecord::Wall{1s}, OverrideRecord::Wall{2s}, "h:1"});
 
-    Fixture fixture;
+    OverridesFixture fixture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
     overrides.restore({record, std::nullopt});
@@ -233,7 +233,7 @@ TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][o
 }
 
 TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     const logging::Capture capture;
     const auto reminders = [&] {
         return std::ranges::count_if(capture.lines(), [](const std::string& line) {
@@ -252,7 +252,7 @@ TEST_CASE("an override is logged repeatedly until it is cleared", "[daemon][over
 
 TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][overrides]") {
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
-    Fixture fixture;
+    OverridesFixture fixture;
     {
         PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                       KeepPause::yes};
@@ -268,7 +268,7 @@ TEST_CASE("a saved pause is restored with its age and its caller", "[daemon][ove
 }
 
 TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     const auto keep = GENERATE(KeepPause::no, KeepPause::yes);
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(), keep};
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
@@ -280,25 +280,25 @@ TEST_CASE("a pause is saved only with paused.persist", "[daemon][overrides]") {
 }
 
 TEST_CASE("a failed resume keeps the saved pause", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::yes};
     CHECK(fixture.answered([&](auto done) { overrides.pause({}, done); }));
     REQUIRE(fixture.until([&] { return fixture.saved().paused.has_value(); }));
-    fixture.loop.refusal = "the node is mute";
+    fixture.loop.resume_error = "the node does not respond";
     CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
-    CHECK(fixture.last_answer == "the node is mute");
+    CHECK(fixture.last_error == "the node does not respond");
     CHECK(fixture.saved().paused.has_value());
 }
 
 TEST_CASE("a pause that races with a resume stays saved only if it takes effect after it",
           "[daemon][overrides]") {
     const bool after = GENERATE(false, true);
-    Fixture fixture;
+    OverridesFixture fixture;
     {
         PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                       KeepPause::yes};
-        fixture.loop.pause_comes_later = after;
+        fixture.loop.delays_pause = after;
         fixture.loop.before_resume = [&] { overrides.pause({}, [](const auto&) {}); };
         CHECK(fixture.answered([&](auto done) { overrides.resume(done); }));
     }
@@ -307,7 +307,7 @@ TEST_CASE("a pause that races with a resume stays saved only if it takes effect 
 }
 
 TEST_CASE("changes that the previous owner of the directory made are restored", "[daemon][overrides][S-70]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     const OverrideRecord record{OverrideRecord::Wall{1s}, std::nullopt, "10.0.0.9:4711"};
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::no};
@@ -321,7 +321,7 @@ TEST_CASE("changes that the previous owner of the directory made are restored", 
         overrides.restore({record, std::nullopt});
         CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
     }
-    SECTION("nothing") {
+    SECTION("nothing has changed") {
         overrides.restore({record, std::nullopt});
         overrides.restore({record, std::nullopt});
         CHECK(fixture.loop.requests == std::vector<std::string>{"on"});
@@ -335,7 +335,7 @@ TEST_CASE("changes that the previous owner of the directory made are restored", 
 }
 
 TEST_CASE("a setting is in force unless its file is known not to exist", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     REQUIRE(write_record(fixture.files, fixture.directory(), "paused", {}).has_value());
     conductor::test::FaultyFiles faulty{fixture.files};
     const std::string broken = GENERATE(as<std::string>{}, "open", "list", "read");
@@ -351,7 +351,7 @@ TEST_CASE("a setting is in force unless its file is known not to exist", "[daemo
 
 TEST_CASE("with a hanging disk each request takes effect at once and is acknowledged after its time limit",
           "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
     faulty.hang_syncs("override");
@@ -377,7 +377,7 @@ TEST_CASE("with a hanging disk each request takes effect at once and is acknowle
 
 TEST_CASE("while the disk hangs only the newest content of each file is queued", "[daemon][overrides]") {
     constexpr std::size_t many{300};
-    Fixture fixture;
+    OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.count("open");
     PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::yes};
@@ -406,7 +406,7 @@ TEST_CASE("while the disk hangs only the newest content of each file is queued",
 }
 
 TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
     faulty.hang_syncs("override");
@@ -420,7 +420,7 @@ TEST_CASE("without paused.persist a pause does not wait for the disk", "[daemon]
 
 TEST_CASE("an override that cannot be saved takes effect, with an error in the log", "[daemon][overrides]") {
     const std::string broken = GENERATE(as<std::string>{}, "open", "write", "fdatasync", "rename");
-    Fixture fixture;
+    OverridesFixture fixture;
     conductor::test::FaultyFiles faulty{fixture.files};
     faulty.plan({.operation = broken, .path_part = "override", .code = ENOSPC});
     PersistentOverrides overrides{fixture.core, fixture.loop, faulty, fixture.directory(), KeepPause::no};
@@ -433,7 +433,7 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
 }
 
 TEST_CASE("requests that save nothing are passed on", "[daemon][overrides]") {
-    Fixture fixture;
+    OverridesFixture fixture;
     PersistentOverrides overrides{fixture.core, fixture.loop, fixture.files, fixture.directory(),
                                   KeepPause::yes};
     overrides.waive_peer_check([](const auto&) {});

@@ -10,10 +10,10 @@ using namespace conductor::daemon::test;
 
 namespace {
 
-class Checked {
+class PeersCheckFixture {
 public:
-    Checked() { REQUIRE(world_.open(*instance_)); }
-    ~Checked() { world_.close(*instance_); }
+    PeersCheckFixture() { REQUIRE(world_.open(*instance_)); }
+    ~PeersCheckFixture() { world_.close(*instance_); }
     std::optional<control::Finding> judge(Duration limit = 5s) {
         plugin::HealthCheck port{*instance_};
         std::vector<std::optional<control::Finding>> got;
@@ -28,11 +28,11 @@ private:
         world_.make("health-op-node", "io.conductord.op-node-peers", {});
 
 public:
-    Nodes nodes{world_};
+    ScriptedNodes nodes{world_};
 };
 
 plugin::LoadedPlugin bundled_check() {
-    auto loaded = World::admit("health-op-node", "io.conductord.op-node-sync");
+    auto loaded = World::load_plugin("health-op-node", "io.conductord.op-node-sync");
     loaded.bundled = true;
     return loaded;
 }
@@ -49,31 +49,31 @@ config::Resolved health_settings() {
 }  // namespace
 
 TEST_CASE("a finding reaches the control loop with its class and reason", "[daemon][health]") {
-    Checked checked;
-    const auto down = checked.judge();
+    PeersCheckFixture fixture;
+    const auto down = fixture.judge();
     REQUIRE(down.has_value());
     CHECK(down->status == control::CheckStatus::unhealthy);
     CHECK(down->fault == control::FaultClass::node_down);
     CHECK(down->reason == "node.down");
 
-    checked.nodes.responds("opp2p_peerStats", recorded("okx", "opp2p_peerStats"));
-    const auto well = checked.judge();
-    REQUIRE(well.has_value());
-    CHECK(well->status == control::CheckStatus::healthy);
+    fixture.nodes.responds("opp2p_peerStats", recorded("okx", "opp2p_peerStats"));
+    const auto healthy = fixture.judge();
+    REQUIRE(healthy.has_value());
+    CHECK(healthy->status == control::CheckStatus::healthy);
 }
 
 TEST_CASE("the start time that a check reports is shown if it is plausible", "[daemon][health][abi]") {
-    control::HealthAggregator fold{{control::CheckSettings{}}};
+    control::HealthAggregator aggregator{{control::CheckSettings{}}};
     control::Finding finding{control::CheckStatus::unhealthy, control::FaultClass::hard, "x", "y", 70s};
-    (void)fold.record(Instant{1s}, 0, finding);
-    const auto report = fold.report(Instant{1s}).front();
+    (void)aggregator.record(Instant{1s}, 0, finding);
+    const auto report = aggregator.report(Instant{1s}).front();
     CHECK(report.since_unix == 70s);
     CHECK(control::shown_since(report, control::UnixTime{90s}, 100s) == control::UnixTime{70s});
     CHECK(control::shown_since(report, control::UnixTime{60s}, 65s) ==
-          control::UnixTime{60s});  // of the future
+          control::UnixTime{60s});  // a time in the future is ignored
     finding.since_unix = -1s;
-    (void)fold.record(Instant{2s}, 0, finding);
-    CHECK(control::shown_since(fold.report(Instant{2s}).front(), control::UnixTime{90s}, 100s) ==
+    (void)aggregator.record(Instant{2s}, 0, finding);
+    CHECK(control::shown_since(aggregator.report(Instant{2s}).front(), control::UnixTime{90s}, 100s) ==
           control::UnixTime{90s});
 }
 

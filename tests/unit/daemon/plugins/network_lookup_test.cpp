@@ -1,3 +1,4 @@
+// Network profiles (core/plugin/network_lookup.hpp) with the real bundled providers.
 #include "core/plugin/network_lookup.hpp"
 
 #include <catch2/catch.hpp>
@@ -46,7 +47,7 @@ TEST_CASE("a profile without a policy sets nothing", "[daemon]") {
 TEST_CASE("an invalid profile is rejected with the position of the error", "[daemon]") {
     const auto text = [](const char* profile) {
         const auto read = read_profile(profile, "x");
-        return read.has_value() ? std::string{"taken"} : read.error().text;
+        return read.has_value() ? std::string{"accepted"} : read.error().text;
     };
     CHECK(text("policy = 1\n").find("profile of x:1") == 0);
     CHECK(text("[policy]\na = [1]\n").find("profile of x:2:5: a is") == 0);
@@ -57,7 +58,7 @@ TEST_CASE("an invalid profile is rejected with the position of the error", "[dae
 TEST_CASE("unknown keys and invalid values in a profile are rejected with a suggestion", "[daemon]") {
     const auto text = [](const char* profile) {
         const auto read = read_profile(profile, "x");
-        return read.has_value() ? std::string{"taken"} : read.error().text;
+        return read.has_value() ? std::string{"accepted"} : read.error().text;
     };
     CHECK(text("[polcy]\nhealthcheck.interval = 1\n") ==
           "profile of x:1:2: \"polcy\" is not part of a profile, which has [facts] and [policy]");
@@ -76,7 +77,7 @@ TEST_CASE("unknown keys and invalid values in a profile are rejected with a sugg
           "profile of x:2:12: chain_id is a string, and must be a whole number");
     CHECK(text("[facts]\nchainid = 10\n") ==
           "profile of x:2:1: there is no fact \"chainid\"; did you mean \"chain_id\"?");
-    CHECK(text("[facts]\nlab = true\noperator = \"us\"\n") == "taken");  // unknown facts are allowed
+    CHECK(text("[facts]\nlab = true\noperator = \"us\"\n") == "accepted");  // unknown facts are allowed
 }
 
 TEST_CASE("a file adds a network, and changes the policy of a shipped one key by key", "[daemon]") {

@@ -20,7 +20,7 @@ std::string file_with(const std::string& tables) {
     return "[plugins]\ntrust = \"user\"\ndirectories = [\"" + std::string{CONDUCTOR_SAMPLE_PLUGINS} + "\"]\n" +
            tables;
 }
-std::string extra(const std::string& options, const std::string& more = {}) {
+std::string sample_check(const std::string& options, const std::string& more = {}) {
     return "[[health]]\nname = \"extra\"\nplugin = \"org.example.sample\"\n" + more + "options = { " + options +
            " }\n";
 }
@@ -35,7 +35,7 @@ config::Settings settings_with(const std::string& tables) {
     return std::move(*settings);
 }
 
-PluginPlan started(const std::string& tables) {
+PluginPlan plan_at_start(const std::string& tables) {
     auto plan = resolve_plugins(settings_with(tables), plugin::CrashMarks{});
     if (!plan) FAIL(plan.error().front());
     return std::move(*plan);
@@ -46,15 +46,15 @@ const ResolvedPlugin& file_check(const PluginPlan& plan) {
     return plan.plugins.at(2);
 }
 
-PluginPlan reread(const PluginPlan& was, const std::string& tables) {
-    auto plan = resolve_for_reload(settings_with(tables), was);
+PluginPlan plan_at_reload(const PluginPlan& before, const std::string& tables) {
+    auto plan = resolve_for_reload(settings_with(tables), before);
     if (!plan) FAIL(plan.error().front());
     return std::move(*plan);
 }
 
-Difference difference(const std::string& was, const std::string& is) {
-    const auto before = started(was);
-    const auto after = reread(before, is);
+Difference difference(const std::string& old_tables, const std::string& new_tables) {
+    const auto before = plan_at_start(old_tables);
+    const auto after = plan_at_reload(before, new_tables);
     return difference_of(file_check(before), file_check(after));
 }
 
@@ -63,67 +63,71 @@ using Names = std::vector<std::string>;
 }  // namespace
 
 TEST_CASE("only options marked LIVE change without a restart", "[daemon][reload]") {
-    const auto was = extra("mode = \"healthy\", min = 1");
-    CHECK(difference(was, was) == Difference::none);
-    CHECK(difference(was, extra("min = 1")) == Difference::none);  // the fallback is the same
-    CHECK(difference(was, extra("mode = \"degraded\", min = 1")) == Difference::live);
-    CHECK(difference(was, extra("mode = \"healthy\", min = 2")) == Difference::restart);
-    CHECK(difference(was, extra("mode = \"degraded\", min = 2")) == Difference::restart);
+    const auto before = sample_check("mode = \"healthy\", min = 1");
+    CHECK(difference(before, before) == Difference::none);
+    CHECK(difference(before, sample_check("min = 1")) == Difference::none);  // the default is the same
+    CHECK(difference(before, sample_check("mode = \"degraded\", min = 1")) == Difference::live);
+    CHECK(difference(before, sample_check("mode = \"healthy\", min = 2")) == Difference::restart);
+    CHECK(difference(before, sample_check("mode = \"degraded\", min = 2")) == Difference::restart);
     for (const auto* more : {"role = \"advice\"\n", "interval = \"7s\"\n", "timeout = \"3s\"\n",
                              "hold_for = \"9s\"\n", "fault_cooldown = \"9s\"\n", "failures_to_unhealthy = 2\n"})
-        CHECK(difference(was, extra("mode = \"healthy\", min = 1", more)) == Difference::restart);
+        CHECK(difference(before, sample_check("mode = \"healthy\", min = 1", more)) == Difference::restart);
 }
 
 TEST_CASE("a changed secret needs no restart", "[daemon][reload]") {
     const auto file =
         std::filesystem::temp_directory_path() / ("conductor-secret-" + std::to_string(::getpid()));
-    const auto tables = extra("token = { file = \"" + file.string() + "\" }");
+    const auto tables = sample_check("token = { file = \"" + file.string() + "\" }");
     std::ofstream{file} << "old";
-    const auto was = started(tables);
-    CHECK(difference_of(file_check(was), file_check(reread(was, tables))) == Difference::none);
+    const auto before = plan_at_start(tables);
+    CHECK(difference_of(file_check(before), file_check(plan_at_reload(before, tables))) == Difference::none);
     std::ofstream{file} << "new";
-    CHECK(difference_of(file_check(was), file_check(reread(was, tables))) == Difference::live);
+    CHECK(difference_of(file_check(before), file_check(plan_at_reload(before, tables))) == Difference::live);
     std::filesystem::remove(file);
-    const auto gone = resolve_for_reload(settings_with(tables), was);
+    const auto gone = resolve_for_reload(settings_with(tables), before);
     REQUIRE_FALSE(gone.has_value());
     CHECK(gone.error().front().find("/c.toml:7:") != std::string::npos);
 }
 
 TEST_CASE("added, removed and reordered instances need a restart", "[daemon][reload]") {
     const std::string second = "[[health]]\nname = \"second\"\nplugin = \"org.example.second\"\n";
-    const auto was = started(extra("") + second);
-    CHECK(instances_needing_restart(was, reread(was, extra("") + second)).empty());
-    CHECK(instances_needing_restart(was, reread(was, extra(""))) == Names{"second"});
-    CHECK(instances_needing_restart(was, reread(was, second + extra(""))) == Names{"extra", "second"});
+    const auto before = plan_at_start(sample_check("") + second);
+    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("") + second)).empty());
+    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check(""))) == Names{"second"});
+    CHECK(instances_needing_restart(before, plan_at_reload(before, second + sample_check(""))) ==
+          Names{"extra", "second"});
     const std::string third = "[[health]]\nname = \"third\"\nplugin = \"org.example.second\"\n";
-    CHECK(instances_needing_restart(was, reread(was, extra("") + second + third)) == Names{"third"});
+    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("") + second + third)) ==
+          Names{"third"});
 }
 
 TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[daemon][reload]") {
     const auto endpoint = [](const std::string& url) { return "[endpoints.there]\nurl = \"" + url + "\"\n"; };
-    const auto was = started(extra("node = \"there\"") + endpoint("http://127.0.0.1:1"));
-    CHECK(
-        instances_needing_restart(was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1")))
-            .empty());
+    const auto before = plan_at_start(sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1"));
     CHECK(instances_needing_restart(
-              was, reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:2"))) == Names{"extra"});
+              before, plan_at_reload(before, sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1")))
+              .empty());
+    CHECK(instances_needing_restart(before, plan_at_reload(before, sample_check("node = \"there\"") +
+                                                                       endpoint("http://127.0.0.1:2"))) ==
+          Names{"extra"});
     const auto token =
         std::filesystem::temp_directory_path() / ("conductor-token-" + std::to_string(::getpid()));
     std::ofstream{token} << "t";
-    const auto after = reread(was, extra("node = \"there\"") + endpoint("http://127.0.0.1:1") +
-                                       "token_file = \"" + token.string() + "\"\n");
-    CHECK(instances_needing_restart(was, after).empty());
+    const auto after =
+        plan_at_reload(before, sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1") +
+                                   "token_file = \"" + token.string() + "\"\n");
+    CHECK(instances_needing_restart(before, after).empty());
     CHECK(after.endpoints.at("there").fields.front().second == "Bearer t");
     std::filesystem::remove(token);
 }
 
 TEST_CASE("a reload reports all errors with positions and loads no third-party library", "[daemon][reload]") {
-    const auto was = started(extra("mode = \"healthy\""));
+    const auto before = plan_at_start(sample_check("mode = \"healthy\""));
     const auto bad =
-        resolve_for_reload(settings_with(extra("mod = \"healthy\", min = 5000") +
+        resolve_for_reload(settings_with(sample_check("mod = \"healthy\", min = 5000") +
                                          "[[health]]\nname = \"new\"\nplugin = \"org.example.smaple\"\n" +
-                                         "[[health]]\nname = \"falls\"\nplugin = \"org.example.unborn\"\n"),
-                           was);
+                                         "[[health]]\nname = \"crashes\"\nplugin = \"org.example.unborn\"\n"),
+                           before);
     REQUIRE_FALSE(bad.has_value());
     const auto& problems = bad.error();
     REQUIRE(problems.size() == 3);
@@ -135,20 +139,20 @@ TEST_CASE("a reload reports all errors with positions and loads no third-party l
 }
 
 TEST_CASE("a reload checks a new third-party library only on disk", "[daemon][reload]") {
-    const auto was = started("");
-    const auto after = reread(was, extra("whatever = 1"));
-    REQUIRE(after.plugins.size() == was.plugins.size() + 1);
+    const auto before = plan_at_start("");
+    const auto after = plan_at_reload(before, sample_check("whatever = 1"));
+    REQUIRE(after.plugins.size() == before.plugins.size() + 1);
     CHECK(file_check(after).request.instance.plugin == sample_id);
     CHECK(file_check(after).loaded.library == nullptr);
-    CHECK(instances_needing_restart(was, after) == Names{"extra"});
+    CHECK(instances_needing_restart(before, after) == Names{"extra"});
 }
 
 TEST_CASE("a reload validates the options of a newly added bundled plugin", "[daemon][reload]") {
-    const auto was = started("");
+    const auto before = plan_at_start("");
     const auto bad =
         resolve_for_reload(settings_with("[[health]]\nname = \"page\"\nplugin = \"io.conductord.http\"\n"
                                          "options = { endpont = \"node\" }\n"),
-                           was);
+                           before);
     REQUIRE_FALSE(bad.has_value());
     CHECK(bad.error().front().find("unknown option \"endpont\"; did you mean \"endpoint\"?") !=
           std::string::npos);
@@ -175,7 +179,7 @@ TEST_CASE("a check that crashed the daemon twice is left out without being loade
     std::filesystem::remove(marks);
     ::setenv("CONDUCTOR_TEST_CRASH", "1", 1);  // its constructor would end this process
     const auto plan = resolve_plugins(
-        settings_with("[[health]]\nname = \"falls\"\nplugin = \"org.example.unborn\"\n"), crashes);
+        settings_with("[[health]]\nname = \"crashes\"\nplugin = \"org.example.unborn\"\n"), crashes);
     ::unsetenv("CONDUCTOR_TEST_CRASH");
     if (!plan) FAIL(plan.error().front());
     CHECK(plan->gate_missing);
@@ -188,9 +192,9 @@ TEST_CASE("changed daemon options are reported, except for live options of check
         start.required();
         return start.words(words).load().effective;
     };
-    const auto was = effective({});
-    CHECK(changed_options(was, was).empty());
-    CHECK(changed_options(was, effective({"--healthcheck.unsafe-interval", "99"})).empty());
-    CHECK(changed_options(was, effective({"--raft.heartbeat-timeout", "2s", "--healthcheck.interval", "9"})) ==
-          Names{"healthcheck.interval", "raft.heartbeat-timeout"});
+    const auto before = effective({});
+    CHECK(changed_options(before, before).empty());
+    CHECK(changed_options(before, effective({"--healthcheck.unsafe-interval", "99"})).empty());
+    CHECK(changed_options(before, effective({"--raft.heartbeat-timeout", "2s", "--healthcheck.interval",
+                                             "9"})) == Names{"healthcheck.interval", "raft.heartbeat-timeout"});
 }

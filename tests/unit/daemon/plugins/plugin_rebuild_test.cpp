@@ -11,7 +11,7 @@ using namespace conductor::daemon::test;
 
 namespace {
 
-plugin::LoadedPlugin of_samples(const std::string& id) {
+plugin::LoadedPlugin load_sample(const std::string& id) {
     const auto file = std::filesystem::path{CONDUCTOR_SAMPLE_PLUGINS} / "sample.so";
     const auto notes = plugin::read_notes(file);
     REQUIRE(notes);
@@ -27,7 +27,7 @@ plugin::LoadedPlugin of_samples(const std::string& id) {
 class SlotFixture {
 public:
     explicit SlotFixture(const std::string& id, const std::string& mode, plugin::WorkerLimits limits = {})
-        : loaded_{of_samples(id)}, limits_{limits}, slot_{make(options(mode))} {
+        : loaded_{load_sample(id)}, limits_{limits}, slot_{make(options(mode))} {
         bool open = false;
         slot_->open(5s, [&](const auto& opened) { open = opened.has_value(); });
         REQUIRE(until([&] { return open; }));
@@ -50,16 +50,16 @@ public:
         REQUIRE(values);
         return *values;
     }
-    void begin(const std::string& was, const std::string& is, RebuildLimits limits = {}) {
+    void begin(const std::string& old_mode, const std::string& new_mode, RebuildLimits limits = {}) {
         static constexpr bool closing = false;
         const auto create = [this](const plugin::OptionValues& values) { return make(values); };
         const auto done = [this](std::string error) { outcome = std::move(error); };
-        begin_rebuild(core_, {*slot_, port_.get(), replacements_, closing, create, options(was), options(is),
-                              done, limits});
+        begin_rebuild(core_, {*slot_, port_.get(), replacements_, closing, create, options(old_mode),
+                              options(new_mode), done, limits});
     }
     /// The outcome of a whole rebuild.
-    std::string rebuild(const std::string& was, const std::string& is, RebuildLimits limits = {}) {
-        begin(was, is, limits);
+    std::string rebuild(const std::string& old_mode, const std::string& new_mode, RebuildLimits limits = {}) {
+        begin(old_mode, new_mode, limits);
         REQUIRE(until([&] { return outcome.has_value(); }));
         return *outcome;
     }
@@ -88,7 +88,7 @@ public:
 private:
     std::unique_ptr<plugin::Instance> make(const plugin::OptionValues& values) {
         return std::make_unique<plugin::Instance>(
-            plugin::InstanceSpec{"x", loaded_, values}, world_.ports(), world_.watch,
+            plugin::InstanceSpec{"x", loaded_, values}, world_.ports(), world_.timer,
             [this](std::function<void()> work) { boost::asio::post(core_, std::move(work)); }, limits_);
     }
 
@@ -155,7 +155,7 @@ TEST_CASE("an instance with a hanging call is not replaced", "[daemon][reload]")
     std::filesystem::remove(fixture.release);
 }
 
-TEST_CASE("an instance out of service stays so until a restart", "[daemon][reload]") {
+TEST_CASE("an instance that is out of service is not replaced", "[daemon][reload]") {
     SlotFixture fixture{sample, "hang", {.grace = 1ms, .abandoned_in_row = 1}};
     CHECK(fixture.judge(200ms)->status == control::CheckStatus::unknown);
     CHECK(fixture.until([&] { return fixture.slot().out_of_service(); }));

@@ -50,14 +50,15 @@ std::string option_of(const PluginRequest& request, const std::string& key) {
     return {};
 }
 
-const std::vector<std::string> go_list{"io.conductord.op-node-sync", "io.conductord.op-node-peers",
-                                       "io.conductord.el-peers", "io.conductord.rollup-boost"};
+const std::vector<std::string> op_conductor_checks{"io.conductord.op-node-sync", "io.conductord.op-node-peers",
+                                                   "io.conductord.el-peers", "io.conductord.rollup-boost"};
 
 }  // namespace
 
 TEST_CASE("the default checks are op-conductor's two checks of the consensus node", "[daemon][requests]") {
     const auto requests = requests_of(plain());
-    CHECK(check_ids(requests) == std::vector<std::string>{go_list.begin(), go_list.begin() + 2});
+    CHECK(check_ids(requests) ==
+          std::vector<std::string>{op_conductor_checks.begin(), op_conductor_checks.begin() + 2});
     CHECK(option_of(requests[0], "unsafe_interval") == "12s");
     CHECK(option_of(requests[1], "min") == "1");
     CHECK(requests.at(2).instance.plugin == "io.conductord.op-node");
@@ -77,7 +78,7 @@ TEST_CASE("flags append the execution peer and rollup-boost checks in op-conduct
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_LIMIT", "4")
             .variable("HEALTHCHECK_ROLLUP_BOOST_PARTIAL_HEALTHINESS_TOLERANCE_INTERVAL_SECONDS", "60");
     const auto requests = requests_of(start);
-    CHECK(check_ids(requests) == go_list);
+    CHECK(check_ids(requests) == op_conductor_checks);
     CHECK(option_of(requests[2], "api") == "admin");
     CHECK(option_of(requests[2], "min") == "3");
     CHECK(option_of(requests[2], "execution") == "execution-p2p");
@@ -94,7 +95,7 @@ TEST_CASE("flags append the execution peer and rollup-boost checks in op-conduct
     CHECK(endpoints.at("rollup-boost").timeout == Duration{7s});
 }
 
-TEST_CASE("the next variant asks its own URL, the peer check the URL that overrides execution.rpc",
+TEST_CASE("rollup-boost's next variant and the execution peer check use the URLs of their flags",
           "[daemon][requests]") {
     const auto start = plain()
                            .variable("HEALTHCHECK_EXECUTION_P2P_ENABLED", "true")
@@ -103,7 +104,7 @@ TEST_CASE("the next variant asks its own URL, the peer check the URL that overri
                            .variable("ROLLUP_BOOST_NEXT_ENABLED", "true")
                            .variable("ROLLUP_BOOST_NEXT_HEALTHCHECK_URL", "http://127.0.0.1:8081/health");
     const auto requests = requests_of(start);
-    CHECK(check_ids(requests) == go_list);
+    CHECK(check_ids(requests) == op_conductor_checks);
     CHECK(option_of(requests[2], "api") == "net");
     CHECK(option_of(requests[3], "variant") == "next");
     const auto* fallback = requests.at(4).instance.options.find("execution_fallback");
@@ -129,8 +130,9 @@ options = { tolerance_limit = 9 }
 name = "peers"
 plugin = "io.conductord.el-peers"
 )"));
-    CHECK(check_ids(requests) ==
-          std::vector<std::string>{go_list[0], go_list[1], "io.conductord.disk", go_list[3], go_list[2]});
+    CHECK(check_ids(requests) == std::vector<std::string>{op_conductor_checks[0], op_conductor_checks[1],
+                                                          "io.conductord.disk", op_conductor_checks[3],
+                                                          op_conductor_checks[2]});
     CHECK(option_of(requests[3], "tolerance_limit") == "9");
     CHECK(option_of(requests[3], "variant") == "standard");
     CHECK_FALSE(requests[3].instance.timeout.has_value());
@@ -157,12 +159,14 @@ TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") 
 TEST_CASE("the strategy is health-aware unless a flag, the file or compat selects another",
           "[daemon][requests]") {
     CHECK(requests_of(plain()).back().instance.plugin == "io.conductord.health-aware");
-    auto turns = plain().variable("RAFT_ROUND_ROBIN_LEADER_TRANSFER", "true");
-    CHECK(requests_of(turns).back().instance.plugin == "io.conductord.round-robin");
-    CHECK(requests_of(turns.variable("COMPAT", "go")).back().instance.plugin == "io.conductord.round-robin");
+    auto round_robin = plain().variable("RAFT_ROUND_ROBIN_LEADER_TRANSFER", "true");
+    CHECK(requests_of(round_robin).back().instance.plugin == "io.conductord.round-robin");
+    CHECK(requests_of(round_robin.variable("COMPAT", "go")).back().instance.plugin ==
+          "io.conductord.round-robin");
     auto go = plain().variable("COMPAT", "go");
     CHECK(requests_of(go).back().kind == CONDUCTOR_SEQUENCER_DRIVER);
     const std::string file = "[transfer]\nname = \"mine\"\nplugin = \"org.example.mine\"\n";
-    CHECK(requests_of(turns.words({"--config", "/c.toml"}).file("/c.toml", file)).back().instance.plugin ==
-          "org.example.mine");
+    CHECK(
+        requests_of(round_robin.words({"--config", "/c.toml"}).file("/c.toml", file)).back().instance.plugin ==
+        "org.example.mine");
 }

@@ -7,27 +7,28 @@
 
 namespace {
 // Reports whether the bundled driver was loaded first.
-void tell_neighbours() {
+void report_loaded_driver() {
     std::ifstream maps{"/proc/self/maps"};
     for (std::string line; std::getline(maps, line);)
         if (line.find("driver-op-node.so") != std::string::npos)
             return (void)std::fputs("the driver is mapped\n", stderr);
 }
 
-struct Falls {
-    Falls() {
+struct AbortOnLoad {
+    AbortOnLoad() {
         if (std::getenv("CONDUCTOR_TEST_CRASH") == nullptr) return;
-        tell_neighbours();
+        report_loaded_driver();
         std::abort();
     }
 };
-const Falls falls;
+const AbortOnLoad abort_on_load;
 }  // namespace
 
-class Unborn final : public conductor::HealthCheck {
+class NeverCreated final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"org.example.unborn", "Unborn", "1.0.0", "Never gets so far"};
-    explicit Unborn(conductor::Host) {}
+    static constexpr conductor::About about{"org.example.unborn", "Never created", "1.0.0",
+                                            "Aborts while it is loaded"};
+    explicit NeverCreated(conductor::Host) {}
     conductor::Finding judge(const conductor_call&) override { return conductor::Finding::healthy(); }
 };
-CONDUCTOR_EXPORT_HEALTH_CHECK(Unborn)
+CONDUCTOR_EXPORT_HEALTH_CHECK(NeverCreated)

@@ -38,11 +38,11 @@ static conductor_status start_sequencer(void* self, const conductor_call* call, 
 static conductor_status stop_sequencer(void* self, const conductor_call* call, uint8_t* head) {
     memory* m = self;
     const conductor_block own = block(m->head);
-    const int32_t was = m->running;
+    const int32_t was_running = m->running;
     (void)call;
     m->running = 0;
     memcpy(head, own.hash, sizeof own.hash);
-    return was ? CONDUCTOR_OK : CONDUCTOR_ALREADY;
+    return was_running ? CONDUCTOR_OK : CONDUCTOR_ALREADY;
 }
 static conductor_status active(void* self, const conductor_call* call, int32_t* out) {
     (void)call;
@@ -135,17 +135,17 @@ static const void* transfer_table(void* self, const char* id) {
 }
 static conductor_status create(const char* id, const conductor_host* host, const conductor_call* call,
                                const conductor_plugin** out) {
-    const int drives = strcmp(id, descriptors[0].id) == 0;
+    const int is_driver = strcmp(id, descriptors[0].id) == 0;
     memory* m;
     (void)call;
-    if (!drives && strcmp(id, descriptors[1].id) != 0) return CONDUCTOR_UNSUPPORTED;
+    if (!is_driver && strcmp(id, descriptors[1].id) != 0) return CONDUCTOR_UNSUPPORTED;
     if (!(m = calloc(1, sizeof *m))) return CONDUCTOR_INTERNAL;
     m->table.size = sizeof m->table;
     m->table.self = m;
     m->table.start = start;
     m->table.stop = stop;
     m->table.destroy = free;
-    m->table.extension = drives ? driver_table : transfer_table;
+    m->table.extension = is_driver ? driver_table : transfer_table;
     m->host = host;
     m->head = 10;
     *out = &m->table;

@@ -69,20 +69,20 @@ public:
         if (mode_ == "malformed-utf8") return Finding::unhealthy("sample.bad", "a\xff\xc3(\x01z");
         if (mode_ == "long") return Finding::unhealthy("sample.bad", std::string(1024 * 1024, 'x'));
         if (mode_ == "long-reason") return Finding::unhealthy(std::string(1000, 'r'), "");
-        if (mode_ == "odd-verdict") return odd(9, CONDUCTOR_HARD);
-        if (mode_ == "odd-class") return odd(CONDUCTOR_UNHEALTHY, 77);
+        if (mode_ == "odd-verdict") return raw_finding(9, CONDUCTOR_HARD);
+        if (mode_ == "odd-class") return raw_finding(CONDUCTOR_UNHEALTHY, 77);
         if (mode_ == "throw") throw std::runtime_error("judge threw");
         if (mode_ == "throw-int") throw 7;
         if (mode_ == "abort") std::abort();
         if (mode_ == "segfault") (void)::raise(SIGSEGV);
-        if (mode_ == "segfault-in-thread") std::thread{[] { fall(); }}.detach();
+        if (mode_ == "segfault-in-thread") std::thread{[] { write_to_null(); }}.detach();
         if (mode_ == "exit") std::exit(3);
         if (mode_ == "exit-in-thread") std::thread{[] { std::exit(0); }}.detach();
         if (mode_ == "close-descriptors")
             for (int fd = 0; fd <= 100; ++fd) (void)::close(fd);
         if (mode_ == "take-handler") (void)::signal(SIGTERM, SIG_IGN);
         if (mode_ == "leak") leak();
-        if (mode_ == "overflow") return Finding::unknown("", std::to_string(deeper(1)));
+        if (mode_ == "overflow") return Finding::unknown("", std::to_string(recurse(1)));
         if (mode_ == "leak-secret")
             return Finding::unhealthy("sample.bad", "token is " + host_.string("token"));
         if (mode_ == "hang") hang();
@@ -118,21 +118,21 @@ private:
         (void)::poll(&fd, 1, 10'000);
         throw conductor::Failure(CONDUCTOR_TIMED_OUT, "heard the cancellation");
     }
-    static conductor::Finding odd(std::uint32_t verdict, std::uint32_t fault_class) {
+    static conductor::Finding raw_finding(std::uint32_t verdict, std::uint32_t fault_class) {
         conductor::Finding finding;
         finding.verdict = verdict;
         finding.fault_class = fault_class;
         finding.reason = "sample.bad";
         return finding;
     }
-    [[gnu::noinline]] static void fall() {
+    [[gnu::noinline]] static void write_to_null() {
         volatile int* volatile nowhere = nullptr;
         *nowhere = 1;
     }
-    [[gnu::noinline]] static int deeper(int depth) {
+    [[gnu::noinline]] static int recurse(int depth) {
         volatile char frame[4096];
         frame[0] = static_cast<char>(depth);
-        return depth == 0 ? frame[0] : deeper(depth + 1) + frame[0];
+        return depth == 0 ? frame[0] : recurse(depth + 1) + frame[0];
     }
 
     conductor::Host host_;
@@ -152,7 +152,7 @@ public:
 /// Fails to be created if another instance exists.
 class Single final : public conductor::HealthCheck {
 public:
-    static constexpr conductor::About about{"org.example.single", "Single", "1.2.3", "Alone in the world"};
+    static constexpr conductor::About about{"org.example.single", "Single", "1.2.3", "Allows one instance"};
     static constexpr std::uint32_t flags = CONDUCTOR_SINGLE;
     static constexpr std::array options{
         conductor::live(conductor::option_string("mode", "healthy", "what to do"))};
