@@ -47,14 +47,14 @@ rpc::CommitRules commit_rules(const config::Resolved& values) {
 
 }  // namespace
 
-Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
+Daemon::Daemon(config::Settings settings, std::string version, StartContext context)
     : settings_{std::move(settings)},
       version_{std::move(version)},
-      origin_{std::move(origin)},
+      context_{std::move(context)},
       net_{net_threads},
       workers_{worker_threads},
       signals_{core_, SIGINT, SIGTERM, SIGHUP},
-      supervisor_{core_, std::move(origin_.supervisor)},
+      service_manager_{core_, std::move(context_.service_socket)},
       gauge_timer_{core_},
       admission_timer_{core_},
       metrics_{std::make_shared<metrics::Metrics>(version_)},
@@ -62,8 +62,8 @@ Daemon::Daemon(config::Settings settings, std::string version, Origin origin)
       commits_{committer(), rpc_observer_, commit_rules(settings_.values)} {}
 
 control::Committer& Daemon::committer() {
-    if (settings_.values.text("commit.check-hash") != "async") return gate_;
-    return hash_check_.emplace(gate_);
+    if (settings_.values.text("commit.check-hash") != "async") return raft_gate_;
+    return hash_check_.emplace(raft_gate_);
 }
 
 Daemon::~Daemon() {
@@ -77,7 +77,7 @@ Daemon::~Daemon() {
 int Daemon::run() {
     logging::info("initializing OpConductor", {{"version", version_}});
     wait_for_signal();
-    supervisor_.open([this] { return status(); });
+    service_manager_.open([this] { return status(); });
     if (!load_plugins()) {
         std::fflush(nullptr);
         ::_exit(exit_failed);  // a refused library may have started threads
@@ -116,19 +116,19 @@ bool Daemon::load_plugins() {
         return false;
     }
     const auto chain = facts_for(settings_.network, chain_of(settings_.network.profile));
-    add_diagnostics_method(methods_, gate_, {settings_, *peers, chain});
+    add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
     const auto worker = [this](std::function<void()> work) {
         boost::asio::post(workers_.next(), std::move(work));
     };
     rejoin_check_.emplace(core_, settings_, *peers);
     control_.emplace(settings_, ControlRuntime::Dependencies{
-                                    core_, *plugins_, *metrics_, gate_, std::move(*peers), chain, version_,
+                                    core_, *plugins_, *metrics_, raft_gate_, std::move(*peers), chain, version_,
                                     worker, [this] { stop(exit_ok); },
                                     [this](bool started) { overrides_->save_started_by_hand(started); }});
     restore_overrides();
-    reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, origin_.read, origin_.effective,
-                                                   [this] { supervisor_.reloading(); },
-                                                   [this] { supervisor_.reloaded(); }});
+    reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, context_.read, context_.effective,
+                                                   [this] { service_manager_.reloading(); },
+                                                   [this] { service_manager_.reloaded(); }});
     return true;
 }
 
@@ -148,7 +148,7 @@ void Daemon::restore_overrides() {
 }
 
 NodeAdmin Daemon::node_admin() {
-    return {*upstream_, gate_, control_->control_loop(), settings_.values.flag("rpc.enable-admin")};
+    return {*upstream_, raft_gate_, control_->control_loop(), settings_.values.flag("rpc.enable-admin")};
 }
 
 void Daemon::override_expires(const std::function<void()>& clear) {
@@ -202,7 +202,7 @@ std::string Daemon::status() const {
     if (!control_) return "starting";
     const auto& loop = control_->control_loop();
     const auto waits_for = control_->readiness().not_ready();
-    std::string out = gate_.holds_lease() ? "leads" : "follows";
+    std::string out = raft_gate_.holds_lease() ? "leads" : "follows";
     if (loop.paused()) out += ", paused";
     if (loop.leader_overridden()) out += ", overridden";
     out += loop.sequencer_healthy() ? ", sequencer healthy" : ", sequencer not healthy";
@@ -218,7 +218,7 @@ void Daemon::open_plugins() {
         reloader_->allow();
         control_->probe_node([this](const std::string& why) {
             if (!why.empty()) return fail(exit_failed, why);
-            gate_.node_answered();
+            raft_gate_.node_answered();
         });
     });
 }
@@ -239,12 +239,12 @@ void Daemon::store_opened(StoreOpener::Opened opened) {
     if (saved.started_by_hand) control_->restore_started_by_hand();
     links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
     store_ = std::move(*opened);
-    const bool asks = rejoin_check_->ask_first(store_->recovered(), [this] {
+    const bool querying = rejoin_check_->query_before_listening(store_->recovered(), [this] {
         peers_asked_ = true;
         listen_for_raft();
         start_raft();
     });
-    if (!asks) return;
+    if (!querying) return;
     admission_timer_.expires_after(membership_query_wait);
     admission_timer_.async_wait([this](const auto& error) {
         if (error) return;
@@ -278,7 +278,7 @@ void Daemon::start_raft() {
     raft_node_.emplace(core_, raft_node_options(settings_, address_->header), std::move(store_), *links_,
                        std::move(events));
     links_->open(*raft_node_);
-    gate_.open(*raft_node_);
+    raft_gate_.open(*raft_node_);
     control_->open(*raft_node_);
     raft_node_->start([this] { raft_ready(); });
 }
@@ -286,7 +286,7 @@ void Daemon::start_raft() {
 void Daemon::raft_ready() {
     metrics_->up.set(1);
     admit_clients();
-    supervisor_.ready();
+    service_manager_.ready();
     logging::info("OpConductor started");
     rejoin_check_->begin(*raft_node_, *address_, [this] { bootstrap_cluster([](const std::string&) {}); });
     if (expired_override_) override_expires(std::exchange(expired_override_, {}));

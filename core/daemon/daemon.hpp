@@ -46,12 +46,13 @@ constexpr int exit_store_failed = 74;
 
 class Daemon {
 public:
-    struct Origin {
-        ServiceSocket supervisor;  ///< systemd's notification socket, if there is one
-        ReadAgain read;            ///< reads the configuration again
-        std::string effective;     ///< the effective configuration as JSON
+    /// Passed in by main().
+    struct StartContext {
+        ServiceSocket service_socket;  ///< systemd's notification socket, if there is one
+        ConfigReader read;             ///< reads the configuration again
+        std::string effective;         ///< the effective configuration as JSON
     };
-    Daemon(config::Settings settings, std::string version, Origin origin);
+    Daemon(config::Settings settings, std::string version, StartContext context);
     ~Daemon();
     Daemon(const Daemon&) = delete;
     Daemon& operator=(const Daemon&) = delete;
@@ -67,7 +68,7 @@ private:
 
     /// Any thread.
     [[nodiscard]] bool acts_as_leader() const {
-        return gate_.holds_lease() || control_->control_loop().leader_overridden();
+        return raft_gate_.holds_lease() || control_->control_loop().leader_overridden();
     }
 
     // daemon.cpp
@@ -113,14 +114,14 @@ private:
     std::string failure_;  ///< the reason for a failed start
     bool stopping_{false};
     bool thread_stuck_{false};  ///< a thread is stuck in a plugin or in a disk call
-    Origin origin_;
+    StartContext context_;
 
     storage::PosixFiles files_;        // before core_, whose handlers may own the open store
     boost::asio::io_context core_{1};  // one thread runs it
     IoThreads net_;
     IoThreads workers_;  // converts and hashes payloads from the node, which would block connections
     boost::asio::signal_set signals_;
-    ServiceManager supervisor_;
+    ServiceManager service_manager_;
     boost::asio::steady_timer gauge_timer_;
     boost::asio::steady_timer admission_timer_;
 
@@ -134,7 +135,7 @@ private:
     std::optional<RaftAddress> address_;
     bool peers_asked_{false};
     std::optional<chain_log::ChainLog> raft_node_;
-    RaftNodeGate gate_;
+    RaftNodeGate raft_gate_;
     std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`
     std::optional<ControlRuntime> control_;
     std::optional<PersistentOverrides> overrides_;

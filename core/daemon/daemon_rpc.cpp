@@ -39,7 +39,7 @@ rpc::Answer bootstrap_response(const std::string& error) {
 
 bool Daemon::start_rpc() {
     auto& loop = control_->control_loop();
-    rpc::add_read_methods(methods_, gate_, loop);
+    rpc::add_read_methods(methods_, raft_gate_, loop);
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
@@ -47,7 +47,7 @@ bool Daemon::start_rpc() {
     add_conductorctl_methods();
     if (settings_.values.flag("rpc.enable-admin")) {
         rpc::add_reload_method(methods_, *reloader_);
-        rpc::add_config_method(methods_, origin_.effective);
+        rpc::add_config_method(methods_, context_.effective);
         rpc::add_reset_method(methods_, control_->cluster_admin());
     }
     if (!add_proxy()) return false;

@@ -56,7 +56,7 @@ void Daemon::stop(int code) {
     stopping_ = true;
     if (reloader_) reloader_->stop();
     exit_code_ = code;
-    supervisor_.stopping();
+    service_manager_.stopping();
     logging::info("stopping OpConductor");
     const auto stop_the_rest = [this] {
         asio::co_spawn(core_, stop_parts(), [this](const std::exception_ptr& failure) {
@@ -100,7 +100,7 @@ asio::awaitable<void> Daemon::stop_parts() {
     if (metrics_server_) co_await asio::co_spawn(net_.next(), metrics_server_->stop(), asio::use_awaitable);
     logging::info("OpConductor stopped");
     signals_.cancel();
-    supervisor_.end();
+    service_manager_.end();
 }
 
 }  // namespace conductor::daemon

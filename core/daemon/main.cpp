@@ -9,7 +9,7 @@
 #include "core/base/text.hpp"
 #include "core/config/load.hpp"
 #include "core/daemon/daemon.hpp"
-#include "core/daemon/startup/check.hpp"
+#include "core/daemon/startup/host_checks.hpp"
 #include "core/plugin/network_lookup.hpp"
 #include "core/runtime/logging.hpp"
 
@@ -53,11 +53,11 @@ std::vector<std::string> known_networks() {
 }
 
 /// For a reload: reads the files again, with the arguments and variables of the start.
-Result<daemon::Reread, daemon::Problems> read_again(const std::vector<std::string>& arguments,
-                                                    const config::Dependencies& deps) {
+Result<daemon::ReloadedConfig, daemon::Problems> read_again(const std::vector<std::string>& arguments,
+                                                            const config::Dependencies& deps) {
     auto loaded = config::load(arguments, deps);
     if (auto* settings = std::get_if<config::Settings>(&loaded.outcome))
-        return daemon::Reread{std::move(*settings), std::move(loaded.effective)};
+        return daemon::ReloadedConfig{std::move(*settings), std::move(loaded.effective)};
     if (loaded.problems.empty()) loaded.problems.emplace_back("the arguments do not start a daemon");
     return loaded.problems;
 }
@@ -72,11 +72,11 @@ int main(int argc, char** argv) {
 
     allow_more_descriptors();
 
-    auto supervisor = daemon::ServiceSocket::from_environment();
+    auto service_socket = daemon::ServiceSocket::from_environment();
     config::Dependencies deps;
     deps.environment = config::process_environment();
     deps.files = config::disk_files();
-    deps.profile = [](const std::string& name) { return plugin::look_up_network(name); };
+    deps.profile = [](const std::string& name) { return plugin::network_option_defaults(name); };
     deps.unknown_network = [](const std::string& name) {
         const auto texts = plugin::profile_texts(name, plugin::network_providers());
         return texts && texts->empty();
@@ -89,7 +89,7 @@ int main(int argc, char** argv) {
 
     logging::configure({loaded.log.level, loaded.log.format, loaded.log.color, loaded.log.pid});
     if (auto* exit = std::get_if<config::Exit>(&loaded.outcome)) {
-        if (loaded.checked) *exit = config::check_result(daemon::problems_of_start(*loaded.checked));
+        if (loaded.checked) *exit = config::check_result(daemon::startup_problems(*loaded.checked));
         std::fputs(exit->output.c_str(), stdout);
         std::fflush(stdout);
         for (const auto& line : loaded.lines) logging::global().log(line);
@@ -108,6 +108,6 @@ int main(int argc, char** argv) {
     auto read = [arguments, deps] { return read_again(arguments, deps); };
     daemon::Daemon conductord{std::move(settings),
                               CONDUCTOR_VERSION,
-                              {std::move(supervisor), std::move(read), std::move(loaded.effective)}};
+                              {std::move(service_socket), std::move(read), std::move(loaded.effective)}};
     return conductord.run();
 }

@@ -10,43 +10,43 @@ constexpr std::size_t longest_name = 64;
 constexpr std::size_t longest_params = 512;
 
 // Commits are routine, and proxied calls change the node rather than the conductor, so neither is audited.
-bool by_an_operator(const rpc::CallRecord& facts) {
-    return facts.changes && facts.method.starts_with("conductor_") &&
-           facts.method != "conductor_commitUnsafePayload";
+bool is_audited(const rpc::CallRecord& record) {
+    return record.changes && record.method.starts_with("conductor_") &&
+           record.method != "conductor_commitUnsafePayload";
 }
 
 // The same lines as in op-conductor. Batchers call this method constantly, so only a lost call is a warning.
-void proxied(const rpc::CallRecord& facts) {
-    if (!facts.error_code) {
+void log_set_max_da_size(const rpc::CallRecord& record) {
+    if (!record.error_code) {
         logging::debug("successfully proxied miner_setMaxDASize call");
-    } else if (facts.error.starts_with("Post \"")) {
-        logging::warn("proxy miner_setMaxDASize call failed", {{"err", facts.error}});
+    } else if (record.error.starts_with("Post \"")) {
+        logging::warn("proxy miner_setMaxDASize call failed", {{"err", record.error}});
     } else {
-        logging::debug("proxy miner_setMaxDASize call returned an RPC error", {{"err", facts.error}});
+        logging::debug("proxy miner_setMaxDASize call returned an RPC error", {{"err", record.error}});
     }
 }
 
 }  // namespace
 
-void RpcLog::call_answered(const rpc::CallRecord& facts) {
-    const bool failed = facts.error_code.has_value();
-    if (by_an_operator(facts))
-        logging::info("operator's call", {{"method", facts.method},
-                                          {"params", facts.params.substr(0, longest_params)},
-                                          {"peer", facts.peer},
-                                          {"outcome", failed ? facts.error : std::string_view{"done"}},
+void RpcLog::call_answered(const rpc::CallRecord& record) {
+    const bool failed = record.error_code.has_value();
+    if (is_audited(record))
+        logging::info("operator's call", {{"method", record.method},
+                                          {"params", record.params.substr(0, longest_params)},
+                                          {"peer", record.peer},
+                                          {"outcome", failed ? record.error : std::string_view{"done"}},
                                           {"event", "audit"}});
 
-    if (facts.method == "miner_setMaxDASize") proxied(facts);
+    if (record.method == "miner_setMaxDASize") log_set_max_da_size(record);
     const auto level = failed ? logging::Level::warn : logging::Level::debug;
     if (!logging::enabled(level)) return;
-    const auto id = facts.id.substr(0, longest_name);
-    const auto served = "Served " + std::string{facts.asked.substr(0, longest_name)};
+    const auto id = record.id.substr(0, longest_name);
+    const auto served = "Served " + std::string{record.asked.substr(0, longest_name)};
     if (failed) {
         logging::warn(served,
-                      {{"conn", facts.peer}, {"reqid", id}, {"duration", facts.took}, {"err", facts.error}});
+                      {{"conn", record.peer}, {"reqid", id}, {"duration", record.took}, {"err", record.error}});
     } else {
-        logging::debug(served, {{"conn", facts.peer}, {"reqid", id}, {"duration", facts.took}});
+        logging::debug(served, {{"conn", record.peer}, {"reqid", id}, {"duration", record.took}});
     }
 }
 
@@ -54,18 +54,18 @@ void RpcLog::commit_begins(BlockNumber number, const BlockHash& hash) {
     logging::debug("committing unsafe payload", {{"number", number}, {"hash", hash}});
 }
 
-void RpcLog::commit_answered(const rpc::CommitRecord& facts) {
-    const bool binary = facts.via == rpc::CommitVia::binary;
-    if (facts.error.empty()) {
-        logging::debug("unsafe payload committed", {{"number", facts.number},
-                                                    {"hash", facts.hash},
+void RpcLog::commit_answered(const rpc::CommitRecord& record) {
+    const bool binary = record.via == rpc::CommitVia::binary;
+    if (record.error.empty()) {
+        logging::debug("unsafe payload committed", {{"number", record.number},
+                                                    {"hash", record.hash},
                                                     {"via", binary ? "binary" : "json"},
-                                                    {"size", facts.bytes},
-                                                    {"duration", facts.took}});
+                                                    {"size", record.bytes},
+                                                    {"duration", record.took}});
         return;
     }
     logging::warn(binary ? "failed to commit unsafe payload (binary)" : "failed to commit unsafe payload",
-                  {{"err", facts.error}, {"size", facts.bytes}, {"event", "commit_failed"}});
+                  {{"err", record.error}, {"size", record.bytes}, {"event", "commit_failed"}});
 }
 
 void RpcLog::body_refused(std::uint64_t declared, std::uint64_t limit) {

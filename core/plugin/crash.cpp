@@ -22,13 +22,13 @@ thread_local const char* running_call = "";
 constexpr int exit_code = 1;  // the daemon's exit code for a failure
 
 // The address range of one library. Never freed, because the signal handler may read it at any time.
-struct Claim {
+struct CodeRange {
     const CrashLabel* label;
     std::uintptr_t begin{0};
     std::uintptr_t end{0};
-    const Claim* next{nullptr};
+    const CodeRange* next{nullptr};
 };
-std::atomic<const Claim*> claims{nullptr};
+std::atomic<const CodeRange*> code_ranges{nullptr};
 
 // The running calls of third-party plugins. Never freed, because an abandoned worker may still be in such a
 // call.
@@ -43,7 +43,7 @@ ThirdPartyCalls& third_party_calls() {
 
 // Callback for dl_iterate_phdr: if `object` contains the address `begin`, stores the object's address range.
 int find_object(struct dl_phdr_info* object, std::size_t, void* to) {
-    auto& claim = *static_cast<Claim*>(to);
+    auto& range = *static_cast<CodeRange*>(to);
     std::uintptr_t low = UINTPTR_MAX;
     std::uintptr_t high = 0;
     for (int i = 0; i < object->dlpi_phnum; ++i) {
@@ -52,13 +52,13 @@ int find_object(struct dl_phdr_info* object, std::size_t, void* to) {
         low = std::min(low, object->dlpi_addr + part.p_vaddr);
         high = std::max(high, object->dlpi_addr + part.p_vaddr + part.p_memsz);
     }
-    if (claim.begin < low || claim.begin >= high) return 0;
-    claim.begin = low;
-    claim.end = high;
+    if (range.begin < low || range.begin >= high) return 0;
+    range.begin = low;
+    range.end = high;
     return 1;
 }
 
-std::uintptr_t fault_address(const void* context) noexcept {
+std::uintptr_t faulting_instruction(const void* context) noexcept {
     const auto& machine = static_cast<const ucontext_t*>(context)->uc_mcontext;
 #if defined(__x86_64__)
     return static_cast<std::uintptr_t>(machine.gregs[REG_RIP]);
@@ -68,8 +68,8 @@ std::uintptr_t fault_address(const void* context) noexcept {
 }
 
 const CrashLabel* owner_of(std::uintptr_t address) noexcept {
-    for (const auto* claim = claims.load(); claim != nullptr; claim = claim->next)
-        if (address >= claim->begin && address < claim->end) return claim->label;
+    for (const auto* range = code_ranges.load(); range != nullptr; range = range->next)
+        if (address >= range->begin && address < range->end) return range->label;
     return nullptr;
 }
 
@@ -93,7 +93,7 @@ void on_fault(int number, siginfo_t*, void* context) noexcept {
     if (const auto* label = running; label != nullptr) {
         running = nullptr;  // prevents recursion if the report itself faults
         write_crash_report(*label, "crashed", running_call, name_of(number));
-    } else if (const auto* owner = owner_of(fault_address(context)); owner != nullptr) {
+    } else if (const auto* owner = owner_of(faulting_instruction(context)); owner != nullptr) {
         write_crash_report(*owner, "crashed", "a thread of its own", name_of(number));
     }
     std::signal(number, SIG_DFL);  // NOLINT: async-signal-safe
@@ -145,11 +145,11 @@ std::pair<const CrashLabel*, const char*> CrashScope::suspect(const CrashLabel& 
     return {&inside.back()->label_, inside.back()->call_name_};
 }
 
-void claim_code(const CrashLabel& label, const void* inside) {
-    auto* claim = new Claim{&label, reinterpret_cast<std::uintptr_t>(inside)};
-    if (::dl_iterate_phdr(&find_object, claim) == 0) claim->end = claim->begin;
-    claim->next = claims.load();
-    while (!claims.compare_exchange_weak(claim->next, claim)) {
+void register_library_code(const CrashLabel& label, const void* inside) {
+    auto* range = new CodeRange{&label, reinterpret_cast<std::uintptr_t>(inside)};
+    if (::dl_iterate_phdr(&find_object, range) == 0) range->end = range->begin;
+    range->next = code_ranges.load();
+    while (!code_ranges.compare_exchange_weak(range->next, range)) {
     }
 }
 
@@ -168,8 +168,8 @@ void use_alternate_stack() {
     constexpr std::size_t size = 64 * 1024;
     thread_local std::unique_ptr<char[]> memory;
     // A sanitizer may have set one up already.
-    stack_t now{};
-    if (::sigaltstack(nullptr, &now) == 0 && (now.ss_flags & SS_DISABLE) == 0) return;
+    stack_t current{};
+    if (::sigaltstack(nullptr, &current) == 0 && (current.ss_flags & SS_DISABLE) == 0) return;
     memory = std::make_unique<char[]>(size);
     stack_t stack{};
     stack.ss_sp = memory.get();

@@ -54,7 +54,7 @@ private:
 
 /// Attributes faults in the code of the library that contains the address `inside` to `label`. This covers
 /// threads that the plugin created, which have no CrashScope. `label` must live as long as the process.
-void claim_code(const CrashLabel& label, const void* inside);
+void register_library_code(const CrashLabel& label, const void* inside);
 
 /// Call once at the start. Reports SIGSEGV, SIGBUS, SIGFPE, SIGILL and SIGABRT before their default action. A
 /// plugin that calls exit() ends the process with code 1. If `mark_file` is empty, crashes are not counted.

@@ -12,7 +12,7 @@ namespace {
 constexpr std::uint32_t count_limit = 256;
 constexpr std::uint32_t known_option_flags =
     CONDUCTOR_REQUIRED | CONDUCTOR_SECRET | CONDUCTOR_LIVE | CONDUCTOR_LIST;
-constexpr std::uint32_t flags_that_bind = 0xffffU;  // bits 16-31 are hints that an older host ignores
+constexpr std::uint32_t mandatory_flag_bits = 0xffffU;  // bits 16-31 are hints that an older host ignores
 
 template <class T>
 const T& at_stride(const T* first, std::uint32_t index, std::uint32_t stride) {
@@ -31,7 +31,7 @@ Result<OptionSpec, ErrorText> read_option(const conductor_option& table) {
     if (table.type < CONDUCTOR_BOOL || table.type > CONDUCTOR_ENDPOINT)
         return ErrorText{"option \"" + spec.key + "\" has type " + std::to_string(table.type) +
                          ", which needs a newer ABI"};
-    if ((table.flags & flags_that_bind & ~known_option_flags) != 0)
+    if ((table.flags & mandatory_flag_bits & ~known_option_flags) != 0)
         return ErrorText{"option \"" + spec.key + "\" has flags that need a newer ABI"};
     spec.summary = or_empty(table.summary);
     if (table.fallback != nullptr) spec.fallback = table.fallback;

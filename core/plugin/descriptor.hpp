@@ -35,7 +35,7 @@ struct OptionSpec {
     OptionType type{OptionType::string};
     bool required{false};
     bool secret{false};
-    bool live{false};
+    bool live{false};  ///< a reload can change it
     bool list{false};
 };
 
@@ -57,7 +57,7 @@ struct Descriptor {
     std::vector<std::string> reasons;
     std::chrono::nanoseconds interval{0};  ///< requested time between checks; 0: the host's default
     std::chrono::nanoseconds timeout{0};
-    bool single{false};
+    bool single{false};  ///< CONDUCTOR_SINGLE: a reload stops the old instance before it creates the new one
 
     /// The requested interval, clamped to 100 ms … 1 h, or `fallback` if the plugin requests none.
     [[nodiscard]] std::chrono::nanoseconds interval_or(std::chrono::nanoseconds fallback) const noexcept;

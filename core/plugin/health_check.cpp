@@ -24,7 +24,7 @@ static_assert(static_cast<int>(control::CheckStatus::unhealthy) == CONDUCTOR_UNH
 static_assert(static_cast<int>(control::FaultClass::node_down) == CONDUCTOR_NODE_DOWN);
 static_assert(static_cast<int>(control::FaultClass::builder_down) == CONDUCTOR_BUILDER_DOWN);
 
-control::Finding failed_probe(std::string detail) {
+control::Finding unknown_finding(std::string detail) {
     control::Finding out;
     out.detail = std::move(detail);
     return out;
@@ -34,7 +34,7 @@ control::Finding finding_of(const FindingBuffer& answer, const Descriptor& descr
                             const std::vector<std::string>& secrets) {
     const auto& raw = answer.finding;
     if (raw.verdict > CONDUCTOR_DEGRADED)
-        return failed_probe("malformed: verdict " + std::to_string(raw.verdict));
+        return unknown_finding("malformed: verdict " + std::to_string(raw.verdict));
     control::Finding out;
     out.status = static_cast<control::CheckStatus>(raw.verdict);
     if (raw.fault_class <= CONDUCTOR_BUILDER_DOWN)
@@ -62,7 +62,7 @@ void HealthCheck::judge(Duration limit, std::function<void(std::optional<control
         [done = std::move(done)](Result<control::Finding, CallError> finding) {
             if (finding) return done(std::move(*finding));
             if (finding.error().outcome == CallOutcome::busy) return done(std::nullopt);
-            done(failed_probe(finding.error().text));
+            done(unknown_finding(finding.error().text));
         });
 }
 

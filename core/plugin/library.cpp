@@ -16,7 +16,7 @@ namespace {
 constexpr const char* symbol = "conductor_plugin_v1";
 constexpr std::uint32_t plugins_limit = 64;
 
-struct Mapped {
+struct MappedLibrary {
     CrashLabel label;                     // the library's threads may crash at any time
     boost::dll::shared_library handle{};  // unmaps in its destructor, which never runs
     Library library{};                    // empty if the library was rejected
@@ -68,7 +68,7 @@ Result<const Library*, ErrorText> load_library(const std::filesystem::path& file
                                                const std::vector<Note>& notes, std::string_view id) try {
     // Leaked on purpose: exit() must not unmap code that another thread may be in. A rejected library also
     // stays loaded, because its constructors have already run.
-    static auto& all = *new std::list<Mapped>;
+    static auto& all = *new std::list<MappedLibrary>;
     static auto& mutex = *new std::mutex;
     const std::scoped_lock lock{mutex};
     for (const auto& earlier : all)
@@ -78,7 +78,7 @@ Result<const Library*, ErrorText> load_library(const std::filesystem::path& file
     // Loading runs the library's constructors, so a crash must already be attributed to it.
     const std::string first{notes.empty() ? std::string{} : notes.front().id};
     auto& [label, handle, library] =
-        all.emplace_back(Mapped{{file.string(), id.empty() ? first : id, file.string()}});
+        all.emplace_back(MappedLibrary{{file.string(), id.empty() ? first : id, file.string()}});
     const CrashScope scope{label, "its constructors"};
 
     using boost::dll::load_mode::type;
@@ -87,7 +87,7 @@ Result<const Library*, ErrorText> load_library(const std::filesystem::path& file
     guard_process(label, "its constructors");
     if (!handle.has(symbol)) return refuse(std::string("has no symbol ") + symbol);
     const auto& entry = handle.get<const conductor_entry>(symbol);
-    claim_code(label, &entry);
+    register_library_code(label, &entry);
     if (const auto good = check_entry(entry); !good) return refuse(good.error().text);
     const CrashScope described{label, "describe"};
     auto plugins = read_descriptors(entry, notes);

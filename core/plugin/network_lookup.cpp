@@ -174,7 +174,7 @@ Result<ProfileContent, ErrorText> read_network(const std::string& name,
                      "of the health checks are set by their flags"};
 }
 
-Result<config::Profile, ErrorText> look_up_network(const std::string& name) {
+Result<config::Profile, ErrorText> network_option_defaults(const std::string& name) {
     const auto profile = read_network(name, network_providers());
     if (!profile) return profile.error();
     return profile->policy;

@@ -24,7 +24,7 @@ struct NetworkProvider {
 [[nodiscard]] Result<ProfileContent, ErrorText> read_network(const std::string& name,
                                                              const std::vector<NetworkProvider>& providers);
 /// The option defaults from read_network() with the standard providers.
-[[nodiscard]] Result<config::Profile, ErrorText> look_up_network(const std::string& name);
+[[nodiscard]] Result<config::Profile, ErrorText> network_option_defaults(const std::string& name);
 
 struct ProfileText {
     std::string provider;

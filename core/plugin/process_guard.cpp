@@ -50,27 +50,27 @@ void arm_process_guard(std::function<void(const std::string&)> warn) {
 }
 
 void verify_descriptors(const CrashLabel& label, const char* call_name) {
-    const auto* kept = guard.load();
-    if (kept == nullptr) return;
-    if (kept->sentinel >= 0 && inode_of(kept->sentinel) != kept->sentinel_inode) {
+    const auto* armed = guard.load();
+    if (armed == nullptr) return;
+    if (armed->sentinel >= 0 && inode_of(armed->sentinel) != armed->sentinel_inode) {
         // Every worker notices the damage, so the plugin of this thread may not be the cause.
-        const auto [suspect, doing] = CrashScope::suspect(label, call_name);
-        write_crash_report(*suspect, "closed descriptors of the daemon", doing, "exiting");
+        const auto [suspect, suspect_call] = CrashScope::suspect(label, call_name);
+        write_crash_report(*suspect, "closed descriptors of the daemon", suspect_call, "exiting");
         ::signal(SIGABRT, SIG_DFL);  // the report is already written
         std::abort();
     }
 }
 
 void restore_handlers(const CrashLabel& label, const char* call_name) {
-    const auto* kept = guard.load();
-    if (kept == nullptr) return;
+    const auto* armed = guard.load();
+    if (armed == nullptr) return;
     for (std::size_t i = 0; i < watched.size(); ++i) {
-        struct sigaction now{};
-        if (::sigaction(watched[i], nullptr, &now) != 0) continue;
-        if (now.sa_sigaction == kept->handlers[i].sa_sigaction) continue;
-        ::sigaction(watched[i], &kept->handlers[i], nullptr);
-        kept->warn(label.line() + "replaced the handler of " + name_of_signal(watched[i]) + " in " + call_name +
-                   ", which is now restored");
+        struct sigaction current{};
+        if (::sigaction(watched[i], nullptr, &current) != 0) continue;
+        if (current.sa_sigaction == armed->handlers[i].sa_sigaction) continue;
+        ::sigaction(watched[i], &armed->handlers[i], nullptr);
+        armed->warn(label.line() + "replaced the handler of " + name_of_signal(watched[i]) + " in " +
+                    call_name + ", which is now restored");
     }
 }
 

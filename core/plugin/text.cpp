@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::string_view replacement = "\xef\xbf\xbd";
 
-bool continues(std::string_view text, std::size_t at) {
+bool is_continuation_byte(std::string_view text, std::size_t at) {
     return at < text.size() && (static_cast<unsigned char>(text[at]) & 0xc0U) == 0x80U;
 }
 
@@ -46,7 +46,7 @@ std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
     auto count = std::min(text.size(), buffer.bound_ - buffer.text_.size());
     if (count < text.size()) {
         buffer.cut_ = true;
-        while (count > 0 && continues(text, count)) --count;
+        while (count > 0 && is_continuation_byte(text, count)) --count;
     }
     try {
         buffer.text_.append(text.substr(0, count));
@@ -57,17 +57,17 @@ std::int32_t BoundedText::append(void* self, conductor_text piece) noexcept {
 }
 
 std::string sanitize_text(std::string_view text, std::span<const std::string> secrets) {
-    std::string clear;
+    std::string masked;
     if (!secrets.empty()) {
         // Mask before replacing characters, which could alter a secret. Mask the longest first, because one
         // secret may be a prefix of another.
         std::vector<std::string_view> longest_first{secrets.begin(), secrets.end()};
         std::ranges::sort(longest_first, std::ranges::greater{},
                           [](std::string_view secret) { return secret.size(); });
-        clear = text;
+        masked = text;
         for (const auto secret : longest_first)
-            if (!secret.empty()) mask_secret(clear, secret);
-        text = clear;
+            if (!secret.empty()) mask_secret(masked, secret);
+        text = masked;
     }
     std::string out;
     out.reserve(text.size());

@@ -64,14 +64,15 @@ struct WorkerState {
     std::condition_variable changed;
     std::shared_ptr<Job> pending;
     std::shared_ptr<Job> running;
-    std::vector<std::function<void()>> waiters;  ///< for the end of the call in flight
+    std::vector<std::function<void()>> waiters;  ///< callbacks of when_free()
     TimerThread::Time alarm_at{TimerThread::never};
-    bool closing{false};
-    bool finishing{false};
-    bool out{false};
+    bool closing{false};    ///< the PluginWorker is being destroyed
+    bool finishing{false};  ///< finish() has submitted the final call
+    bool out_of_service{false};
     unsigned abandoned_in_row{0};
     std::uint64_t abandoned{0};
 
+    // Posts the outcome of `job`. Returns false if an outcome was posted before.
     bool settle(const std::shared_ptr<Job>& job, CallOutcome outcome) const {
         if (job->settled_.exchange(true)) return false;
         post([job, outcome] { job->deliver(outcome); });
@@ -100,10 +101,10 @@ struct WorkerState {
         if (now < deadline + limits.grace) return deadline + limits.grace;
         if (!std::exchange(job->abandoned_, true)) {
             ++abandoned;
-            if (++abandoned_in_row >= limits.abandoned_in_row) out = true;
+            if (++abandoned_in_row >= limits.abandoned_in_row) out_of_service = true;
         }
         if (now < deadline + limits.stuck) return deadline + limits.stuck;
-        out = true;
+        out_of_service = true;
         return TimerThread::never;
     }
 
@@ -164,7 +165,7 @@ PluginWorker::~PluginWorker() {
 void PluginWorker::submit(std::shared_ptr<Job> job) {
     std::unique_lock lock{state_->mutex};
     if (state_->finishing) return (void)state_->settle(job, CallOutcome::stopped);
-    if (state_->out) return (void)state_->settle(job, CallOutcome::out_of_service);
+    if (state_->out_of_service) return (void)state_->settle(job, CallOutcome::out_of_service);
     if (state_->running || state_->pending) return (void)state_->settle(job, CallOutcome::busy);
     enqueue(std::move(job), std::move(lock));
 }
@@ -211,7 +212,7 @@ bool PluginWorker::busy() const {
 
 bool PluginWorker::out_of_service() const {
     const std::scoped_lock lock{state_->mutex};
-    return state_->out;
+    return state_->out_of_service;
 }
 
 std::uint64_t PluginWorker::abandoned() const {

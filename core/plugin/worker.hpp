@@ -47,7 +47,7 @@ private:
 /// How a call ended.
 enum class CallOutcome : std::uint8_t {
     finished,        ///< returned in time
-    late,            ///< cancelled at its deadline and abandoned
+    late,            ///< cancelled at its deadline; a later result is dropped
     busy,            ///< not started: the previous call is still running
     out_of_service,  ///< not started: the worker accepts no more calls
     stopped,         ///< not started or abandoned: the worker is shutting down
@@ -79,7 +79,9 @@ struct WorkerState;
 struct WorkerLimits {
     /// A call that returns within this time after its deadline is late, but does not count as abandoned.
     std::chrono::milliseconds grace{50};
+    /// After this many abandoned calls in a row, the worker goes out of service.
     unsigned abandoned_in_row{3};
+    /// If one call is still running this long after its deadline, the worker goes out of service.
     std::chrono::nanoseconds stuck{std::chrono::seconds{60}};
 };
 

@@ -28,7 +28,7 @@ constexpr auto connection_limit = 5s;
 constexpr auto port_opening_limit = 2s;  // a starting conductor answers RPC before its Raft port is open
 constexpr auto redial_interval = 50ms;
 constexpr auto first_status_limit = 1s;
-constexpr auto watch_interval = 5ms;
+constexpr auto condition_poll_interval = 5ms;
 const char* const not_leader = "node is not the leader";
 const char* const shut_down = "raft is already shutdown";
 
@@ -101,7 +101,8 @@ void ClusterAdmin::change(control::ChangeRequest request, control::OperatorDone 
 void ClusterAdmin::transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) {
     asio::post(core_, [this, target = std::move(target), address = std::move(address),
                        done = std::move(done)]() mutable {
-        tasks_.spawn(core_.get_executor(), hand_over(std::move(target), std::move(address), std::move(done)));
+        tasks_.spawn(core_.get_executor(),
+                     transfer_leadership(std::move(target), std::move(address), std::move(done)));
     });
 }
 
@@ -123,10 +124,10 @@ asio::awaitable<void> ClusterAdmin::change_members(control::ChangeRequest reques
     }
     if (raft_node_ == nullptr) co_return done(not_leader);
     if (adds && raft_node_->is_raft_leader()) {
-        auto taken = co_await taken_address(request.id, request.address);
-        if (!taken.empty()) {
-            log_failure(failure_message(request.change), taken);
-            co_return done(std::move(taken));
+        auto duplicate = co_await duplicate_address_error(request.id, request.address);
+        if (!duplicate.empty()) {
+            log_failure(failure_message(request.change), duplicate);
+            co_return done(std::move(duplicate));
         }
     }
 
@@ -151,7 +152,7 @@ asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest&
         paused = row->status.paused;
         return row->known || row->asked || row->member.reach == peer_status::Reach::none;
     };
-    const bool running = co_await watch(std::move(polled), now() + first_status_limit);
+    const bool running = co_await wait_until(std::move(polled), now() + first_status_limit);
     if (!running || paused == peer_status::Tristate::no) co_return;
     const bool certain = paused == peer_status::Tristate::yes;
     const std::string advice =
@@ -165,7 +166,7 @@ asio::awaitable<void> ClusterAdmin::warn_if_paused(const control::ChangeRequest&
 
 // Detects another name for a member's address, which would make one process count as two voters. Consensus
 // itself rejects identical texts. A name that does not resolve matches no member.
-asio::awaitable<std::string> ClusterAdmin::taken_address(ServerId id, std::string address) const {
+asio::awaitable<std::string> ClusterAdmin::duplicate_address_error(ServerId id, std::string address) const {
     const auto servers = raft_node_->membership().servers;
     const auto until = now() + connection_limit;
     for (const auto& server : servers) {
@@ -219,7 +220,7 @@ void ClusterAdmin::commit_reset(const payload::Envelope& head, control::Operator
 
 // op-conductor sends TimeoutNow to any given address; this node dials the one in the membership. That may be a
 // host name, while `conductor_leaderWithID` gave the caller the resolved address.
-asio::awaitable<std::string> ClusterAdmin::wrong_address(ServerId target, std::string address) const {
+asio::awaitable<std::string> ClusterAdmin::wrong_address_error(ServerId target, std::string address) const {
     const auto servers = raft_node_->membership().servers;
     const auto server = std::ranges::find(servers, target, &consensus::Server::id);
     if (server == servers.end() || address.empty() || server->address == address) co_return std::string{};
@@ -230,20 +231,20 @@ asio::awaitable<std::string> ClusterAdmin::wrong_address(ServerId target, std::s
         server->address + " is";
 }
 
-asio::awaitable<void> ClusterAdmin::hand_over(std::optional<ServerId> named, std::string address,
-                                              control::OperatorDone done) {
-    if (named == self_) co_return done("cannot transfer leadership to itself");
+asio::awaitable<void> ClusterAdmin::transfer_leadership(std::optional<ServerId> requested_target,
+                                                        std::string address, control::OperatorDone done) {
+    if (requested_target == self_) co_return done("cannot transfer leadership to itself");
     if (raft_node_ == nullptr || !raft_node_->is_raft_leader()) co_return done(not_leader);
-    const auto target = named.value_or(ServerId{});
-    auto error = co_await wrong_address(target, address);
+    const auto target = requested_target.value_or(ServerId{});
+    auto error = co_await wrong_address_error(target, address);
     // An empty id would let consensus choose the target. An unset variable in a script must not do that.
-    if (named && target.empty()) error = "cannot find replication state for \"\"";
+    if (requested_target && target.empty()) error = "cannot find replication state for \"\"";
     if (error.empty()) error = co_await transfer_to(target);
     if (error.empty()) {
         const auto successor = raft_node_->leader();
         logging::info("leadership was handed over",
                       {{"leader_id", successor.id}, {"addr", successor.address}, {"event", "handed_over"}});
-    } else if (named) {
+    } else if (requested_target) {
         logging::error("failed to transfer leadership to server",
                        {{"id", target}, {"addr", address}, {"err", error}});
     } else {
@@ -276,7 +277,7 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
         if (raft_node_->is_raft_leader()) return raft_node_->holds_lease();
         return !raft_node_->leader().id.empty() && raft_node_->raft().commit_index() > last;
     };
-    const bool running = co_await watch(std::move(decided), until);
+    const bool running = co_await wait_until(std::move(decided), until);
     if (!running) co_return shut_down;
     const auto leader = raft_node_->leader().id;
     const auto error = outcome->text.empty() ? "leadership transfer failed" : outcome->text;
@@ -285,10 +286,10 @@ asio::awaitable<std::string> ClusterAdmin::transfer_to(ServerId target) {
     co_return error + ": the leader is " + leader.text();
 }
 
-asio::awaitable<bool> ClusterAdmin::watch(std::function<bool()> settled, Instant until) {
+asio::awaitable<bool> ClusterAdmin::wait_until(std::function<bool()> settled, Instant until) {
     asio::steady_timer timer{core_};
     while (!settled() && now() < until) {
-        timer.expires_after(watch_interval);
+        timer.expires_after(condition_poll_interval);
         const auto [failed] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
         if (failed) co_return false;
     }

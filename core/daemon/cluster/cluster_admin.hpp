@@ -44,15 +44,18 @@ private:
     void commit_reset(const payload::Envelope& head, control::OperatorDone done);
     [[nodiscard]] std::string reason_not_to_reset() const;
     boost::asio::awaitable<void> change_members(control::ChangeRequest request, control::OperatorDone done);
-    boost::asio::awaitable<void> hand_over(std::optional<ServerId> named, std::string address,
-                                           control::OperatorDone done);
+    boost::asio::awaitable<void> transfer_leadership(std::optional<ServerId> requested_target,
+                                                     std::string address, control::OperatorDone done);
     /// Returns the error text; empty on success.
     [[nodiscard]] boost::asio::awaitable<std::string> transfer_to(ServerId target);
     boost::asio::awaitable<void> warn_if_paused(const control::ChangeRequest& request);
-    [[nodiscard]] boost::asio::awaitable<std::string> wrong_address(ServerId target, std::string address) const;
-    [[nodiscard]] boost::asio::awaitable<std::string> taken_address(ServerId id, std::string address) const;
+    // These two return an empty text if the address is acceptable.
+    [[nodiscard]] boost::asio::awaitable<std::string> wrong_address_error(ServerId target,
+                                                                          std::string address) const;
+    [[nodiscard]] boost::asio::awaitable<std::string> duplicate_address_error(ServerId id,
+                                                                              std::string address) const;
     /// Waits until `settled` is true or the deadline has passed. Returns false if stop() interrupts it.
-    [[nodiscard]] boost::asio::awaitable<bool> watch(std::function<bool()> settled, Instant until);
+    [[nodiscard]] boost::asio::awaitable<bool> wait_until(std::function<bool()> settled, Instant until);
 
     boost::asio::io_context& core_;
     ServerId self_;

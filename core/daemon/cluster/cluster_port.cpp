@@ -56,7 +56,7 @@ void ClusterPort::set_eligibility(const control::Eligibility& eligibility) {
     if (raft_node_ != nullptr) raft_node_->set_eligibility(*eligibility_);
 }
 
-void ClusterPort::rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers) {
+void ClusterPort::set_strategy(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers) {
     strategy_ = &strategy;
     peers_ = std::move(peers);
 }
@@ -121,11 +121,11 @@ void ClusterPort::rank(const control::RankTargets& task, Duration limit, Done do
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
     if (!member) return done(control::Ranked{});
     auto respond = [done = std::move(done), members = request.members,
-                    in_turn = strategy_->id() ==
-                              round_robin_id](Result<std::vector<ServerId>, plugin::CallError> order) {
+                    is_round_robin = strategy_->id() ==
+                                     round_robin_id](Result<std::vector<ServerId>, plugin::CallError> order) {
         if (!order) return done(failure_of(order.error()));
         control::Ranked ranked{std::move(*order)};
-        if (in_turn) ranked.round_robin = round_robin(ranked.targets, members);
+        if (is_round_robin) ranked.round_robin = round_robin(ranked.targets, members);
         done(std::move(ranked));
     };
     strategy_->rank(std::move(request), limit, std::move(respond));

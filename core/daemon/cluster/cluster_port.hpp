@@ -27,7 +27,7 @@ public:
     void set_eligibility(const control::Eligibility& eligibility);
     /// Sets the plugin that ranks transfer targets; without one consensus chooses. Both arguments must stay
     /// valid as long as this object.
-    void rank_by(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers);
+    void set_strategy(plugin::LeaderTransfer& strategy, std::function<peer_status::View()> peers);
 
     /// Tells consensus which members run conductord with this lease timeout (`raft.fast-failover`).
     void peers_seen(const peer_status::View& view, Duration lease_timeout);

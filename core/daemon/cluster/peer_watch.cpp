@@ -80,7 +80,7 @@ peer_status::View PeerWatch::view() const {
     return table_.view(now());
 }
 
-std::vector<metrics::PeerRpc> PeerWatch::figures() const {
+std::vector<metrics::PeerRpc> PeerWatch::rpc_gauges() const {
     std::vector<metrics::PeerRpc> out;
     for (const auto& row : view().rows)
         out.push_back({row.member.id.text(), row.known, row.member.reach != Reach::configured});

@@ -27,7 +27,7 @@ public:
 
     void set_members(const control::MembershipView& membership);
     [[nodiscard]] peer_status::View view() const;
-    [[nodiscard]] std::vector<metrics::PeerRpc> figures() const;
+    [[nodiscard]] std::vector<metrics::PeerRpc> rpc_gauges() const;
     [[nodiscard]] const peer_status::AddressBook& book() const { return book_; }
     /// The URL at which member `id` is polled, without credentials and query; empty if there is none.
     [[nodiscard]] std::string rpc_url(const ServerId& id) const;

@@ -46,7 +46,8 @@ asio::awaitable<Result<asio::ip::address>> look_up(std::string host, std::uint16
 
 // A vote is recorded for an address. Debian's /etc/hosts resolves each host's own name to loopback, which would
 // give all members the same address. Use the name in that case.
-std::string identity(const std::string& configured, const asio::ip::address& resolved, std::uint16_t port) {
+std::string header_address(const std::string& configured, const asio::ip::address& resolved,
+                           std::uint16_t port) {
     const auto place = transport::split_address(configured);
     boost::system::error_code is_name;
     if (place) static_cast<void>(asio::ip::make_address(place->host, is_name));
@@ -93,18 +94,18 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
     if (consensus.advertised.empty()) {
         logging::warn("No advertised address specified. Advertising local address.");
     } else {
-        const auto refused = "failed to resolve advertised TCP address \"" + consensus.advertised + "\": ";
+        const auto error_prefix = "failed to resolve advertised TCP address \"" + consensus.advertised + "\": ";
         const auto place = transport::split_address(consensus.advertised);
-        if (!place) co_return Outcome{ErrorText{refused + transport::fault_of(consensus.advertised)}};
+        if (!place) co_return Outcome{ErrorText{error_prefix + transport::fault_of(consensus.advertised)}};
         const auto found = co_await look_up(place->host, place->port);
         if (!found)
             co_return Outcome{
-                ErrorText{refused + transport::dial_error_text(consensus.advertised, found.error())}};
+                ErrorText{error_prefix + transport::dial_error_text(consensus.advertised, found.error())}};
         if (found->is_unspecified())
             co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable +
                                         ": consensus.advertised is " + consensus.advertised}};
         address.configured = consensus.advertised;
-        address.header = identity(consensus.advertised, *found, place->port);
+        address.header = header_address(consensus.advertised, *found, place->port);
         const auto zone = found->is_v6() && found->to_v6().scope_id() != 0
                               ? std::to_string(found->to_v6().scope_id())
                               : std::string{};
@@ -114,23 +115,23 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
                                                        {"adZone", zone}});
     }
 
-    const auto wanted = consensus.addr + ":" + std::to_string(consensus.port);
-    logging::info("Binding raft server to network transport", {{"listenAddr", wanted}});
+    const auto listen_address = consensus.addr + ":" + std::to_string(consensus.port);
+    logging::info("Binding raft server to network transport", {{"listenAddr", listen_address}});
     const auto host = co_await look_up(consensus.addr, consensus.port);
     if (!host)
-        co_return Outcome{
-            ErrorText{no_transport + ("listen tcp: " + transport::dial_error_text(wanted, host.error()))}};
-    const bool everywhere = host->is_unspecified();
-    if (everywhere && consensus.advertised.empty() && compat_go)
+        co_return Outcome{ErrorText{
+            no_transport + ("listen tcp: " + transport::dial_error_text(listen_address, host.error()))}};
+    const bool wildcard = host->is_unspecified();
+    if (wildcard && consensus.advertised.empty() && compat_go)
         co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable}};
 
     std::string name;
-    Result<asio::ip::address> named = make_error_code(asio::error::host_not_found);
-    if (everywhere && consensus.advertised.empty()) {
-        boost::system::error_code nameless;
-        name = asio::ip::host_name(nameless);
-        if (!nameless && !name.empty()) named = co_await look_up(name, consensus.port);
-        if (!named)
+    Result<asio::ip::address> address_of_name = make_error_code(asio::error::host_not_found);
+    if (wildcard && consensus.advertised.empty()) {
+        boost::system::error_code name_error;
+        name = asio::ip::host_name(name_error);
+        if (!name_error && !name.empty()) address_of_name = co_await look_up(name, consensus.port);
+        if (!address_of_name)
             co_return Outcome{ErrorText{std::string{no_transport} + not_advertisable +
                                         ", and the host's name does not resolve: set consensus.advertised"}};
     }
@@ -140,12 +141,13 @@ asio::awaitable<Result<RaftAddress, ErrorText>> open_raft_port(config::Consensus
     if (!listening) {
         const auto* hint =
             listening.error() == boost::system::errc::address_not_available ? advertise_hint : "";
-        co_return Outcome{ErrorText{
-            no_transport + ("listen tcp " + wanted + ": bind: " + errno_text(listening.error())) + hint}};
+        co_return Outcome{
+            ErrorText{no_transport +
+                      ("listen tcp " + listen_address + ": bind: " + errno_text(listening.error())) + hint}};
     }
-    if (named) {
+    if (address_of_name) {
         address.configured = name + ":" + std::to_string(links.port());
-        address.header = identity(address.configured, *named, links.port());
+        address.header = header_address(address.configured, *address_of_name, links.port());
         logging::warn("Listening on every address of this host, advertising its name",
                       {{"advertised", address.configured}});
     } else if (address.configured.empty()) {

@@ -57,7 +57,7 @@ void RejoinCheck::listen_to(chain_log::Events& events) {
     };
 }
 
-bool RejoinCheck::ask_first(const consensus::StoredState& stored, std::function<void()> ready) {
+bool RejoinCheck::query_before_listening(const consensus::StoredState& stored, std::function<void()> ready) {
     const bool has_state = stored.hard_state.term != Term{} || !stored.entries.empty() || stored.snapshot;
     if (has_state || raft_.join == config::Join::fresh || book_.listed().empty()) {
         ready();
@@ -83,9 +83,9 @@ void RejoinCheck::begin(chain_log::ChainLog& raft_node, RaftAddress own, std::fu
         return bootstrap();
     }
     const bool blank = raft_node.is_blank() && *stored_hold == VoteHold::none;
-    const bool alone = raft_.bootstrap && book_.listed().empty();
+    const bool bootstrap_without_peers = raft_.bootstrap && book_.listed().empty();
     if (raft_.join == config::Join::fresh || *stored_hold == VoteHold::held) return bootstrap();
-    if (*stored_hold == VoteHold::none && (!blank || alone)) return bootstrap();
+    if (*stored_hold == VoteHold::none && (!blank || bootstrap_without_peers)) return bootstrap();
 
     if (raft_.bootstrap) pending_bootstrap_ = std::move(bootstrap);
     // If conductors can be asked, this member does not respond to leaders either until the query has ended,
@@ -188,7 +188,7 @@ void RejoinCheck::candidate_responded(const Responses& responses) {
     release("cannot ask any conductor whether this node was a member, voting anyway", responses);
 }
 
-// A configuration that arrives from a leader and lists this member answers the question too.
+// If a leader replicates a configuration that lists this member, the query ends and the vote is held.
 void RejoinCheck::members_changed() {
     if (!asking()) return;
     const auto& servers = raft_node_->raft().latest_configuration().servers;

@@ -34,7 +34,7 @@ public:
     /// Call it before the Raft port opens. No leader can have added this member yet, so a conductor that lists
     /// it has known it before. `ready` is called when all have responded or timed out. Returns false, and calls
     /// `ready` at once, if no query is needed.
-    bool ask_first(const consensus::StoredState& stored, std::function<void()> ready);
+    bool query_before_listening(const consensus::StoredState& stored, std::function<void()> ready);
     /// Call it when the log has been read; `raft_node` outlives stop(). `bootstrap` is called, possibly before
     /// this returns, if `raft.bootstrap` is set and no conductor reports a cluster.
     void begin(chain_log::ChainLog& raft_node, RaftAddress own, std::function<void()> bootstrap);
@@ -68,7 +68,7 @@ private:
     chain_log::ChainLog* raft_node_{nullptr};
     RaftAddress own_;
     std::function<void()> pending_bootstrap_;   ///< the bootstrap that waits for the responses
-    std::optional<Responses> early_responses_;  ///< the responses to ask_first()
+    std::optional<Responses> early_responses_;  ///< the responses to query_before_listening()
     std::string why_held_{"the vote was held before the restart"};
     bool held_{false};
     bool entries_received_{false};  ///< entries arrived before a conductor listed this member

@@ -130,7 +130,7 @@ control::HealthReport ControlRuntime::health_report() const {
     out.verdict = control_loop_.policy().situation().verdict;
     out.since = to_unix_time(control_loop_.verdict_since());
     auto reports = control_loop_.health_report();
-    const auto plugin_ids = deps_.plugins.check_plugins();
+    const auto plugin_ids = deps_.plugins.check_plugin_ids();
     CONDUCTOR_CHECK(reports.size() == plugin_ids.size());
     for (std::size_t i = 0; i < reports.size(); ++i) {
         const auto since = control::shown_since(reports[i], to_unix_time(reports[i].since), wall);

@@ -19,11 +19,11 @@ constexpr std::chrono::seconds tick_period{1};
 ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies deps)
     : settings_{settings},
       deps_{std::move(deps)},
-      loop_{deps_.core},
+      core_loop_{deps_.core},
       probe_loop_{deps_.core},
       tick_loop_{deps_.core},
       log_{settings.log.compat, deps_.metrics, deps_.plugins.plans()},
-      node_{{loop_, deps_.plugins.driver(), fetched_payload_,
+      node_{{core_loop_, deps_.plugins.driver(), fetched_payload_,
              [this](BlockNumber number, NodePort::JsonDone done) {
                  if (raft_node_ == nullptr) return done(ErrorText{"the log is not open yet"});
                  raft_node_->payload_json(number, std::move(done));
@@ -40,9 +40,9 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
       control_loop_{
           policy_settings(settings, std::random_device{}(), deps_.chain),
           health_scheduler_settings(settings, deps_.plugins.plans()),
-          {loop_, node_, cluster_port_, log_, deps_.plugins.checks(),
+          {core_loop_, node_, cluster_port_, log_, deps_.plugins.checks(),
            [this](const control::Eligibility& eligibility) { cluster_port_.set_eligibility(eligibility); },
-           deps_.leave, [this] { return leader_contact(); }}},
+           deps_.request_stop, [this] { return leader_contact(); }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
              [this](peer_status::View view) {
                  if (settings_.raft.fast_failover) cluster_port_.peers_seen(view, settings_.raft.lease_timeout);
@@ -56,7 +56,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
     log_.on_line(
         [this](const control::Line& line) { history_.observe(line, control_loop_.policy().situation()); });
     if (auto* strategy = deps_.plugins.transfer())
-        cluster_port_.rank_by(*strategy, [this] { return peers_.view(); });
+        cluster_port_.set_strategy(*strategy, [this] { return peers_.view(); });
 }
 
 void ControlRuntime::listen_to(chain_log::Events& events) {
@@ -69,7 +69,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     events.stepped_down = [this, log = std::move(events.stepped_down)](const consensus::SteppedDown& down) {
         log(down);
         history_.stepped_down(down.term, down.why);
-        outage_.leader_known(loop_.now(), false);
+        outage_.leader_known(core_loop_.now(), false);
         control_loop_.stepped_down(down.term);
     };
     // This member's own leadership is reported later, by `elected`. If it counted as a known leader now, the
@@ -77,7 +77,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     events.leader_changed = [this](const consensus::Sender& leader) {
         const bool own = leader.id == self_;
         const bool known = !leader.id.text().empty() && !own;
-        if (!own) outage_.leader_known(loop_.now(), known);
+        if (!own) outage_.leader_known(core_loop_.now(), known);
         if (known) readiness_.reached_by_leader();
         history_.leader_changed(leader.id, leader_silence());
         control_loop_.leader_changed(known);
@@ -85,7 +85,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     events.head_moved = [this, log = std::move(events.head_moved)](const payload::Envelope& head) {
         log(head);
         if (const auto newest = raft_node_ == nullptr ? std::nullopt : raft_node_->head_position())
-            if (const auto took = outage_.head_moved(loop_.now(), newest->index))
+            if (const auto took = outage_.head_moved(core_loop_.now(), newest->index))
                 deps_.metrics.failover_time.observe(*took);
         control_loop_.head_moved({head.number, head.hash});
     };
@@ -135,13 +135,13 @@ std::optional<Instant> ControlRuntime::leader_contact() const {
 // Less than a lease is the usual gap between heartbeats, as in a transfer.
 Duration ControlRuntime::leader_silence() const {
     const auto contact = leader_contact();
-    const auto silence = contact ? loop_.now() - *contact : Duration::zero();
+    const auto silence = contact ? core_loop_.now() - *contact : Duration::zero();
     return silence < settings_.raft.lease_timeout ? Duration::zero() : silence;
 }
 
 void ControlRuntime::tick() {
     if (stopping_) return;
-    tick_loop_.wake_at(loop_.now() + tick_period, [this] { tick(); });
+    tick_loop_.wake_at(core_loop_.now() + tick_period, [this] { tick(); });
     if (std::exchange(el_head_fresh_, false)) return check_reminders();
     execution_head_.ask([this](const std::optional<peer_status::Head>& head) {
         el_head_ = head;
@@ -154,7 +154,7 @@ void ControlRuntime::check_reminders() {
     const auto& situation = control_loop_.policy().situation();
     const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
                                        stored_head(), readiness_.address_mismatch()};
-    for (const auto& line : reminders_.check(loop_.now(), situation, facts)) log_.write_log(line);
+    for (const auto& line : reminders_.check(core_loop_.now(), situation, facts)) log_.write_log(line);
 
     const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
                          situation.started_by == control::StartedBy::other &&
@@ -170,7 +170,7 @@ void ControlRuntime::probe_node(std::function<void(std::string)> done) {
         },
         [this, done = std::move(done)](const NodeProbe::Outcome& outcome) {
             if (!outcome.error.empty()) return done("failed to initialize sequencer control: " + outcome.error);
-            if (outcome.cannot_tell)
+            if (outcome.method_missing)
                 logging::warn(
                     "Warning: conductorEnabled method not found, please upgrade your op-node to the latest "
                     "version, continuing...");
@@ -202,9 +202,9 @@ void ControlRuntime::update_gauges() {
     deps_.metrics.unstored_publishing.set(reminders_.publishes_unstored());
     deps_.metrics.paused.set(situation.paused);
     deps_.metrics.overridden.set(situation.overridden);
-    deps_.metrics.start_wedged.set(policy.start_wedged(loop_.now()));
-    deps_.metrics.show(peers_.figures());
-    const auto idle = outage_.sample(loop_.now(), situation.active == control::Active::no, peers_.view());
+    deps_.metrics.start_wedged.set(policy.start_wedged(core_loop_.now()));
+    deps_.metrics.show(peers_.rpc_gauges());
+    const auto idle = outage_.sample(core_loop_.now(), situation.active == control::Active::no, peers_.view());
     deps_.metrics.time_without_sequencer.add({}, idle);
     if (!raft_runs()) return;
 
@@ -218,7 +218,7 @@ void ControlRuntime::update_gauges() {
         ++(server.suffrage == consensus::Suffrage::voter ? cluster.voters : cluster.non_voters);
     for (const auto& contact : raft.contacts()) {
         metrics::RaftPeer peer{contact.id.text(), std::nullopt, std::nullopt};
-        if (contact.at != Instant::min()) peer.last_contact = loop_.now() - contact.at;
+        if (contact.at != Instant::min()) peer.last_contact = core_loop_.now() - contact.at;
         if (contact.next) peer.next_index = contact.next->value();
         cluster.peers.push_back(std::move(peer));
     }
@@ -230,7 +230,7 @@ void ControlRuntime::update_chain_gauges() {
     metrics::ChainGauges chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
     if (el_head_) chain.el_head = el_head_->number.value();
-    deps_.plugins.gauges().show(loop_.now(), chain);
+    deps_.plugins.gauges().show(core_loop_.now(), chain);
     deps_.metrics.show(chain);
 }
 

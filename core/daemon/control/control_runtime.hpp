@@ -41,7 +41,7 @@ public:
         ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
-        std::function<void()> leave;                        ///< an operator asks the process to stop
+        std::function<void()> request_stop;                 ///< an operator asks the process to stop
         std::function<void(bool)> save_started_by_hand;     ///< keeps that fact across a restart
     };
     /// `settings` and all references in `deps` outlive this object.
@@ -74,7 +74,6 @@ public:
     void restore_started_by_hand();
     /// Begins the shutdown of the control loop; `finished` follows.
     void shut_down(std::function<void()> finished);
-    /// Updates the gauges.
     void update_gauges();
     /// Ends all background tasks. Pending status requests get no response.
     boost::asio::awaitable<void> stop();
@@ -103,10 +102,11 @@ private:
     Dependencies deps_;
     chain_log::ChainLog* raft_node_{nullptr};
     bool stopping_{false};
-    bool probe_succeeded_{false};  ///< the probe of the node has succeeded
+    bool probe_succeeded_{false};
     Readiness readiness_{deps_.cluster, self_};
     LeadershipHistory history_{[this] { return event_stamp(); }};
-    AsioLoop loop_;
+    // Each has one alarm: for the control loop, for the probe, and for tick().
+    AsioLoop core_loop_;
     AsioLoop probe_loop_;
     AsioLoop tick_loop_;
     ControlLog log_;
@@ -121,7 +121,7 @@ private:
     ChainCheck chain_;
     OutageWatch outage_;
     control::Reminders reminders_;
-    bool started_by_hand_{false};               ///< as saved
+    bool started_by_hand_{false};               ///< the value that was last saved
     std::optional<peer_status::Head> el_head_;  ///< from the latest query; empty if that failed
     bool el_head_fresh_{false};                 ///< a status request has updated it since the last tick()
 };

@@ -16,7 +16,7 @@ constexpr std::string_view fork_prefix = "forks.";
 constexpr std::string_view time_suffix = "_time";
 
 /// Lower case without underscores: sources differ in how they write fork names and hashes.
-std::string plain(std::string_view name) {
+std::string normalized(std::string_view name) {
     auto out = text::lower(name);
     std::erase(out, '_');
     return out;
@@ -39,10 +39,10 @@ ChainFacts facts_in_rollup_config(std::string_view json) {
     add("genesis_l2_time", genesis["l2_time"]);
     add("genesis_l2_number", genesis["l2"]["number"]);
     add("genesis_l1_number", genesis["l1"]["number"]);
-    if (const auto hash = genesis["l2"]["hash"].string()) out["genesis_l2_hash"] = plain(*hash);
+    if (const auto hash = genesis["l2"]["hash"].string()) out["genesis_l2_hash"] = normalized(*hash);
     for (const auto& [key, value] : rollup.members())
         if (key.ends_with(time_suffix) && key != "block_time")
-            add(std::string{fork_prefix} + plain(key.substr(0, key.size() - time_suffix.size())), value);
+            add(std::string{fork_prefix} + normalized(key.substr(0, key.size() - time_suffix.size())), value);
     return out;
 }
 
@@ -60,10 +60,10 @@ std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts&
     for (const auto& [fact, wanted] : configured) {
         const bool fork = fact.starts_with(fork_prefix);
         const auto reported =
-            node.find(fork ? std::string{fork_prefix} + plain(fact.substr(fork_prefix.size())) : fact);
+            node.find(fork ? std::string{fork_prefix} + normalized(fact.substr(fork_prefix.size())) : fact);
         if (reported == node.end()) {
             if (fork && knows_forks) out.push_back({fact, wanted, "not scheduled"});
-        } else if (reported->second != plain(wanted)) {
+        } else if (reported->second != normalized(wanted)) {
             out.push_back({fact, wanted, reported->second});
         }
     }

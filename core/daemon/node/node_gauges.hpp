@@ -17,30 +17,30 @@ namespace conductor::daemon {
 class NodeGauges final : public plugin::PluginMetrics {
 public:
     /// Shared ownership, because an abandoned call may report a value after shutdown has begun.
-    explicit NodeGauges(std::shared_ptr<metrics::Metrics> served) : served_{std::move(served)} {}
+    explicit NodeGauges(std::shared_ptr<metrics::Metrics> registry) : metrics_{std::move(registry)} {}
 
     /// Registers an instance of the bundled plugin `id`. Call before plugins run.
-    void know(const std::string& instance, const std::string& id) { ids_[instance] = id; }
+    void add_bundled_check(const std::string& instance, const std::string& id) { ids_[instance] = id; }
 
     void gauge(const plugin::MetricSeries& series, double value) override;
     void count(const plugin::MetricSeries& series, std::uint64_t delta) override {
-        served_->plugin_counter(series, delta);
+        metrics_->plugin_counter(series, delta);
     }
 
     /// Sets the fields of `chain` to the values that are current at `now`.
     void show(Instant now, metrics::ChainGauges& chain) const;
 
 private:
-    struct Level {
+    struct Sample {
         double value{0};
         Instant at;
     };
-    [[nodiscard]] std::optional<double> level(Instant now, const char* id, const char* name) const;
+    [[nodiscard]] std::optional<double> recent_value(Instant now, const char* id, const char* name) const;
 
-    std::shared_ptr<metrics::Metrics> served_;
+    std::shared_ptr<metrics::Metrics> metrics_;
     std::map<std::string, std::string, std::less<>> ids_;
     mutable std::mutex mutex_;  // workers write, the core thread reads
-    std::map<std::pair<std::string, std::string>, Level> levels_;
+    std::map<std::pair<std::string, std::string>, Sample> samples_;
 };
 
 }  // namespace conductor::daemon

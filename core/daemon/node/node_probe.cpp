@@ -8,8 +8,8 @@ namespace conductor::daemon {
 namespace {
 
 constexpr int max_attempts = 60;
-constexpr Duration pause = std::chrono::seconds{5};
-constexpr int tries_a_minute = std::chrono::minutes{1} / pause;
+constexpr Duration probe_interval = std::chrono::seconds{5};
+constexpr int attempts_per_minute = std::chrono::minutes{1} / probe_interval;
 
 }  // namespace
 
@@ -34,12 +34,12 @@ void NodeProbe::attempt() {
 void NodeProbe::answered(const control::Answer& answer) {
     if (const auto* enabled = std::get_if<control::ActiveIs>(&answer)) {
         if (enabled->active) return done_({});
-        if (disabled_ == 0)
+        if (disabled_responses_ == 0)
             logging::warn(
                 "conductor is not enabled on sequencer, waiting",
                 {{"fix", "restart op-node with OP_NODE_CONDUCTOR_ENABLED=true and OP_NODE_CONDUCTOR_RPC"},
                  {"event", "conductor_not_enabled"}});
-        disabled_ = (disabled_ + 1) % tries_a_minute;
+        disabled_responses_ = (disabled_responses_ + 1) % attempts_per_minute;
         attempts_ = 0;
         return retry_later();
     }
@@ -49,7 +49,7 @@ void NodeProbe::answered(const control::Answer& answer) {
     if (attempts_ >= max_attempts)
         return done_({false, "failed to connect to sequencer: operation failed permanently after " +
                                  std::to_string(max_attempts) + " attempts: " + failed->text});
-    if (attempts_ % tries_a_minute == 1)
+    if (attempts_ % attempts_per_minute == 1)
         logging::warn("waiting for the node to respond to admin_conductorEnabled",
                       {{"attempt", attempts_},
                        {"attempts", max_attempts},
@@ -59,7 +59,7 @@ void NodeProbe::answered(const control::Answer& answer) {
 }
 
 void NodeProbe::retry_later() {
-    loop_.wake_at(loop_.now() + pause, [self = std::weak_ptr{self_}] {
+    loop_.wake_at(loop_.now() + probe_interval, [self = std::weak_ptr{self_}] {
         if (const auto alive = self.lock()) (*alive)->attempt();
     });
 }

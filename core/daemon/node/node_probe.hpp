@@ -16,8 +16,8 @@ public:
     /// One attempt. The result is ActiveIs or Failed; `unsupported` means that the node lacks the method.
     using Ask = std::function<void(Duration limit, std::function<void(control::Answer)>)>;
     struct Outcome {
-        bool cannot_tell{false};  ///< counts as "yes", as in op-conductor
-        std::string error;        ///< fatal for the process; empty if the node is ready
+        bool method_missing{false};  ///< the node counts as ready, as in op-conductor
+        std::string error;           ///< fatal for the process; empty if the node is ready
     };
 
     /// Begins at once and takes over the alarm of `loop`. `done` is called once, unless this object is
@@ -36,8 +36,8 @@ private:
     Duration limit_;
     Ask ask_;
     std::function<void(Outcome)> done_;
-    int attempts_{0};  ///< since the last response
-    int disabled_{0};  ///< responses "no conductor enabled" since the last warning
+    int attempts_{0};            ///< since the last response
+    int disabled_responses_{0};  ///< responses "no conductor enabled" since the last warning
     std::shared_ptr<NodeProbe*> self_;
 };
 

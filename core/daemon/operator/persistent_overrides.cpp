@@ -197,30 +197,30 @@ void PersistentOverrides::expire() {
     });
 }
 
-void PersistentOverrides::restore(const SavedOverrides& before) {
+void PersistentOverrides::restore(const SavedOverrides& saved) {
     const std::lock_guard lock{mutex_};
-    if (before.paused && keep_pause_ == KeepPause::yes) {
+    if (saved.paused && keep_pause_ == KeepPause::yes) {
         logging::warn("still paused by an operator, from before the restart",
-                      {{"for", age_of(*before.paused)}, {"by", before.paused->by}, {"event", "pause_stands"}});
-        next_.pause(before.paused->by, [](const std::string&) {});
+                      {{"for", age_of(*saved.paused)}, {"by", saved.paused->by}, {"event", "pause_stands"}});
+        next_.pause(saved.paused->by, [](const std::string&) {});
     }
-    if (!changed_here_ && before.override_ended) override_ended_ = true;
-    if (changed_here_ || restored_ == before.overridden) return;
-    restored_ = before.overridden;
-    if (!before.overridden) {
+    if (!changed_here_ && saved.override_ended) override_ended_ = true;
+    if (changed_here_ || restored_ == saved.overridden) return;
+    restored_ = saved.overridden;
+    if (!saved.overridden) {
         activate(std::nullopt);
         return next_.override_leader({}, [](const std::string&) {});
     }
     // An override that expired while the process was down is removed without taking effect.
-    const auto left = time_left(*before.overridden);
+    const auto left = time_left(*saved.overridden);
     if (left <= std::chrono::milliseconds{0}) {
-        active_ = ActiveOverride{*before.overridden, {}, {}};
+        active_ = ActiveOverride{*saved.overridden, {}, {}};
         return expire();
     }
-    activate(before.overridden);
+    activate(saved.overridden);
     log_reminder(now());
-    control::LeaderOverride request{true, std::nullopt, before.overridden->by};
-    if (before.overridden->until) request.lasts = std::chrono::ceil<std::chrono::seconds>(left);
+    control::LeaderOverride request{true, std::nullopt, saved.overridden->by};
+    if (saved.overridden->until) request.lasts = std::chrono::ceil<std::chrono::seconds>(left);
     next_.override_leader(std::move(request), [](const std::string&) {});
 }
 

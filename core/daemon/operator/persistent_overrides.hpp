@@ -52,7 +52,8 @@ public:
 
     /// Restores the saved settings for their remaining time. Call it again after taking the directory lock,
     /// because the previous owner may have changed them.
-    void restore(const SavedOverrides& before);
+    void restore(const SavedOverrides& saved);
+    /// Saves whether the running sequencer was started by hand and not by this conductor.
     void save_started_by_hand(bool started);
     /// True from the end of an override until the next resume, also across restarts.
     [[nodiscard]] bool override_ended() const { return override_ended_.load(); }

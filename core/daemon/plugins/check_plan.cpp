@@ -15,7 +15,7 @@ control::OnUnknown on_unknown_of(const std::optional<std::string>& choice) {
     return control::OnUnknown::hold;
 }
 
-std::uint32_t times(std::uint64_t count) {
+std::uint32_t saturated_count(std::uint64_t count) {
     return static_cast<std::uint32_t>(
         std::min<std::uint64_t>(count, std::numeric_limits<std::uint32_t>::max()));
 }
@@ -33,10 +33,10 @@ control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin:
     settings.instance = instance.name;
     settings.role = instance.role == "advice" ? control::CheckRole::advice : control::CheckRole::gate;
     settings.names_reason = !loaded.bundled;
-    settings.failures_to_unhealthy =
-        times(instance.failures_to_unhealthy.value_or(values.count("healthcheck.failures-to-unhealthy")));
-    settings.successes_to_healthy =
-        times(instance.successes_to_healthy.value_or(values.count("healthcheck.successes-to-healthy")));
+    settings.failures_to_unhealthy = saturated_count(
+        instance.failures_to_unhealthy.value_or(values.count("healthcheck.failures-to-unhealthy")));
+    settings.successes_to_healthy = saturated_count(
+        instance.successes_to_healthy.value_or(values.count("healthcheck.successes-to-healthy")));
     settings.on_unknown = on_unknown_of(instance.on_unknown);
     settings.hold_for = instance.hold_for.value_or(default_hold_intervals * plan.interval);
     settings.fault_cooldown = instance.fault_cooldown.value_or(settings.fault_cooldown);

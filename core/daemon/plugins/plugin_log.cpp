@@ -13,8 +13,8 @@ logging::Value number_or_text(std::string_view text) {
     return text;
 }
 
-void PluginLines::write(plugin::LogLevel level, std::string_view instance, std::string_view id,
-                        std::string_view message, std::span<const plugin::LogPair> pairs) {
+void PluginLogWriter::write(plugin::LogLevel level, std::string_view instance, std::string_view id,
+                            std::string_view message, std::span<const plugin::LogPair> pairs) {
     std::vector<logging::Field> fields{{"plugin", instance}, {"id", id}};
     for (const auto& [key, value] : pairs) fields.push_back({key, number_or_text(value)});
     logging::global().log(level, message, fields);

@@ -12,7 +12,7 @@ namespace conductor::daemon {
 /// The ABI passes only text. Decimal numbers are converted back, so that JSON logs match op-conductor's.
 [[nodiscard]] logging::Value number_or_text(std::string_view text);
 
-class PluginLines final : public plugin::PluginLog {
+class PluginLogWriter final : public plugin::PluginLog {
 public:
     void write(plugin::LogLevel level, std::string_view instance, std::string_view id, std::string_view message,
                std::span<const plugin::LogPair> pairs) override;

@@ -32,7 +32,7 @@ void watch_for_crashes(const std::filesystem::path& marks) {
 }
 
 /// Returns a callback. After `count` calls it calls `done` with true if all arguments were true.
-std::function<void(bool)> after(std::size_t count, std::function<void(bool)> done) {
+std::function<void(bool)> after_all(std::size_t count, std::function<void(bool)> done) {
     struct Waiting {
         std::size_t left;
         bool all{true};
@@ -70,7 +70,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(*plan)}};
     manager->gauges_ = std::make_shared<NodeGauges>(std::move(metrics));
     manager->http_ = *http;
-    manager->ports_ = {.log = std::make_shared<PluginLines>(), .metrics = manager->gauges_, .http = *http};
+    manager->ports_ = {.log = std::make_shared<PluginLogWriter>(), .metrics = manager->gauges_, .http = *http};
     for (auto& resolved : manager->plan_.plugins) manager->add_slot(resolved, settings);
     return manager;
 }
@@ -82,7 +82,7 @@ void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& s
     if (resolved.request.kind != CONDUCTOR_HEALTH_CHECK) return;
     slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
     plans_.push_back(plan_of(resolved.request.instance, resolved.loaded, settings.values));
-    if (resolved.loaded.bundled) gauges_->know(resolved.name(), resolved.loaded.descriptor->id);
+    if (resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), resolved.loaded.descriptor->id);
 }
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
@@ -96,7 +96,7 @@ std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& reso
 void PluginManager::open(std::function<void(Problems)> done) {
     const auto problems = std::make_shared<Problems>();
     const auto opened =
-        after(slots_.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
+        after_all(slots_.size(), [problems, done = std::move(done)](bool) { done(std::move(*problems)); });
     for (const auto& slot : slots_) {
         auto* instance = slot.instance.get();
         instance->open(open_limit, [problems, opened, instance](const Result<void, plugin::CallError>& result) {
@@ -131,7 +131,7 @@ void PluginManager::close(std::function<void(bool)> done) {
         if (slot.instance.get() != driver_) first.push_back(slot.instance.get());
     for (const auto& replacement : replacements_) first.push_back(replacement.get());
     if (first.empty()) return driver(true);
-    const auto closed = after(first.size(), driver);
+    const auto closed = after_all(first.size(), driver);
     for (auto* instance : first) close_instance(*instance, closed);
 }
 
@@ -221,7 +221,7 @@ std::vector<control::PluginRow> PluginManager::rows() const {
     return out;
 }
 
-std::vector<std::string> PluginManager::check_plugins() const {
+std::vector<std::string> PluginManager::check_plugin_ids() const {
     std::vector<std::string> ids;
     for (const auto& slot : slots_)
         if (slot.check) ids.push_back(slot.resolved->request.instance.plugin);

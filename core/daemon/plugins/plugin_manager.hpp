@@ -57,8 +57,8 @@ public:
     [[nodiscard]] std::vector<control::HealthCheck*> checks();
     [[nodiscard]] const std::vector<control::CheckPlan>& plans() const { return plans_; }
     /// The id of each check's plugin, in the order of `plans()`.
-    [[nodiscard]] std::vector<std::string> check_plugins() const;
-    /// The node's figures as measured by the bundled checks.
+    [[nodiscard]] std::vector<std::string> check_plugin_ids() const;
+    /// The node's head, head ages and peer counts, as measured by the bundled checks.
     [[nodiscard]] const NodeGauges& gauges() const { return *gauges_; }
 
 private:

@@ -69,12 +69,12 @@ void DaemonReloader::begin() {
 
     thread_ = plugin::start_thread([read = read_, read_again = deps_.read, previous = deps_.effective,
                                     running = deps_.plugins.plan(), self = this] {
-        auto now = read_again();
-        if (now) {
-            read->options = changed_options(previous, now->effective);
-            read->plan.emplace(resolve_for_reload(now->settings, running));
+        auto reloaded = read_again();
+        if (reloaded) {
+            read->options = changed_options(previous, reloaded->effective);
+            read->plan.emplace(resolve_for_reload(reloaded->settings, running));
         } else {
-            read->plan.emplace(now.error());
+            read->plan.emplace(reloaded.error());
         }
         read->post([self, read] { self->apply(read); });
     });

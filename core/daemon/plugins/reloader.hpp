@@ -17,19 +17,19 @@
 namespace conductor::daemon {
 
 /// The configuration that a reload has read.
-struct Reread {
+struct ReloadedConfig {
     config::Settings settings;
     std::string effective;  ///< as config::Loaded
 };
 /// Blocks on the disk. Fails with the same errors as a start.
-using ReadAgain = std::function<Result<Reread, Problems>()>;
+using ConfigReader = std::function<Result<ReloadedConfig, Problems>()>;
 
 class DaemonReloader final : public control::ConfigReloader {
 public:
     struct Dependencies {
         boost::asio::io_context& core;
         PluginManager& plugins;
-        ReadAgain read;
+        ConfigReader read;
         std::string effective;        ///< of the configuration at the start
         std::function<void()> began;  ///< notifies the service manager
         std::function<void()> ended;

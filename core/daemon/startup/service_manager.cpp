@@ -110,11 +110,11 @@ void ServiceManager::ping_watchdog() {
 
 void ServiceManager::report_status() {
     if (!stopping_) {
-        auto now = status_();
+        auto line = status_();
         // systemd would read a second line as another message.
-        std::ranges::replace(now, '\n', ' ');
-        if (now != last_status_) send("STATUS=" + now);
-        last_status_ = std::move(now);
+        std::ranges::replace(line, '\n', ' ');
+        if (line != last_status_) send("STATUS=" + line);
+        last_status_ = std::move(line);
         if (!ready_) send(extend_timeout);
     }
     status_timer_.expires_after(status_period);

@@ -20,8 +20,8 @@ TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics ar
           "[daemon][gauges]") {
     const auto registry = std::make_shared<metrics::Metrics>("v1");
     NodeGauges gauges{registry};
-    gauges.know("sync", "io.conductord.op-node-sync");
-    gauges.know("peers", "io.conductord.op-node-peers");
+    gauges.add_bundled_check("sync", "io.conductord.op-node-sync");
+    gauges.add_bundled_check("peers", "io.conductord.op-node-peers");
     gauges.gauge(series("sync", "unsafe_head_number"), 41);
     gauges.gauge(series("sync", "unsafe_head_age_seconds"), 2);
     gauges.gauge(series("peers", "connected_peers"), 5);

@@ -52,7 +52,7 @@ TEST_CASE("a node with a conductor enabled is ready", "[daemon][probe]") {
     fixture.answer(ActiveIs{true});
     REQUIRE(fixture.outcomes.size() == 1);
     CHECK(fixture.outcomes[0].error.empty());
-    CHECK_FALSE(fixture.outcomes[0].cannot_tell);
+    CHECK_FALSE(fixture.outcomes[0].method_missing);
     fixture.core.pass(1h);
     CHECK(fixture.attempts == 1);
 }
@@ -79,7 +79,7 @@ TEST_CASE("a node without the method counts as ready, and the outcome says so", 
     fixture.answer(Failed{FailureKind::unsupported, "the method does not exist"});
     REQUIRE(fixture.outcomes.size() == 1);
     CHECK(fixture.outcomes[0].error.empty());
-    CHECK(fixture.outcomes[0].cannot_tell);
+    CHECK(fixture.outcomes[0].method_missing);
 }
 
 TEST_CASE("a node that is not up yet is asked again every five seconds", "[daemon][probe][S-49]") {

@@ -24,8 +24,8 @@ TEST_CASE("only canonical decimal numbers are logged as numbers", "[daemon][plug
 TEST_CASE("a line of a plugin names the instance and its id", "[daemon][plugin][log]") {
     const logging::Capture capture;
     const std::vector<plugin::LogPair> pairs{{"connected", "0"}, {"minPeerCount", "1"}};
-    PluginLines{}.write(plugin::LogLevel::error, "op-node-peers", "io.conductord.op-node-peers",
-                        "peer count is below minimum", pairs);
+    PluginLogWriter{}.write(plugin::LogLevel::error, "op-node-peers", "io.conductord.op-node-peers",
+                            "peer count is below minimum", pairs);
     CHECK(
         capture.contains("lvl=error msg=\"peer count is below minimum\" plugin=op-node-peers "
                          "id=io.conductord.op-node-peers connected=0 minPeerCount=1"));

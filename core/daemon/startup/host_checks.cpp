@@ -1,4 +1,4 @@
-#include "core/daemon/startup/check.hpp"
+#include "core/daemon/startup/host_checks.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/address.hpp>
@@ -59,7 +59,7 @@ std::vector<std::string> listen_problems(const config::Resolved& values) {
     return problems;
 }
 
-std::vector<std::string> problems_of_start(const config::Settings& settings) {
+std::vector<std::string> startup_problems(const config::Settings& settings) {
     auto problems = listen_problems(settings.values);
     boost::asio::io_context core;
     const auto manager = PluginManager::load(core, settings, std::make_shared<metrics::Metrics>("check"),

@@ -10,10 +10,10 @@
 namespace conductor::daemon {
 
 /// For `--check-config`: the problems that would end a start. Loads the configured plugins, as a start does.
-[[nodiscard]] std::vector<std::string> problems_of_start(const config::Settings& settings);
+[[nodiscard]] std::vector<std::string> startup_problems(const config::Settings& settings);
 
-/// One problem for each listen address that this host does not have. Host names are not checked, and a check
-/// also accepts private addresses, because it may run on another host than the daemon.
+/// One problem for each listen address that this host does not have. Host names are not checked.
+/// `--check-config` also accepts private addresses, because it may run on another host than the daemon.
 [[nodiscard]] std::vector<std::string> listen_problems(const config::Resolved& values);
 
 }  // namespace conductor::daemon
