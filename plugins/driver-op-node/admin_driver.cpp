@@ -14,7 +14,7 @@ using conductor::Outcome;
 
 namespace {
 
-constexpr std::int64_t too_large = 413;
+constexpr std::int64_t http_too_large = 413;
 
 int digit(char c) {
     if (c >= '0' && c <= '9') return c - '0';
@@ -32,7 +32,7 @@ conductor_block to_block(const conductor::Json& json) {
     return block;
 }
 
-bool names_no_method(const Answer& answer) {
+bool says_method_not_found(const Answer& answer) {
     auto why = answer.why();
     for (char& c : why)
         if (c >= 'A' && c <= 'Z') c = static_cast<char>(c - 'A' + 'a');
@@ -103,7 +103,7 @@ bool Driver::conductor_enabled(const conductor_call& call) {
     const auto answer = ask(call, "admin_conductorEnabled");
     if (answer.ok()) return answer.boolean();
     if (answer.status == CONDUCTOR_REMOTE_ERROR &&
-        (answer.code() == method_not_found || names_no_method(answer)))
+        (answer.code() == method_not_found || says_method_not_found(answer)))
         throw Failure(CONDUCTOR_UNSUPPORTED, answer.why());
     fail(answer, "admin_conductorEnabled");
 }
@@ -126,7 +126,7 @@ Outcome Driver::post_payload(const conductor_call& call, std::string_view envelo
     const auto answer = ask(call, "admin_postUnsafePayload", params);
     if (answer.ok()) return Outcome::done;
     const auto why = answer.why();
-    if (answer.http() == too_large)
+    if (answer.http() == http_too_large)
         throw Failure(CONDUCTOR_REFUSED,
                       why + "; the payload is above the node's limit (op-node: 5 MiB, kona-node: 10 MiB)");
     if (contains(why, "payload has bad block hash") || answer.code() == invalid_params)

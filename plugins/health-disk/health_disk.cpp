@@ -36,13 +36,13 @@ public:
         auto worst = Finding::healthy();
         for (const auto& path : paths_) {
             auto found = check_path(path);
-            if (weight(found) > weight(worst)) worst = std::move(found);
+            if (severity(found) > severity(worst)) worst = std::move(found);
         }
         return worst;
     }
 
 private:
-    static int weight(const Finding& finding) {
+    static int severity(const Finding& finding) {
         switch (finding.verdict) {
             case CONDUCTOR_HEALTHY:
                 return 0;
@@ -56,19 +56,19 @@ private:
     }
 
     [[nodiscard]] Finding check_path(const std::string& path) const {
-        struct statvfs now{};
-        if (::statvfs(path.c_str(), &now) != 0)
+        struct statvfs stats{};
+        if (::statvfs(path.c_str(), &stats) != 0)
             return Finding::unknown("disk.unreadable", path + ": " + std::strerror(errno));
-        const auto free = static_cast<std::uint64_t>(now.f_bavail) * now.f_frsize;
+        const auto free = static_cast<std::uint64_t>(stats.f_bavail) * stats.f_frsize;
         host_.gauge("free_bytes", static_cast<double>(free), path);
-        host_.gauge("free_inodes", static_cast<double>(now.f_favail), path);
+        host_.gauge("free_inodes", static_cast<double>(stats.f_favail), path);
         const auto left = std::to_string(free) + " bytes left at " + path;
         if (free < min_free_)
             return Finding::unhealthy("disk.low", left + ", want " + std::to_string(min_free_));
         // File systems without an inode count report 0.
-        if (now.f_files != 0 && now.f_favail < min_inodes_)
-            return Finding::unhealthy("disk.inodes", std::to_string(now.f_favail) + " inodes left at " + path +
-                                                         ", want " + std::to_string(min_inodes_));
+        if (stats.f_files != 0 && stats.f_favail < min_inodes_)
+            return Finding::unhealthy("disk.inodes", std::to_string(stats.f_favail) + " inodes left at " +
+                                                         path + ", want " + std::to_string(min_inodes_));
         if (free < warn_free_) return Finding::degraded("disk.warn", left);
         return Finding::healthy();
     }

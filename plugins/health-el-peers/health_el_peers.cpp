@@ -21,11 +21,11 @@ public:
     explicit ElPeers(conductor::Host host)
         : host_{host},
           execution_{host.string("execution")},
-          counts_list_{host.string("api") == "admin"},
+          uses_admin_peers_{host.string("api") == "admin"},
           min_{host.natural("min")} {}
 
     Finding judge(const conductor_call& call) override {
-        const auto answer = host_.call(call, execution_, counts_list_ ? "admin_peers" : "net_peerCount");
+        const auto answer = host_.call(call, execution_, uses_admin_peers_ ? "admin_peers" : "net_peerCount");
         if (answer.status == CONDUCTOR_TRUNCATED) throw conductor::Failure(answer.status, answer.why());
         if (!answer.ok()) {
             host_.log(CONDUCTOR_LOG_ERROR, "health monitor failed to get el p2p peer count",
@@ -43,7 +43,7 @@ public:
 
 private:
     [[nodiscard]] std::uint64_t count(const conductor::Answer& answer) const {
-        if (!counts_list_) return answer.natural();
+        if (!uses_admin_peers_) return answer.natural();
         if (answer.kind() != CONDUCTOR_JSON_ARRAY)
             throw conductor::Failure(CONDUCTOR_REMOTE_ERROR, "admin_peers did not answer with a list");
         return answer.length();
@@ -51,7 +51,7 @@ private:
 
     conductor::Host host_;
     std::string execution_;
-    bool counts_list_;
+    bool uses_admin_peers_;
     std::uint64_t min_;
 };
 

@@ -48,7 +48,7 @@ int milliseconds_until(std::uint64_t deadline_ns) {
 }
 
 // The calling worker has its signals blocked. The program must not inherit that mask.
-int spawn(const ChildRun& run, int output, pid_t& pid) {
+int spawn(const ChildOptions& run, int output, pid_t& pid) {
     posix_spawn_file_actions_t files;
     posix_spawnattr_t attributes;
     ::posix_spawn_file_actions_init(&files);
@@ -88,14 +88,14 @@ void drain(int fd, std::string& into, std::size_t limit) {
 }
 
 // Kills the process group before reaping, because afterwards its id could be reused.
-ChildEnd reap(pid_t pid, ChildEnd end) {
+ChildResult reap(pid_t pid, ChildResult end) {
     ::kill(-pid, SIGKILL);
     int status = 0;
     while (::waitpid(pid, &status, 0) < 0 && errno == EINTR) {
     }
-    if (end.how != ChildEnd::How::exited) return end;
+    if (end.how != ChildResult::How::exited) return end;
     if (WIFSIGNALED(status)) {
-        end.how = ChildEnd::How::signalled;
+        end.how = ChildResult::How::signalled;
         end.code = WTERMSIG(status);
     } else {
         end.code = WEXITSTATUS(status);
@@ -105,8 +105,8 @@ ChildEnd reap(pid_t pid, ChildEnd end) {
 
 }  // namespace
 
-ChildEnd run_child(const ChildRun& run) {
-    using How = ChildEnd::How;
+ChildResult run_child(const ChildOptions& run) {
+    using How = ChildResult::How;
     std::array<int, 2> pipe{};
     if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return {How::not_started, errno, {}};
     const Descriptor output{pipe[0]};
@@ -118,7 +118,7 @@ ChildEnd run_child(const ChildRun& run) {
     const Descriptor ended{static_cast<int>(::syscall(SYS_pidfd_open, pid, 0))};
     if (ended.get() < 0) return reap(pid, {How::not_started, errno, {}});
 
-    ChildEnd end;
+    ChildResult end;
     // Wait for the exit and not for the end of the output. The program may close the pipe early, or its
     // children may keep it open.
     std::array<pollfd, 3> watched{
@@ -127,7 +127,7 @@ ChildEnd run_child(const ChildRun& run) {
         const int left = milliseconds_until(run.deadline_ns);
         const int ready = left == 0 ? 0 : ::poll(watched.data(), watched.size(), left);
         if (left == 0) {
-            end.how = How::killed;
+            end.how = How::timed_out;
             return reap(pid, std::move(end));
         }
         if (ready <= 0) continue;

@@ -6,14 +6,14 @@
 #include <string>
 #include <vector>
 
-struct ChildEnd {
-    enum class How : std::uint8_t { exited, signalled, killed, cancelled, not_started };
+struct ChildResult {
+    enum class How : std::uint8_t { exited, signalled, timed_out, cancelled, not_started };
     How how{How::not_started};
     int code{0};         ///< exit code, number of the signal, or errno
     std::string output;  ///< standard output and error, cut at the limit
 };
 
-struct ChildRun {
+struct ChildOptions {
     std::vector<std::string> command;      ///< the first is the path of the program
     std::vector<std::string> environment;  ///< the complete environment, as `NAME=value`
     std::uint64_t deadline_ns{0};          ///< CLOCK_MONOTONIC: killed then
@@ -21,4 +21,4 @@ struct ChildRun {
     std::size_t output_limit{4096};        ///< bytes
 };
 
-[[nodiscard]] ChildEnd run_child(const ChildRun& run);
+[[nodiscard]] ChildResult run_child(const ChildOptions& run);

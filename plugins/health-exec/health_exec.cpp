@@ -52,21 +52,21 @@ public:
     }
 
     Finding judge(const conductor_call& call) override {
-        refuse_foreign_program();
+        refuse_untrusted_program();
         const auto end = run_child(
             {command_, environment_, kill_at(call.deadline_ns, host_.monotonic_ns()), call.cancel_fd});
         auto output = trimmed(end.output);
         switch (end.how) {
-            case ChildEnd::How::exited:
+            case ChildResult::How::exited:
                 return finding(end.code, std::move(output));
-            case ChildEnd::How::signalled:
+            case ChildResult::How::signalled:
                 throw Failure(CONDUCTOR_REMOTE_ERROR,
                               command_.front() + " was ended by signal " + std::to_string(end.code));
-            case ChildEnd::How::killed:
+            case ChildResult::How::timed_out:
                 throw Failure(CONDUCTOR_TIMED_OUT, command_.front() + " did not end in time and was killed");
-            case ChildEnd::How::cancelled:
+            case ChildResult::How::cancelled:
                 throw Failure(CONDUCTOR_CANCELLED, command_.front() + " was killed");
-            case ChildEnd::How::not_started:
+            case ChildResult::How::not_started:
                 break;
         }
         throw Failure(CONDUCTOR_BAD_CONFIG, command_.front() + ": " + std::strerror(end.code));
@@ -91,7 +91,7 @@ private:
     }
 
     // The program runs with the daemon's privileges, so no other user may be able to modify it.
-    void refuse_foreign_program() const {
+    void refuse_untrusted_program() const {
         const auto& program = command_.front();
         struct stat st{};
         if (::stat(program.c_str(), &st) != 0)
@@ -105,12 +105,12 @@ private:
                                                     "with: chmod go-w " +
                                                     program);
         std::error_code error;
-        refuse_open_directories(program);
-        refuse_open_directories(std::filesystem::canonical(program, error));
+        refuse_writable_directories(program);
+        refuse_writable_directories(std::filesystem::canonical(program, error));
     }
 
     // A user who can write to a directory can replace the program, for example by /bin/true.
-    static void refuse_open_directories(std::filesystem::path at) {
+    static void refuse_writable_directories(std::filesystem::path at) {
         while (at.has_parent_path() && at != at.root_path()) {
             at = at.parent_path();
             struct stat st{};

@@ -42,8 +42,8 @@ public:
             throw conductor::Failure(page.status, page.why);
         if (!page.ok()) return Finding::unhealthy("http.down", page.why);
         host_.gauge("status", page.http_status);
-        const bool good = holds(healthy_, page.http_status);
-        if (!good && !holds(degraded_, page.http_status))
+        const bool good = is_listed(healthy_, page.http_status);
+        if (!good && !is_listed(degraded_, page.http_status))
             return Finding::unhealthy("http.status", "status " + std::to_string(page.http_status));
         if (page.body.find(contains_) == std::string::npos)
             return Finding::unhealthy("http.body", "the response does not contain \"" + contains_ + "\"");
@@ -52,7 +52,7 @@ public:
     }
 
 private:
-    static bool holds(const std::vector<std::int64_t>& all, std::int64_t code) {
+    static bool is_listed(const std::vector<std::int64_t>& all, std::int64_t code) {
         return std::find(all.begin(), all.end(), code) != all.end();
     }
 

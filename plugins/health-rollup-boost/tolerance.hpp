@@ -12,17 +12,17 @@ public:
 
     /// Returns true and counts the failure if it is within the limit.
     bool tolerates(std::uint64_t now_ns) {
-        while (!passed_.empty() && now_ns - passed_.front() >= span_ns_) passed_.pop_front();
-        if (passed_.size() >= limit_) return false;
-        passed_.push_back(now_ns);
+        while (!tolerated_at_.empty() && now_ns - tolerated_at_.front() >= span_ns_) tolerated_at_.pop_front();
+        if (tolerated_at_.size() >= limit_) return false;
+        tolerated_at_.push_back(now_ns);
         return true;
     }
     /// Tolerated failures in the window that ends at the last call.
-    [[nodiscard]] std::uint64_t count() const noexcept { return passed_.size(); }
+    [[nodiscard]] std::uint64_t count() const noexcept { return tolerated_at_.size(); }
     [[nodiscard]] std::uint64_t limit() const noexcept { return limit_; }
 
 private:
     std::uint64_t limit_;
     std::uint64_t span_ns_;
-    std::deque<std::uint64_t> passed_;  ///< monotonic, ascending
+    std::deque<std::uint64_t> tolerated_at_;  ///< monotonic, ascending
 };

@@ -65,7 +65,7 @@ std::string policy(std::uint64_t block_time_s) {
 }  // namespace
 
 Catalogue::Catalogue(std::string_view table) {
-    const auto close = [this](std::string_view name, std::string_view body) {
+    const auto add_section = [this](std::string_view name, std::string_view body) {
         if (name == "aliases") {
             while (!body.empty()) {
                 const auto line = body.substr(0, body.find('\n'));
@@ -90,13 +90,13 @@ Catalogue::Catalogue(std::string_view table) {
         const auto end = std::min(table.find('\n', at), table.size());
         const auto line = trimmed(table.substr(at, end - at));
         if (!line.empty() && line.front() == '[' && line.back() == ']') {
-            close(name, table.substr(begin, at - begin));
+            add_section(name, table.substr(begin, at - begin));
             name = line.substr(1, line.size() - 2);
             begin = std::min(end + 1, table.size());
         }
         at = end + 1;
     }
-    close(name, table.substr(begin));
+    add_section(name, table.substr(begin));
 }
 
 std::vector<std::string> Catalogue::names() const {

@@ -29,10 +29,10 @@ struct Candidate {
     std::uint32_t index;
     bool failed;  ///< a transfer to it failed a short while ago
     Fitness fitness;
-    std::uint64_t lag;         ///< blocks; an unknown head comes last
-    std::uint32_t behind_own;  ///< distance after the leader, so that ties rotate
+    std::uint64_t lag;       ///< blocks; an unknown head comes last
+    std::uint32_t distance;  ///< position after the leader in id order, so that ties rotate
 
-    [[nodiscard]] auto key() const { return std::tie(failed, fitness, lag, behind_own); }
+    [[nodiscard]] auto key() const { return std::tie(failed, fitness, lag, distance); }
 };
 
 }  // namespace
