@@ -1,4 +1,4 @@
-#include "tests/unit/plugins/driven.hpp"
+#include "tests/unit/plugins/driver_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;

@@ -10,7 +10,7 @@
 #include "core/payload/transcode.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "tests/unit/http/peer.hpp"
-#include "tests/unit/plugins/driven.hpp"
+#include "tests/unit/plugins/driver_fixture.hpp"
 
 namespace conductor::plugin::test {
 namespace {

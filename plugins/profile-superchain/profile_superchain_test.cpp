@@ -1,6 +1,6 @@
 #include <algorithm>
 
-#include "tests/unit/plugins/providing.hpp"
+#include "tests/unit/plugins/profile_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;

@@ -1,4 +1,4 @@
-#include "tests/unit/plugins/strategy.hpp"
+#include "tests/unit/plugins/strategy_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;

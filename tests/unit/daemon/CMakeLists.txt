@@ -4,9 +4,9 @@ conductor_test(daemon
   SOURCES cluster/allow_check_test.cpp cluster/cluster_admin_test.cpp cluster/cluster_port_test.cpp
     cluster/hash_check_test.cpp cluster/outage_watch_test.cpp cluster/rejoin_check_test.cpp control/control_log_test.cpp
     control/control_settings_test.cpp node/chain_facts_test.cpp node/node_gauges_test.cpp node/node_port_test.cpp
-    node/node_probe_test.cpp node/own_nodes_test.cpp operator/persistent_overrides_test.cpp
+    node/node_probe_test.cpp node/node_requests_test.cpp operator/persistent_overrides_test.cpp
     operator/leadership_history_test.cpp
-    plugins/health_port_test.cpp plugins/network_lookup_test.cpp
+    plugins/check_plan_test.cpp plugins/network_lookup_test.cpp
     plugins/plugin_log_test.cpp plugins/plugin_plan_test.cpp plugins/plugin_rebuild_test.cpp
     plugins/plugin_requests_test.cpp rpc_log_test.cpp ${PROJECT_SOURCE_DIR}/tests/support/faulty_files.cpp
     ${PROJECT_SOURCE_DIR}/tests/unit/http/peer.cpp ${PROJECT_SOURCE_DIR}/tests/unit/raft/node/memory_store.cpp

@@ -5,7 +5,7 @@
 
 #include "core/base/hex.hpp"
 #include "tests/unit/control/support.hpp"
-#include "tests/unit/plugins/driven.hpp"
+#include "tests/unit/plugins/driver_fixture.hpp"
 #include "tests/unit/rpc/recordings.hpp"
 
 namespace {

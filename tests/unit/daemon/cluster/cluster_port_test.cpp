@@ -1,7 +1,7 @@
 // The control loop's calls to the cluster, on a real Raft node that is the sole voter.
 #include "core/daemon/cluster/cluster_port.hpp"
 
-#include "tests/unit/daemon/rig.hpp"
+#include "tests/unit/daemon/port_doubles.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 
 using namespace conductor;
@@ -50,7 +50,7 @@ public:
         node_.raft_node->bootstrap(four, [](auto) {});
         REQUIRE(node_.until([&] { return node_.raft_node->membership().servers.size() == 4; }));
         port_.open(*node_.raft_node);
-        port_.rank_by(strategy_, [this] { return view; });
+        port_.set_strategy(strategy_, [this] { return view; });
     }
     ~RankingFixture() { world_.close(*instance_); }
     RankingFixture(const RankingFixture&) = delete;

@@ -4,7 +4,7 @@
 #include "core/payload/transcode.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/recorded_blocks.hpp"
-#include "tests/unit/daemon/rig.hpp"
+#include "tests/unit/daemon/port_doubles.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

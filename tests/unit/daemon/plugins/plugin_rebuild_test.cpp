@@ -3,7 +3,7 @@
 
 #include <boost/asio/post.hpp>
 
-#include "tests/unit/daemon/rig.hpp"
+#include "tests/unit/daemon/port_doubles.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

@@ -2,7 +2,7 @@
 #include "core/daemon/plugins/check_plan.hpp"
 
 #include "core/control/status_provider.hpp"
-#include "tests/unit/daemon/rig.hpp"
+#include "tests/unit/daemon/port_doubles.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;
