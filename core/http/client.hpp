@@ -85,8 +85,7 @@ public:
     /// The client must outlive the call. If the caller is cancelled, the call throws `operation_aborted`.
     boost::asio::awaitable<Result<Answer, Failure>> exchange(Call call);
 
-    /// The number of idle connections.
-    [[nodiscard]] std::size_t kept() const noexcept { return pool_.size(); }
+    [[nodiscard]] std::size_t idle_connections() const noexcept { return pool_.size(); }
 
 private:
     class Connection;

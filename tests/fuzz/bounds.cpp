@@ -19,16 +19,16 @@
 namespace {
 
 // libFuzzer has threads of its own.
-thread_local std::size_t live = 0;
-thread_local std::size_t peak = 0;
+thread_local std::size_t live_bytes = 0;
+thread_local std::size_t peak_bytes = 0;
 
-void took(std::size_t bytes) {
-    live += bytes;
-    if (live > peak) peak = live;
+void count_allocation(std::size_t bytes) {
+    live_bytes += bytes;
+    if (live_bytes > peak_bytes) peak_bytes = live_bytes;
 }
 // Memory that was allocated before the input may be freed during it.
-void gave(std::size_t bytes) {
-    live -= bytes < live ? bytes : live;
+void count_release(std::size_t bytes) {
+    live_bytes -= bytes < live_bytes ? bytes : live_bytes;
 }
 
 }  // namespace
@@ -43,50 +43,50 @@ std::size_t __sanitizer_get_allocated_size(const volatile void* memory);
 }
 
 namespace {
-constexpr int slowness = 10;
+constexpr int time_factor = 10;
 const int hooks = __sanitizer_install_malloc_and_free_hooks(
-    [](const volatile void*, std::size_t bytes) { took(bytes); },
-    [](const volatile void* memory) { gave(__sanitizer_get_allocated_size(memory)); });
+    [](const volatile void*, std::size_t bytes) { count_allocation(bytes); },
+    [](const volatile void* memory) { count_release(__sanitizer_get_allocated_size(memory)); });
 }  // namespace
 
 #else
 
 namespace {
 
-constexpr int slowness = 1;
+constexpr int time_factor = 1;
 
-void* counted(std::size_t bytes) {
+void* counted_malloc(std::size_t bytes) {
     void* memory = std::malloc(bytes == 0 ? 1 : bytes);
     if (memory == nullptr) std::abort();
-    took(malloc_usable_size(memory));
+    count_allocation(malloc_usable_size(memory));
     return memory;
 }
 
-void discounted(void* memory) noexcept {
+void counted_free(void* memory) noexcept {
     if (memory == nullptr) return;
-    gave(malloc_usable_size(memory));
+    count_release(malloc_usable_size(memory));
     std::free(memory);
 }
 
 }  // namespace
 
 void* operator new(std::size_t bytes) {
-    return counted(bytes);
+    return counted_malloc(bytes);
 }
 void* operator new[](std::size_t bytes) {
-    return counted(bytes);
+    return counted_malloc(bytes);
 }
 void operator delete(void* memory) noexcept {
-    discounted(memory);
+    counted_free(memory);
 }
 void operator delete[](void* memory) noexcept {
-    discounted(memory);
+    counted_free(memory);
 }
 void operator delete(void* memory, std::size_t) noexcept {
-    discounted(memory);
+    counted_free(memory);
 }
 void operator delete[](void* memory, std::size_t) noexcept {
-    discounted(memory);
+    counted_free(memory);
 }
 
 #endif
@@ -108,16 +108,16 @@ Bounds::Bounds(std::size_t input_bytes) : input_bytes_{input_bytes}, began_{proc
 #ifdef CONDUCTOR_FUZZ_ASAN
     require(hooks != 0, "the sanitizer takes no hooks");
 #endif
-    live = 0;
-    peak = 0;
+    live_bytes = 0;
+    peak_bytes = 0;
 }
 
 Bounds::~Bounds() {
     constexpr std::size_t mebibyte = 1 << 20;
-    require(peak < 4 * input_bytes_ + mebibyte, "memory: more than 4 times the input and 1 MiB");
+    require(peak_bytes < 4 * input_bytes_ + mebibyte, "memory: more than 4 times the input and 1 MiB");
     const auto mebibytes = static_cast<int>(input_bytes_ / mebibyte) + 1;
     const auto elapsed = processor_time() - began_;
-    require(elapsed < std::chrono::milliseconds{50} * mebibytes * slowness, "time: more than 50 ms a MiB");
+    require(elapsed < std::chrono::milliseconds{50} * mebibytes * time_factor, "time: more than 50 ms a MiB");
 }
 
 void require(bool holds, const char* message) {

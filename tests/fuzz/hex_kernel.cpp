@@ -14,12 +14,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
         if (static_cast<unsigned char>(text[i]) % 16 != 0) text[i] = "0123456789abcdefABCDEF"[data[i] % 22U];
     }
     std::vector<std::uint8_t> expected(text.size() / 2);
-    const bool right = decode_hex_with(HexKernel::portable, text.data(), text.size(), expected.data());
+    const bool valid = decode_hex_with(HexKernel::portable, text.data(), text.size(), expected.data());
     for (const auto kernel : {HexKernel::ssse3, HexKernel::avx2}) {
         if (kernel > best_hex_kernel()) continue;
         std::vector<std::uint8_t> out(text.size() / 2);
-        CONDUCTOR_CHECK(decode_hex_with(kernel, text.data(), text.size(), out.data()) == right);
-        CONDUCTOR_CHECK(!right || out == expected);
+        CONDUCTOR_CHECK(decode_hex_with(kernel, text.data(), text.size(), out.data()) == valid);
+        CONDUCTOR_CHECK(!valid || out == expected);
     }
     return 0;
 }

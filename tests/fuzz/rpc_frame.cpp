@@ -24,17 +24,17 @@ void check_request(const Request& request) {
     fuzz::require(joined(encode((*again)->message)) == once, "own request changes when encoded again");
 }
 
-void check_reply(Rpc asked, const Reply& reply) {
+void check_reply(Rpc rpc, const Reply& reply) {
     const auto once = encode(reply);
     ReplyDecoder decoder;
-    const auto again = decoder.advance(asked, once);
+    const auto again = decoder.advance(rpc, once);
     fuzz::require(again.has_value() && again->has_value(), "own answer does not decode");
     fuzz::require(encode((*again)->message) == once, "own answer changes when encoded again");
-    static_cast<void>(to_consensus(asked, reply));
+    static_cast<void>(to_consensus(rpc, reply));
 }
 
-// The end of a message must not depend on how its bytes were cut.
-void check_cut(const Bytes& bytes, std::size_t consumed) {
+// The end of a message must not depend on how its bytes were split.
+void check_split(const Bytes& bytes, std::size_t consumed) {
     RequestDecoder decoder;
     const auto early = decoder.advance(bytes.slice(0, consumed / 2));
     fuzz::require(early.has_value() && !early->has_value(), "half a request is taken for a whole one");
@@ -51,8 +51,8 @@ void read_requests(Bytes bytes) {
         if (!framed || !*framed) return;
         const auto consumed = (*framed)->consumed;
         {
-            const auto asked = to_consensus(std::move((*framed)->message));
-            static_cast<void>(asked.has_value());
+            const auto converted = to_consensus(std::move((*framed)->message));
+            static_cast<void>(converted.has_value());
         }
         bytes = bytes.slice(consumed, bytes.size() - consumed);
     }
@@ -69,12 +69,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     RequestDecoder decoder;
     if (const auto framed = decoder.advance(bytes); framed && *framed) {
         check_request((*framed)->message);
-        check_cut(bytes, (*framed)->consumed);
+        check_split(bytes, (*framed)->consumed);
     }
     for (std::uint8_t rpc = 0; rpc <= 4; ++rpc) {
-        ReplyDecoder answers;
+        ReplyDecoder reply_decoder;
         const fuzz::Bounds bounds{size};
-        const auto framed = answers.advance(static_cast<Rpc>(rpc), bytes);
+        const auto framed = reply_decoder.advance(static_cast<Rpc>(rpc), bytes);
         if (framed && *framed) check_reply(static_cast<Rpc>(rpc), (*framed)->message);
     }
     return 0;

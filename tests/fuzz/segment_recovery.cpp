@@ -12,23 +12,23 @@ using namespace conductor::storage;
 
 namespace {
 
-constexpr std::size_t change_bytes = 8;  // file (1), kind (1), offset (4), value (2)
-constexpr std::size_t max_changes = 64;
+constexpr std::size_t instruction_bytes = 8;  // file (1), kind (1), offset (4), value (2)
+constexpr std::size_t max_corruptions = 64;
 constexpr std::uint64_t entries = 12;
 
 StoreOptions options() {
-    StoreOptions some;
-    some.directory = "/store";
-    some.segment_bytes = 32U << 10U;
-    some.background_spares = false;
-    return some;
+    StoreOptions out;
+    out.directory = "/store";
+    out.segment_bytes = 32U << 10U;
+    out.background_spares = false;
+    return out;
 }
 
 Bytes data_of(std::uint64_t index) {
     return Bytes::adopt(std::vector<std::uint8_t>(2000 + 700 * index, static_cast<std::uint8_t>(index)));
 }
 
-const conductor::test::DiskImage& written() {
+const conductor::test::DiskImage& intact_image() {
     static const auto image = [] {
         conductor::test::CrashFiles files;
         auto store = LogStore::open(files, options());
@@ -37,11 +37,11 @@ const conductor::test::DiskImage& written() {
             consensus::Entry entry;
             entry.position = {Term{1 + index / 5}, LogIndex{index}};
             entry.data = data_of(index);
-            StoreWrite one;
+            StoreWrite write;
             if (index % 5 == 0)
-                one.hard_state = consensus::HardState{entry.position.term, entry.position.term, "a"};
-            one.entries.push_back(wire::encode_entry(entry));
-            CONDUCTOR_CHECK((*store)->write({&one, 1}).has_value());
+                write.hard_state = consensus::HardState{entry.position.term, entry.position.term, "a"};
+            write.entries.push_back(wire::encode_entry(entry));
+            CONDUCTOR_CHECK((*store)->write({&write, 1}).has_value());
         }
         store->reset();
         return files.disk();
@@ -49,61 +49,62 @@ const conductor::test::DiskImage& written() {
     return image;
 }
 
-void change(conductor::test::DiskImage& image, const std::uint8_t* what) {
+void corrupt(conductor::test::DiskImage& image, const std::uint8_t* instruction) {
     const auto names = image.paths("/store/");
-    auto* bytes = image.find(names[what[0] % names.size()]);
+    auto* bytes = image.find(names[instruction[0] % names.size()]);
     if (bytes == nullptr || bytes->empty()) return;
     const auto offset =
-        (std::size_t{what[2]} | std::size_t{what[3]} << 8U | std::size_t{what[4]} << 16U) % bytes->size();
-    switch (what[1] % 3) {
+        (std::size_t{instruction[2]} | std::size_t{instruction[3]} << 8U | std::size_t{instruction[4]} << 16U) %
+        bytes->size();
+    switch (instruction[1] % 3) {
         case 0:
-            (*bytes)[offset] = static_cast<std::uint8_t>((*bytes)[offset] ^ what[6]);
+            (*bytes)[offset] = static_cast<std::uint8_t>((*bytes)[offset] ^ instruction[6]);
             break;
         case 1:
             bytes->resize(offset);
             break;
         default:
             std::fill_n(bytes->begin() + static_cast<std::ptrdiff_t>(offset),
-                        std::min<std::size_t>(what[7] * 16U, bytes->size() - offset), what[6]);
+                        std::min<std::size_t>(instruction[7] * 16U, bytes->size() - offset), instruction[6]);
     }
 }
 
-struct Seen {
+struct RecoveredState {
     bool opened{false};
     consensus::HardState hard_state;
     std::map<LogIndex, Term> log;
-    friend bool operator==(const Seen&, const Seen&) = default;
+    friend bool operator==(const RecoveredState&, const RecoveredState&) = default;
 };
 
-Seen look(conductor::test::CrashFiles& files) {
-    Seen seen;
+RecoveredState open_and_read(conductor::test::CrashFiles& files) {
+    RecoveredState state;
     auto store = LogStore::open(files, options());
     if (!store) {
         CONDUCTOR_CHECK(!store.error().text.empty());
-        return seen;
+        return state;
     }
-    seen.opened = true;
-    seen.hard_state = (*store)->recovered().hard_state;
-    for (const auto& facts : (*store)->recovered().entries) {
-        seen.log[facts.position.index] = facts.position.term;
-        const auto entry = (*store)->read(facts.position.index);
+    state.opened = true;
+    state.hard_state = (*store)->recovered().hard_state;
+    for (const auto& info : (*store)->recovered().entries) {
+        state.log[info.position.index] = info.position.term;
+        const auto entry = (*store)->read(info.position.index);
         if (!entry) continue;
-        CONDUCTOR_CHECK(facts.position.index.value() <= entries);
-        CONDUCTOR_CHECK(entry->data == data_of(facts.position.index.value()));
+        CONDUCTOR_CHECK(info.position.index.value() <= entries);
+        CONDUCTOR_CHECK(entry->data == data_of(info.position.index.value()));
     }
-    return seen;
+    return state;
 }
 
 }  // namespace
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-    auto image = written();
-    for (std::size_t i = 0; i < std::min(size / change_bytes, max_changes); ++i)
-        change(image, data + i * change_bytes);
+    auto image = intact_image();
+    for (std::size_t i = 0; i < std::min(size / instruction_bytes, max_corruptions); ++i)
+        corrupt(image, data + i * instruction_bytes);
 
     conductor::test::CrashFiles files{image};
-    const auto first = look(files);
-    const auto second = look(files);
+    const auto first = open_and_read(files);
+    const auto second = open_and_read(files);
     if (first.opened) CONDUCTOR_CHECK(first == second);
     return 0;
 }

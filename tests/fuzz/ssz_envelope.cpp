@@ -15,7 +15,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const auto ssz = Bytes::copy_of(ByteSpan{data, size});
     UnsafeHead head;
     const auto applied = head.apply(ssz);
-    // The prefix could also be half of a beacon root; as an entry it means a reset.
+    // A beacon root could begin with the reset prefix too, but an entry with this prefix is always a reset.
     if (is_reset_entry(ssz.span())) {
         CONDUCTOR_CHECK(applied.accepted() == (applied.effect == Effect::reset));
         CONDUCTOR_CHECK(applied.accepted() == head.head().has_value());

@@ -17,7 +17,7 @@ std::string raw_of(std::string_view text) {
     return std::string{value->raw};
 }
 
-ScanErrc refusal_of(std::string_view text) {
+ScanErrc error_code_of(std::string_view text) {
     const auto value = first_value(text);
     INFO(text);
     REQUIRE(value.has_error());
@@ -57,18 +57,18 @@ TEST_CASE("every kind of value has Go's name", "[base][json_scan]") {
 }
 
 TEST_CASE("empty, truncated and invalid text give different errors", "[base][json_scan]") {
-    CHECK(refusal_of("") == ScanErrc::empty);
-    CHECK(refusal_of(" \n\t ") == ScanErrc::empty);
+    CHECK(error_code_of("") == ScanErrc::empty);
+    CHECK(error_code_of(" \n\t ") == ScanErrc::empty);
     for (const auto* text : {"{", "{\"a\"", "{\"a\":", "{\"a\":1", "{\"a\":1,", "[", "[1,", "\"abc", "\"\\",
                              "\"\\u00", "tru", "-", "1.", "1e", "1e+", "{\"a\":\"b"}) {
-        CHECK(refusal_of(text) == ScanErrc::cut_off);
+        CHECK(error_code_of(text) == ScanErrc::cut_off);
     }
     for (const auto* text :
          {"}",          "x",           "{a:1}", "{\"a\" 1}", "{\"a\":1,}", "[1,]", "[,1]",           "[1 2]",
           "{\"a\":01}", "NaN",         "[-x]",  "[1.x]",     "[+1]",       "[.5]", "[0x1]",          "\"\t\"",
           "\"\\x\"",    "\"\\u00g0\"", "'a'",   "[tree]",    "{\"a\":1]",  "[1}",  "\xEF\xBB\xBF{}", "{1:2}",
           "{,}",        "[Infinity]"}) {
-        CHECK(refusal_of(text) == ScanErrc::syntax);
+        CHECK(error_code_of(text) == ScanErrc::syntax);
     }
 }
 
@@ -96,14 +96,14 @@ TEST_CASE("a control character in a string is rejected at every alignment", "[ba
 
 TEST_CASE("a zero byte is neither an escape nor whitespace", "[base][json_scan]") {
     using namespace std::string_view_literals;
-    CHECK(refusal_of("\"\\\0\""sv) == ScanErrc::syntax);
-    CHECK(refusal_of("[\0]"sv) == ScanErrc::syntax);
+    CHECK(error_code_of("\"\\\0\""sv) == ScanErrc::syntax);
+    CHECK(error_code_of("[\0]"sv) == ScanErrc::syntax);
 }
 
 TEST_CASE("ten thousand levels pass and one more does not", "[base][json_scan]") {
     CHECK(first_value(nested(10'000)).has_value());
-    CHECK(refusal_of(nested(10'001)) == ScanErrc::depth);
-    CHECK(refusal_of(std::string(1'000'000, '[')) == ScanErrc::depth);
+    CHECK(error_code_of(nested(10'001)) == ScanErrc::depth);
+    CHECK(error_code_of(std::string(1'000'000, '[')) == ScanErrc::depth);
     CHECK(first_value("[[1]]", 2).has_value());
     CHECK(first_value("[[{}]]", 2).error().code == ScanErrc::depth);
     CHECK(first_value("1", 0).has_value());

@@ -30,7 +30,7 @@ std::string text(bool with_samples) {
 
 }  // namespace
 
-TEST_CASE("the example as it is installed changes nothing", "[config][example]") {
+TEST_CASE("the example file as installed sets no option", "[config][example]") {
     FileContents file;
     read_file(file, text(false), "example");
     CHECK(file.problems.empty());

@@ -32,7 +32,7 @@ std::string problem_in(std::string_view text) {
 
 }  // namespace
 
-TEST_CASE("an option is a key of the table that its name begins with", "[config][file]") {
+TEST_CASE("option a.b is key b of table a", "[config][file]") {
     const auto file = read(R"(
 compat = "go"
 raft.server.id = "seq-1"
@@ -94,7 +94,7 @@ jovian = 1_700_000_000
     CHECK(value(good, "override.jovian") == Value{std::uint64_t{1'700'000'000}});
 }
 
-TEST_CASE("an unknown key is an error with its place and a similar name", "[config][file]") {
+TEST_CASE("the error for an unknown key has its position and suggests a similar name", "[config][file]") {
     CHECK(problem_in("[raft]\n  heartbeat-timeuot = \"1s\"\n") ==
           "c.toml:2:3: unknown key \"raft.heartbeat-timeuot\"; did you mean \"raft.heartbeat-timeout\"?");
     CHECK(problem_in("zzzzzzzzzzzz = 1\n") == "c.toml:1:1: unknown key \"zzzzzzzzzzzz\"");
@@ -127,7 +127,7 @@ TEST_CASE("a value of the wrong type is an error that names the expected type", 
     CHECK(problem_in("raft = 1\n").starts_with("c.toml:1:1: unknown key \"raft\""));
 }
 
-TEST_CASE("invalid TOML is refused with its place", "[config][file]") {
+TEST_CASE("the error for invalid TOML has its line", "[config][file]") {
     CHECK(problem_in("[raft]\nx = \n").starts_with("c.toml:2:"));
     CHECK(problem_in("a = 1\na = 2\n").starts_with("c.toml:2:"));
     CHECK(problem_in("a = \"\xff\"\n").starts_with("c.toml:1:"));
@@ -135,10 +135,10 @@ TEST_CASE("invalid TOML is refused with its place", "[config][file]") {
     CHECK(problem_in("[raft]\n[").starts_with("c.toml:2:"));
     CHECK(problem_in("[[\n").starts_with("c.toml:1:"));
     CHECK(problem_in("a = { \n").starts_with("c.toml:1:"));
-    CHECK(problem_in("[raft]\na\xc7\xa8 = 1\n").starts_with("c.toml:2:"));  // no white space, no letter
+    CHECK(problem_in("[raft]\na\xc7\xa8 = 1\n").starts_with("c.toml:2:"));  // neither whitespace nor a letter
 }
 
-TEST_CASE("plugins keep their options as written, with places", "[config][file]") {
+TEST_CASE("plugin options are kept as written, with line and column", "[config][file]") {
     const auto file = read(R"([[health]]
 name = "data-disk"
 plugin = "org.example.disk-space"

@@ -50,7 +50,7 @@ TEST_CASE("a boolean takes a value only after an equals sign", "[config][flags]"
     CHECK(problem_of({"--paused=maybe"}) == "invalid boolean value \"maybe\" for -paused: parse error");
 }
 
-TEST_CASE("the last of two equal flags counts, lists are joined", "[config][flags]") {
+TEST_CASE("a repeated flag keeps its last value, and a repeated list is joined", "[config][flags]") {
     CHECK(value(parsed({"--rpc.port=1", "--rpc.port=2"}), "rpc.port") == Value{std::int64_t{2}});
     CHECK(value(parsed({"--peers.rpc=a=http://a", "--peers.rpc=b=http://b,c=http://c"}), "peers.rpc") ==
           Value{std::vector<std::string>{"a=http://a", "b=http://b", "c=http://c"}});
@@ -88,7 +88,7 @@ TEST_CASE("security options of forks that are not implemented are rejected", "[c
     CHECK(problem_of({"--rpc.admin-addr=x"}).starts_with("flag provided but not defined"));
 }
 
-TEST_CASE("an empty variable sets texts and booleans, and nothing else", "[config][environment]") {
+TEST_CASE("an empty variable counts as unset, except for text and boolean options", "[config][environment]") {
     const auto read = read_environment({{"OP_CONDUCTOR_RAFT_SERVER_ID", ""},
                                         {"OP_CONDUCTOR_RPC_ENABLE_PROXY", ""},
                                         {"OP_CONDUCTOR_CONSENSUS_PORT", ""},

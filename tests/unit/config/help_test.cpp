@@ -20,7 +20,7 @@ std::string file(const std::string& name) {
 }
 
 // Option → its lines, from `    --name` to the next line of blanks.
-std::map<std::string, std::string> blocks(const std::string& help) {
+std::map<std::string, std::string> option_blocks(const std::string& help) {
     std::map<std::string, std::string> out;
     std::istringstream lines{help};
     std::string name;
@@ -34,7 +34,7 @@ std::map<std::string, std::string> blocks(const std::string& help) {
 
 std::vector<std::string> recorded_networks(const std::string& help) {
     std::string text;
-    std::istringstream words{blocks(help).at("--network")};
+    std::istringstream words{option_blocks(help).at("--network")};
     std::vector<std::string> out;
     bool in_list = false;
     for (std::string word; words >> word;) {
@@ -50,11 +50,12 @@ std::string without_last_line(const std::string& block) {
 
 }  // namespace
 
-TEST_CASE("each option that op-conductor has is shown line by line as there", "[config][help][recordings]") {
+TEST_CASE("the help of each op-conductor option has the same lines as in op-conductor",
+          "[config][help][recordings]") {
     const auto recorded = file(GENERATE("upstream-help.txt", "okx-help.txt", "base-help.txt"));
-    const auto actual = blocks(help_text("v", recorded_networks(recorded)));
+    const auto actual = option_blocks(help_text("v", recorded_networks(recorded)));
     std::size_t compared = 0;
-    for (const auto& [name, block] : blocks(recorded)) {
+    for (const auto& [name, block] : option_blocks(recorded)) {
         CAPTURE(name);
         REQUIRE(actual.contains(name));
         if (name == "--rpc.http-body-limit-mb") continue;  // another default, see docs/divergence.md
@@ -66,7 +67,7 @@ TEST_CASE("each option that op-conductor has is shown line by line as there", "[
     CHECK(compared > 60);
 }
 
-TEST_CASE("help has the sections of op-conductor's in their order", "[config][help][recordings]") {
+TEST_CASE("the help has op-conductor's sections in the same order", "[config][help][recordings]") {
     const auto recorded = file("okx-help.txt");
     const auto actual = help_text("v", {});
     std::size_t at = 0;
@@ -84,7 +85,7 @@ TEST_CASE("help has the sections of op-conductor's in their order", "[config][he
 }
 
 TEST_CASE("every option is in the help, with its variable and a text", "[config][help]") {
-    const auto actual = blocks(help_text("v", {}));
+    const auto actual = option_blocks(help_text("v", {}));
     for (const auto& option : options()) {
         CAPTURE(option.name);
         const auto found = actual.find("--" + std::string{option.name});

@@ -21,32 +21,32 @@ bool contains(const std::string& text, const std::string& part) {
 
 }  // namespace
 
-TEST_CASE("the required variables are enough, all else has its default", "[config][load]") {
-    const auto s = Start{}.required().settings();
-    CHECK(s.raft.server_id == "seq-1");
-    CHECK(s.raft.heartbeat_timeout == 1s);
-    CHECK(s.raft.election_timeout == 1s);
-    CHECK(s.values.duration("raft.snapshot-interval") == 2min);
-    CHECK(s.health.interval == 1s);
-    CHECK(s.health.unsafe_interval == 12s);
-    CHECK(s.values.text("healthcheck.execution-p2p-rpc-url") == "http://127.0.0.1:8545");
-    CHECK(s.values.count("unsafe-repair-depth") == 32);
-    CHECK(s.rpc.json_body_limit == 32U * 1024 * 1024);
-    CHECK(s.rpc.binary_body_limit == 16U * 1024 * 1024);
-    CHECK(s.rpc.port == 8545);
-    CHECK(s.values.list("proxy.methods").size() == 6);
-    CHECK(s.values.count("storage.retain-bytes") == 1U << 30U);
-    CHECK(s.raft.max_message_size == 1U << 30U);
-    CHECK(s.values.text("commit.check-hash") == "async");
-    CHECK(s.values.text("commit.on-sibling") == "refuse");
-    CHECK(s.network.overrides.empty());
-    CHECK_FALSE(s.compat_go);
+TEST_CASE("with only the required variables, every other option has its default", "[config][load]") {
+    const auto settings = Start{}.required().settings();
+    CHECK(settings.raft.server_id == "seq-1");
+    CHECK(settings.raft.heartbeat_timeout == 1s);
+    CHECK(settings.raft.election_timeout == 1s);
+    CHECK(settings.values.duration("raft.snapshot-interval") == 2min);
+    CHECK(settings.health.interval == 1s);
+    CHECK(settings.health.unsafe_interval == 12s);
+    CHECK(settings.values.text("healthcheck.execution-p2p-rpc-url") == "http://127.0.0.1:8545");
+    CHECK(settings.values.count("unsafe-repair-depth") == 32);
+    CHECK(settings.rpc.json_body_limit == 32U * 1024 * 1024);
+    CHECK(settings.rpc.binary_body_limit == 16U * 1024 * 1024);
+    CHECK(settings.rpc.port == 8545);
+    CHECK(settings.values.list("proxy.methods").size() == 6);
+    CHECK(settings.values.count("storage.retain-bytes") == 1U << 30U);
+    CHECK(settings.raft.max_message_size == 1U << 30U);
+    CHECK(settings.values.text("commit.check-hash") == "async");
+    CHECK(settings.values.text("commit.on-sibling") == "refuse");
+    CHECK(settings.network.overrides.empty());
+    CHECK_FALSE(settings.compat_go);
 }
 
 TEST_CASE("flag beats variable beats file beats profile beats default", "[config][load]") {
     Start start;
     start.required().without("RAFT_STORAGE_DIR");
-    start.around.profile = [](const std::string&) -> Result<Profile, ErrorText> {
+    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
         return Profile{{"raft.trailing-logs", "1"},
                        {"rpc.addr", "profile"},
                        {"metrics.addr", "profile"},
@@ -57,11 +57,11 @@ TEST_CASE("flag beats variable beats file beats profile beats default", "[config
     start.file(main_file,
                "[raft]\ntrailing-logs = 2\nstorage.dir = \"/from-file\"\n[rpc]\naddr = \"file\"\n"
                "[metrics]\naddr = \"file\"\n");
-    const auto s = start.settings();
-    CHECK(s.values.count("raft.trailing-logs") == 4);
-    CHECK(s.rpc.addr == "variable");
-    CHECK(s.metrics.addr == "file");
-    CHECK(s.raft.storage_dir == "/from-file");
+    const auto settings = start.settings();
+    CHECK(settings.values.count("raft.trailing-logs") == 4);
+    CHECK(settings.rpc.addr == "variable");
+    CHECK(settings.metrics.addr == "file");
+    CHECK(settings.raft.storage_dir == "/from-file");
     CHECK(contains(start.load().effective, R"("pprof.addr":{"value":"profile","from":"profile"})"));
     CHECK(contains(start.load().effective, R"("rpc.port":{"value":"8545","from":"default"})"));
 }
@@ -76,7 +76,7 @@ TEST_CASE("files of conf.d are read in the order of their names", "[config][load
     CHECK(start.settings().rpc.port == 2);
 }
 
-TEST_CASE("the file may be elsewhere, absent or unwanted", "[config][load]") {
+TEST_CASE("--config selects another file or none, and a missing one is an error", "[config][load]") {
     Start start;
     start.required().file(main_file, "[rpc]\nport = 1\n").file("/x/y.toml", "[rpc]\nport = 2\n");
     start.file("/x/conf.d/1.toml", "[rpc]\naddr = \"x\"\n");
@@ -117,7 +117,7 @@ TEST_CASE("all problems are reported at once", "[config][load]") {
     }
 }
 
-TEST_CASE("each limit is refused by its name", "[config][load]") {
+TEST_CASE("a value outside its limits gets a specific error", "[config][load]") {
     const auto [name, value, part] = GENERATE(table<std::string, std::string, std::string>({
         {"CONSENSUS_ADDR", "", "missing consensus address"},
         {"CONSENSUS_PORT", "-1", "invalid RPC port (consensus.port: -1)"},
@@ -172,28 +172,28 @@ TEST_CASE("compat=go selects op-conductor's defaults, and an explicit option sti
     Start start;
     start.required().variable("COMPAT", "go").variable("COMMIT_STRICT", "true");
     start.file(main_file, "unsafe-repair-depth = 7\n");
-    const auto s = start.settings();
-    CHECK(s.compat_go);
-    CHECK(s.rpc.json_body_limit == 5U * 1024 * 1024);
-    CHECK(s.values.text("commit.on-sibling") == "go");
-    CHECK_FALSE(s.values.flag("paused.yield-leadership"));
-    CHECK_FALSE(s.values.flag("shutdown.transfer-leadership"));
-    CHECK_FALSE(s.values.flag("rollup-boost.hold-partial"));
-    CHECK_FALSE(s.raft.fast_failover);
-    CHECK(s.values.duration("control.startup-grace") == 0s);
-    CHECK(s.values.duration("control.catchup-timeout") == 0s);
-    CHECK(s.values.list("rpc.cors-origins") == std::vector<std::string>{"*"});
-    CHECK(s.values.flag("commit.strict"));
-    CHECK(s.values.count("unsafe-repair-depth") == 7);
+    const auto settings = start.settings();
+    CHECK(settings.compat_go);
+    CHECK(settings.rpc.json_body_limit == 5U * 1024 * 1024);
+    CHECK(settings.values.text("commit.on-sibling") == "go");
+    CHECK_FALSE(settings.values.flag("paused.yield-leadership"));
+    CHECK_FALSE(settings.values.flag("shutdown.transfer-leadership"));
+    CHECK_FALSE(settings.values.flag("rollup-boost.hold-partial"));
+    CHECK_FALSE(settings.raft.fast_failover);
+    CHECK(settings.values.duration("control.startup-grace") == 0s);
+    CHECK(settings.values.duration("control.catchup-timeout") == 0s);
+    CHECK(settings.values.list("rpc.cors-origins") == std::vector<std::string>{"*"});
+    CHECK(settings.values.flag("commit.strict"));
+    CHECK(settings.values.count("unsafe-repair-depth") == 7);
     // Defaults that protect stored data stay.
-    CHECK(s.values.duration("storage.stall-timeout") == 2s);
-    CHECK(s.raft.join == Join::automatic);
+    CHECK(settings.values.duration("storage.stall-timeout") == 2s);
+    CHECK(settings.raft.join == Join::automatic);
 }
 
 TEST_CASE("the runbook's variables start the daemon", "[config][load][S-61]") {
     Start start;
     start.required().without("CONSENSUS_ADDR").without("RAFT_SERVER_ID");
-    start.around.environment["RAFT_SERVER_ID_PREFIX"] = "sequencer-0";
+    start.deps.environment["RAFT_SERVER_ID_PREFIX"] = "sequencer-0";
     CHECK(start.settings().raft.server_id == "sequencer-0");
     CHECK(start.settings().consensus.addr == "127.0.0.1");
     const auto loaded = start.load();
@@ -206,7 +206,7 @@ TEST_CASE("the runbook's variables start the daemon", "[config][load][S-61]") {
     // An explicit id takes precedence.
     const auto set = Start{}.required();
     auto other = set;
-    other.around.environment["RAFT_SERVER_ID_PREFIX"] = "x";
+    other.deps.environment["RAFT_SERVER_ID_PREFIX"] = "x";
     CHECK(other.settings().raft.server_id == "seq-1");
 }
 
@@ -246,7 +246,7 @@ TEST_CASE("the effective configuration is JSON without credentials", "[config][l
     CHECK(std::get<Settings>(loaded.outcome).node.url == "http://u:s3cret@h:1/?key=s3cret");
 }
 
-TEST_CASE("peers come from the flag, the variable or the file, whole", "[config][load][S-63]") {
+TEST_CASE("the peer list of a flag or variable replaces the whole list of the file", "[config][load][S-63]") {
     Start start;
     start.required().file(main_file, "[[peers.rpc]]\nid = \"f\"\nurl = \"https://f\"\nca = \"/ca\"\n");
     CHECK(start.settings().peers.rpc == std::vector<PeerRpc>{{"f", "https://f", "/ca", ""}});
@@ -265,7 +265,7 @@ TEST_CASE("help and version exit with code 0", "[config][load]") {
         CHECK_FALSE(exit.crit);
         CHECK(contains(exit.output, "1.2.3-test"));
     }
-    // A bad variable is met first, as in Go.
+    // As in op-conductor, an invalid variable is reported even with --help.
     CHECK(
         contains(Start{}.words({"--help"}).variable("PAUSED", "maybe").refusal(), "could not parse \"maybe\""));
 }
@@ -289,20 +289,20 @@ TEST_CASE("a profile that cannot be loaded is refused", "[config][load]") {
     Start start;
     start.required().variable("NETWORK", "op-mainet");
     CHECK(start.settings().network.profile == "op-mainet");
-    start.around.profile = [](const std::string&) -> Result<Profile, ErrorText> {
+    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
         return ErrorText{"did you mean \"op-mainnet\"?"};
     };
     CHECK(contains(start.refusal(),
                    "failed to load rollup config: invalid network: \"op-mainet\"; did you mean "
                    "\"op-mainnet\"?"));
-    start.around.profile = [](const std::string&) -> Result<Profile, ErrorText> {
+    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
         return Profile{{"no.such", "1"}, {"rpc.port", "x"}};
     };
     CHECK(contains(start.refusal(), "profile \"op-mainet\": no.such: no such option"));
     CHECK(contains(start.refusal(), "profile \"op-mainet\": rpc.port: strconv.ParseInt"));
 }
 
-TEST_CASE("a rollup config is read where it can be, and never stops a start", "[config][load]") {
+TEST_CASE("a missing or invalid rollup config is only a warning", "[config][load]") {
     Start start;
     start.required().variable("ROLLUP_CONFIG", "/r.json").variable("OVERRIDE_JOVIAN", "17");
     CHECK(has_line(start.load(), "rollup config is not used",
@@ -312,7 +312,7 @@ TEST_CASE("a rollup config is read where it can be, and never stops a start", "[
                    "failed to decode rollup config: not a JSON object"));
     start.file("/r.json", R"({"l2_chain_id":901})");
     CHECK(start.settings().network.rollup_config == R"({"l2_chain_id":901})");
-    start.variable("OVERRIDE_LAGOON", "18").variable("OVERRIDE_KEEP_KARST_UPGRADE_GAS", "true");  // no fork
+    start.variable("OVERRIDE_LAGOON", "18").variable("OVERRIDE_KEEP_KARST_UPGRADE_GAS", "true");  // not a fork
     CHECK(start.settings().network.overrides ==
           std::map<std::string, std::uint64_t>{{"jovian", 17}, {"lagoon", 18}});
     start.variable("NETWORK", "n");
@@ -321,10 +321,10 @@ TEST_CASE("a rollup config is read where it can be, and never stops a start", "[
 
 TEST_CASE("colour follows the terminal unless it is set", "[config][load]") {
     Start start;
-    start.required().around.output_is_terminal = true;
+    start.required().deps.output_is_terminal = true;
     CHECK(start.settings().log.color);
     CHECK_FALSE(Start{start}.variable("LOG_COLOR", "false").settings().log.color);
-    start.around.output_is_terminal = false;
+    start.deps.output_is_terminal = false;
     CHECK_FALSE(start.settings().log.color);
     CHECK(Start{start}.words({"--log.color"}).settings().log.color);
 }
@@ -338,7 +338,7 @@ TEST_CASE("durations of centuries are clamped", "[config][load]") {
     CHECK(start.settings().values.duration("raft.heartbeat-timeout") == longest_duration);
 }
 
-TEST_CASE("the real disk is read within a bound", "[config][load]") {
+TEST_CASE("disk_files() reads up to 16 MiB and gives the reason for an error", "[config][load]") {
     const auto files = disk_files();
     CHECK(files.read("/no/such/file").error().text == "no such file or directory");
     CHECK(files.read("/").error().text == "is a directory");

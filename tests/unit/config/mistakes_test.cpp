@@ -130,8 +130,8 @@ TEST_CASE("an unreadable default file or conf.d is an error", "[config][mistakes
 TEST_CASE("an unknown network is a warning unless its profile is needed", "[config][mistakes]") {
     Start start;
     start.required().variable("NETWORK", "devnet");
-    start.around.profile = [](const std::string&) -> Result<Profile, ErrorText> { return ErrorText{"a hint"}; };
-    start.around.unknown_network = [](const std::string&) { return true; };
+    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> { return ErrorText{"a hint"}; };
+    start.deps.unknown_network = [](const std::string&) { return true; };
     CHECK(start.settings().network.unknown);
     CHECK(has_line(start.load(), "unknown network, continuing without its profile", "devnet"));
     CHECK_THAT(only_problem(start.without("HEALTHCHECK_INTERVAL")), Contains("invalid network: \"devnet\""));
@@ -167,7 +167,7 @@ TEST_CASE("an env file is parsed as systemd does", "[config][local]") {
 TEST_CASE("the local daemon is found although required options are missing", "[config][local]") {
     Start start;
     static_cast<void>(start.load());  // connects `around.files`
-    const auto& files = start.around.files;
+    const auto& files = start.deps.files;
     CHECK(find_local_daemon({}, files).rpc_source.empty());
     start.file("/etc/conductord/conf.d/a.toml", "[rpc]\nport = 1\naddr = \"::1\"\n");
     CHECK(find_local_daemon({}, files).rpc_url == "http://[::1]:1");

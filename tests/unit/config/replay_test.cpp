@@ -16,13 +16,13 @@ using namespace conductor::config;
 
 namespace {
 
-struct Recorded {
+struct RecordedStart {
     std::string name;
     std::string flavour;
     std::vector<std::string> words;
     Environment environment;
     int exit{0};
-    bool ran{false};  // it started, and had to be stopped
+    bool kept_running{false};  // it started, and had to be stopped
     std::string out;
 };
 
@@ -37,8 +37,8 @@ std::string unzipped(const std::string& path) {
     return text;
 }
 
-Recorded parse(std::string_view line) {
-    Recorded out;
+RecordedStart parse(std::string_view line) {
+    RecordedStart out;
     const auto object = json::first_value(line);
     REQUIRE(object.has_value());
     json::MemberCursor members{*object};
@@ -48,7 +48,7 @@ Recorded parse(std::string_view line) {
         if (key == "flavour") out.flavour = json::unescape(member->value.raw);
         if (key == "stdout") out.out = json::unescape(member->value.raw);
         if (key == "exit") out.exit = std::stoi(std::string{member->value.raw});
-        if (key == "had_to_be_stopped") out.ran = member->value.raw == "true";
+        if (key == "had_to_be_stopped") out.kept_running = member->value.raw == "true";
         if (key == "args") {
             json::ElementCursor items{member->value};
             while (const auto item = items.next()) out.words.push_back(json::unescape(item->raw));
@@ -62,8 +62,8 @@ Recorded parse(std::string_view line) {
     return out;
 }
 
-std::vector<Recorded> recordings() {
-    std::vector<Recorded> out;
+std::vector<RecordedStart> recordings() {
+    std::vector<RecordedStart> out;
     for (const std::string flavour : {"okx", "base"}) {
         const auto text =
             unzipped(conductor::checkout::test_data() + "/config/bad-starts-" + flavour + ".jsonl.gz");
@@ -76,7 +76,7 @@ std::vector<Recorded> recordings() {
     return out;
 }
 
-// The message of the recorded CRIT line, as the text that was quoted there.
+// The unquoted `message` field of the recorded CRIT line.
 std::string crit_message(const std::string& out) {
     const std::string mark = R"(lvl=crit msg="Application failed" message=")";
     auto at = out.find(mark);
@@ -121,26 +121,26 @@ std::map<std::string, Divergence> divergences() {
     return out;
 }
 
-test::Start as_recorded(const Recorded& recorded) {
+test::Start as_recorded(const RecordedStart& recorded) {
     test::Start start;
-    start.around.environment = recorded.environment;
+    start.deps.environment = recorded.environment;
     start.words(recorded.words);
     start.file("/net/rollup.json", R"({"l2_chain_id":901})");
     if (recorded.name == "rollup config bad")
         start.file(recorded.environment.at("OP_CONDUCTOR_ROLLUP_CONFIG"), "{");
-    start.around.profile = [](const std::string& network) -> Result<Profile, ErrorText> {
+    start.deps.profile = [](const std::string& network) -> Result<Profile, ErrorText> {
         if (network == "op-sepolia") return Profile{};
         return ErrorText{"did you mean \"op-sepolia\"?"};
     };
-    start.around.unknown_network = [](const std::string&) { return true; };
+    start.deps.unknown_network = [](const std::string&) { return true; };
     return start;
 }
 
 // How the result differs from the recording; empty if it does not.
-std::string difference(const Recorded& recorded, test::Start start) {
+std::string difference(const RecordedStart& recorded, test::Start start) {
     const auto loaded = start.load();
     const auto* exit = std::get_if<Exit>(&loaded.outcome);
-    if (recorded.ran || fails_later.contains(recorded.name))
+    if (recorded.kept_running || fails_later.contains(recorded.name))
         return exit == nullptr
                    ? ""
                    : "conductord refuses: " + (exit->crit ? exit->crit->fields.at(0).second : exit->output);

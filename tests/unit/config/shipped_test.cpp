@@ -27,13 +27,13 @@ std::string shipped(const std::string& file) {
     return {std::istreambuf_iterator<char>{in}, {}};
 }
 
-std::string with(std::string text, const std::string& between, const std::string& and_then,
-                 const std::string& new_text) {
-    const auto begin = text.find(between);
-    const auto end = text.find(and_then);
+std::string replace_between(std::string text, const std::string& begin_mark, const std::string& end_mark,
+                            const std::string& new_text) {
+    const auto begin = text.find(begin_mark);
+    const auto end = text.find(end_mark);
     REQUIRE(begin != std::string::npos);
     REQUIRE(end != std::string::npos);
-    return text.replace(begin + between.size(), end - begin - between.size(), new_text);
+    return text.replace(begin + begin_mark.size(), end - begin - begin_mark.size(), new_text);
 }
 
 void check_file(const std::string& file, const std::string& expected) {
@@ -172,21 +172,21 @@ std::string environment() {
 /// Escapes backslashes, hyphens, and a dot or quote at the start of a line.
 std::string roff(const std::string& text) {
     std::string out;
-    bool begins = true;
+    bool at_line_start = true;
     for (const char c : text) {
-        if (begins && (c == '.' || c == '\'')) out += "\\&";
+        if (at_line_start && (c == '.' || c == '\'')) out += "\\&";
         if (c == '\\')
             out += "\\e";
         else if (c == '-')
             out += "\\-";
         else
             out += c;
-        begins = c == '\n';
+        at_line_start = c == '\n';
     }
     return out;
 }
 
-std::string manual() {
+std::string man_page_options() {
     std::string out;
     for (const auto& option : options()) {
         out += ".TP\n\\fB\\-\\-" + roff(std::string{option.name}) + "\\fR" +
@@ -216,14 +216,15 @@ TEST_CASE("the environment file names every variable with its default and sets n
 TEST_CASE("the manual page of the daemon has every flag", "[config][packaging]") {
     const auto page = shipped("packaging/man/conductord.8");
     check_file("packaging/man/conductord.8",
-               with(page, ".\\\" options begin\n", ".\\\" options end\n", manual()));
+               replace_between(page, ".\\\" options begin\n", ".\\\" options end\n", man_page_options()));
 }
 
 TEST_CASE("the example file and the reference page list every option", "[config][packaging]") {
     const std::string example = "config/conductord.example.toml";
-    check_file(example, with(shipped(example), "# ---- Options\n", "# ---- Tables", example_file()));
+    check_file(example, replace_between(shipped(example), "# ---- Options\n", "# ---- Tables", example_file()));
     const std::string page = "docs/options.md";
-    check_file(page, with(shipped(page), "<!-- options begin -->\n", "<!-- options end -->", reference_page()));
+    check_file(page, replace_between(shipped(page), "<!-- options begin -->\n", "<!-- options end -->",
+                                     reference_page()));
     for (const auto& note : option_notes()) {
         CAPTURE(note.first);
         CHECK(find_option(note.first) != nullptr);
@@ -236,7 +237,7 @@ TEST_CASE("the first block of the env template starts a reachable member that is
     const auto block = file.substr(0, file.find("# ---- All\n"));
     test::Start start;
     for (const auto line : conductor::text::split(block, '\n'))
-        if (line.starts_with("#OP_")) start.around.environment.merge(parse_environment_file(line.substr(1)));
+        if (line.starts_with("#OP_")) start.deps.environment.merge(parse_environment_file(line.substr(1)));
     const auto values = start.settings().values;
     CHECK_FALSE(values.flag("paused"));
     CHECK_FALSE(values.flag("raft.bootstrap"));

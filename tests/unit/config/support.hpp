@@ -34,15 +34,15 @@ public:
         return variable("HEALTHCHECK_UNSAFE_INTERVAL", "12").variable("HEALTHCHECK_MIN_PEER_COUNT", "1");
     }
     Start& variable(const std::string& name, const std::string& value) {
-        around.environment["OP_CONDUCTOR_" + name] = value;
+        deps.environment["OP_CONDUCTOR_" + name] = value;
         return *this;
     }
     Start& without(const std::string& name) {
-        around.environment.erase("OP_CONDUCTOR_" + name);
+        deps.environment.erase("OP_CONDUCTOR_" + name);
         return *this;
     }
     Start& words(std::vector<std::string> more) {
-        words_.insert(words_.end(), more.begin(), more.end());
+        arguments_.insert(arguments_.end(), more.begin(), more.end());
         return *this;
     }
     Start& file(const std::string& path, const std::string& text) {
@@ -51,14 +51,14 @@ public:
     }
 
     [[nodiscard]] Loaded load() {
-        around.version = "1.2.3-test";
-        around.files.exists = [this](const std::string& path) { return files_.contains(path); };
-        around.files.read = [this](const std::string& path) -> Result<FileText, ErrorText> {
+        deps.version = "1.2.3-test";
+        deps.files.exists = [this](const std::string& path) { return files_.contains(path); };
+        deps.files.read = [this](const std::string& path) -> Result<FileText, ErrorText> {
             const auto found = files_.find(path);
             if (found == files_.end()) return ErrorText{"no such file or directory"};
             return FileText{found->second};
         };
-        around.files.list = [this](const std::string& directory) {
+        deps.files.list = [this](const std::string& directory) {
             std::vector<std::string> names;
             // In reverse, because a real directory has no order either.
             for (auto at = files_.rbegin(); at != files_.rend(); ++at)
@@ -66,16 +66,16 @@ public:
                     names.push_back(at->first.substr(directory.size() + 1));
             return names;
         };
-        return config::load(words_, around);
+        return config::load(arguments_, deps);
     }
-    /// The start must succeed.
+    /// Throws if the start fails.
     [[nodiscard]] Settings settings() {
         auto loaded = load();
         if (const auto* exit = std::get_if<Exit>(&loaded.outcome))
             throw std::runtime_error{exit->crit ? exit->crit->fields.at(0).second : exit->output};
         return std::get<Settings>(std::move(loaded.outcome));
     }
-    /// The start must fail; the message of its CRIT line.
+    /// The message of the CRIT line. Throws if the start succeeds.
     [[nodiscard]] std::string refusal() {
         const auto loaded = load();
         const auto* exit = std::get_if<Exit>(&loaded.outcome);
@@ -83,10 +83,10 @@ public:
         return exit->crit->fields.at(0).second;
     }
 
-    Dependencies around;
+    Dependencies deps;
 
 private:
-    std::vector<std::string> words_;
+    std::vector<std::string> arguments_;
     std::map<std::string, std::string> files_;
 };
 

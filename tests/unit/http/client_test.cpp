@@ -24,10 +24,10 @@ Call call_to(std::uint16_t port, Duration limit = 5s) {
     return call;
 }
 
-struct World {
+struct ClientFixture {
     asio::io_context context;  // outlives the client, whose sockets live in it
     Client client;
-    Result<Answer, Failure> ask(Call call) { return test::run(context, client.exchange(std::move(call))); }
+    Result<Answer, Failure> send(Call call) { return test::run(context, client.exchange(std::move(call))); }
 };
 
 void answer_all(Line& line) {
@@ -43,8 +43,8 @@ TEST_CASE("a request carries its length, host and type, and asks for no compress
             request = line.read_request();
             line.send(ok("yes"));
         }}};
-        World world;
-        const auto answer = world.ask(call_to(peer.port()));
+        ClientFixture fixture;
+        const auto answer = fixture.send(call_to(peer.port()));
         REQUIRE(answer.has_value());
         CHECK(answer->status == 200);
         CHECK(answer->body == "yes");
@@ -58,39 +58,39 @@ TEST_CASE("a request carries its length, host and type, and asks for no compress
 
 TEST_CASE("calls to one server share a connection", "[runtime][http]") {
     Peer peer{{answer_all, answer_all}};
-    World world;
-    for (int i = 0; i < 3; ++i) REQUIRE(world.ask(call_to(peer.port())).has_value());
+    ClientFixture fixture;
+    for (int i = 0; i < 3; ++i) REQUIRE(fixture.send(call_to(peer.port())).has_value());
     CHECK(peer.accepted() == 1);
-    CHECK(world.client.kept() == 1);
+    CHECK(fixture.client.idle_connections() == 1);
 }
 
 TEST_CASE("the number of idle connections is limited", "[runtime][http]") {
     std::vector<std::unique_ptr<Peer>> peers;
-    World world;
+    ClientFixture fixture;
     while (peers.size() <= Client::max_idle_connections) {
         peers.emplace_back(new Peer{{answer_all}});
-        REQUIRE(world.ask(call_to(peers.back()->port())).has_value());
+        REQUIRE(fixture.send(call_to(peers.back()->port())).has_value());
     }
-    CHECK(world.client.kept() == Client::max_idle_connections);
+    CHECK(fixture.client.idle_connections() == Client::max_idle_connections);
 }
 
 TEST_CASE("a connection is closed after the idle limit", "[runtime][http][slow]") {
     Peer first{{answer_all}};
-    World world;
-    REQUIRE(world.ask(call_to(first.port())).has_value());
-    const auto kept_after_another_call = [&] {
-        CHECK_FALSE(world.ask(call_to(test::free_port())).has_value());
-        return world.client.kept();
+    ClientFixture fixture;
+    REQUIRE(fixture.send(call_to(first.port())).has_value());
+    const auto idle_after_another_call = [&] {
+        CHECK_FALSE(fixture.send(call_to(test::free_port())).has_value());
+        return fixture.client.idle_connections();
     };
-    CHECK(kept_after_another_call() == 1);
+    CHECK(idle_after_another_call() == 1);
     std::this_thread::sleep_for(Client::idle_limit);
-    CHECK(kept_after_another_call() == 0);
+    CHECK(idle_after_another_call() == 0);
 }
 
 TEST_CASE("a refused connection has Go's error text", "[runtime][http]") {
-    World world;
+    ClientFixture fixture;
     const auto port = test::free_port();
-    const auto answer = world.ask(call_to(port));
+    const auto answer = fixture.send(call_to(port));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::refused);
     CHECK(answer.error().text ==
@@ -99,14 +99,14 @@ TEST_CASE("a refused connection has Go's error text", "[runtime][http]") {
 
 TEST_CASE("a call to a silent server times out", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
-    World world;
-    const auto begun = std::chrono::steady_clock::now();
-    const auto answer = world.ask(call_to(peer.port(), 100ms));
+    ClientFixture fixture;
+    const auto started = std::chrono::steady_clock::now();
+    const auto answer = fixture.send(call_to(peer.port(), 100ms));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::timed_out);
     CHECK(answer.error().text == "context deadline exceeded");
-    CHECK(std::chrono::steady_clock::now() - begun < 3s);
-    CHECK(world.client.kept() == 0);
+    CHECK(std::chrono::steady_clock::now() - started < 3s);
+    CHECK(fixture.client.idle_connections() == 0);
 }
 
 TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
@@ -115,22 +115,22 @@ TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
         line.send("HTTP/1.1 200 OK\r\n");
         for (int i = 0; i < 1000 && line.send("X: y\r\n"); ++i) std::this_thread::sleep_for(5ms);
     }}};
-    World world;
-    const auto begun = std::chrono::steady_clock::now();
-    const auto answer = world.ask(call_to(peer.port(), 100ms));
+    ClientFixture fixture;
+    const auto started = std::chrono::steady_clock::now();
+    const auto answer = fixture.send(call_to(peer.port(), 100ms));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::timed_out);
-    CHECK(std::chrono::steady_clock::now() - begun < 4s);
+    CHECK(std::chrono::steady_clock::now() - started < 4s);
 }
 
 TEST_CASE("the client is usable after a cancelled call", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }, answer_all}};
-    World world;
-    auto given_up = within(50ms, world.client.exchange(call_to(peer.port())));
-    CHECK(test::run(world.context, std::move(given_up)).error() == asio::error::timed_out);
-    CHECK(world.client.kept() == 0);
-    CHECK(world.ask(call_to(peer.port())).has_value());
-    CHECK(world.client.kept() == 1);
+    ClientFixture fixture;
+    auto cancelled = within(50ms, fixture.client.exchange(call_to(peer.port())));
+    CHECK(test::run(fixture.context, std::move(cancelled)).error() == asio::error::timed_out);
+    CHECK(fixture.client.idle_connections() == 0);
+    CHECK(fixture.send(call_to(peer.port())).has_value());
+    CHECK(fixture.client.idle_connections() == 1);
 }
 
 TEST_CASE("a truncated response is an error", "[runtime][http]") {
@@ -138,10 +138,10 @@ TEST_CASE("a truncated response is an error", "[runtime][http]") {
         line.read_request();
         line.send("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
     }}};
-    World world;
+    ClientFixture fixture;
     auto call = call_to(peer.port());
     call.repeat = Repeat::once;
-    const auto answer = world.ask(call);
+    const auto answer = fixture.send(call);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::closed);
     CHECK(answer.error().text == "unexpected EOF");
@@ -149,8 +149,8 @@ TEST_CASE("a truncated response is an error", "[runtime][http]") {
 
 TEST_CASE("a close without a response is reported as EOF", "[runtime][http]") {
     Peer peer{{[](Line& line) { line.read_request(); }}};
-    World world;
-    const auto answer = world.ask(call_to(peer.port()));
+    ClientFixture fixture;
+    const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::closed);
     CHECK(answer.error().text == "EOF");
@@ -161,8 +161,8 @@ TEST_CASE("a reset connection names both ends and the cause", "[runtime][http]")
         line.read_request();
         line.reset();
     }}};
-    World world;
-    const auto answer = world.ask(call_to(peer.port()));
+    ClientFixture fixture;
+    const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::closed);
     CHECK(answer.error().text.find(": read: connection reset by peer") != std::string::npos);
@@ -174,23 +174,23 @@ TEST_CASE("a response above the limit is rejected and its connection closed", "[
         line.send(ok(std::string(101, 'x')));
         line.wait_for_close();
     }}};
-    World world;
+    ClientFixture fixture;
     auto call = call_to(peer.port());
     call.answer_limit = 100;
-    const auto answer = world.ask(call);
+    const auto answer = fixture.send(call);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::too_large);
     CHECK(answer.error().text == "answer of more than 100 bytes");
-    CHECK(world.client.kept() == 0);
+    CHECK(fixture.client.idle_connections() == 0);
 }
 
 TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") {
     Peer peer{{[](Line& line) {
         line.send("SSH-2.0-OpenSSH\r\n");
-        line.wait_for_close();  // or unread bytes would turn the end into a reset
+        line.wait_for_close();  // closing with unread input would send a reset
     }}};
-    World world;
-    const auto answer = world.ask(call_to(peer.port()));
+    ClientFixture fixture;
+    const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::bad_response);
 }
@@ -200,11 +200,11 @@ TEST_CASE("a response that arrives before the request was read is returned", "[r
         line.send("HTTP/1.1 413 Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig");
         line.wait_for_close();
     }}};
-    World world;
-    const auto answer = world.ask(call_to(peer.port()));
+    ClientFixture fixture;
+    const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE(answer.has_value());
     CHECK(answer->status == 413);
-    CHECK(world.client.kept() == 0);
+    CHECK(fixture.client.idle_connections() == 0);
 }
 
 TEST_CASE("after the peer restarted the next call opens a fresh connection", "[runtime][http]") {
@@ -212,15 +212,16 @@ TEST_CASE("after the peer restarted the next call opens a fresh connection", "[r
         line.read_request();
         line.send(ok("{}"));
     };
-    World world;
+    ClientFixture fixture;
     std::uint16_t port = 0;
     {
         Peer peer{{one_answer}};
         port = peer.port();
-        REQUIRE(world.ask(call_to(port)).has_value());
+        REQUIRE(fixture.send(call_to(port)).has_value());
     }
     Peer again{{one_answer}, port};
-    const auto answer = world.ask(call_to(port));  // Repeat::never: the dead one is seen before it is used
+    const auto answer =
+        fixture.send(call_to(port));  // the client detects the closed connection before using it
     CHECK(answer.has_value());
     CHECK(again.accepted() == 1);
 }
@@ -233,11 +234,11 @@ TEST_CASE("a request on a dying connection is retried only with Repeat::once", "
     };
     const auto repeat = GENERATE(Repeat::never, Repeat::once);
     Peer peer{{one_answer_then_close, answer_all}};
-    World world;
-    REQUIRE(world.ask(call_to(peer.port())).has_value());
+    ClientFixture fixture;
+    REQUIRE(fixture.send(call_to(peer.port())).has_value());
     auto call = call_to(peer.port());
     call.repeat = repeat;
-    const auto answer = world.ask(call);
+    const auto answer = fixture.send(call);
     CHECK(answer.has_value() == (repeat == Repeat::once));
     if (!answer) CHECK(answer.error().code == Errc::closed);
 }
@@ -256,11 +257,11 @@ TEST_CASE("a request that was not sent completely is always retried", "[runtime]
                        arrived = line.read_request().size();
                        line.send(ok("{}"));
                    }}};
-        World world;
-        REQUIRE(world.ask(call_to(peer.port())).has_value());
+        ClientFixture fixture;
+        REQUIRE(fixture.send(call_to(peer.port())).has_value());
         auto call = call_to(peer.port(), 20s);
         call.body = large;
-        CHECK(world.ask(call).has_value());
+        CHECK(fixture.send(call).has_value());
     }
     CHECK(arrived > large.size());
 }
@@ -271,8 +272,8 @@ TEST_CASE("a redirect is not followed", "[runtime][http]") {
         line.send("HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
         line.wait_for_close();
     }}};
-    World world;
-    const auto answer = world.ask(call_to(peer.port()));
+    ClientFixture fixture;
+    const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE(answer.has_value());
     CHECK(answer->status == 307);
     CHECK(peer.accepted() == 1);
@@ -286,10 +287,10 @@ TEST_CASE("credentials of the URL are sent unless the call brings its own", "[ru
             request = line.read_request();
             line.send(ok("{}"));
         }}};
-        World world;
+        ClientFixture fixture;
         Call call{*read_url("http://a:b@127.0.0.1:" + std::to_string(peer.port()))};
         if (own) call.fields.emplace_back("Authorization", "Bearer t");
-        REQUIRE(world.ask(call).has_value());
+        REQUIRE(fixture.send(call).has_value());
     }
     CHECK(request.find(own ? "\r\nAuthorization: Bearer t\r\n" : "\r\nAuthorization: Basic YTpi\r\n") !=
           std::string::npos);
@@ -298,10 +299,10 @@ TEST_CASE("credentials of the URL are sent unless the call brings its own", "[ru
 
 TEST_CASE("a header field with a line break is not sent", "[runtime][http]") {
     Peer peer{{answer_all}};
-    World world;
+    ClientFixture fixture;
     auto call = call_to(peer.port());
     call.fields.emplace_back("X", "a\r\nContent-Length: 0");
-    const auto answer = world.ask(call);
+    const auto answer = fixture.send(call);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == Errc::unreachable);
     CHECK(peer.accepted() == 0);
@@ -340,10 +341,10 @@ TEST_CASE("a failed lookup has its own error code and text", "[runtime][http]") 
 TEST_CASE("when the first address refuses the second is tried", "[runtime][http]") {
     Peer peer{{answer_all}};
     asio::io_context context;
-    const auto dead = test::free_port();
-    Client client{[dead](std::string, std::uint16_t port) -> asio::awaitable<Result<Endpoints>> {
+    const auto closed_port = test::free_port();
+    Client client{[closed_port](std::string, std::uint16_t port) -> asio::awaitable<Result<Endpoints>> {
         Endpoints both;
-        both.emplace_back(asio::ip::address_v4::loopback(), dead);
+        both.emplace_back(asio::ip::address_v4::loopback(), closed_port);
         both.emplace_back(asio::ip::address_v4::loopback(), port);
         co_return both;
     }};
@@ -352,20 +353,20 @@ TEST_CASE("when the first address refuses the second is tried", "[runtime][http]
 }
 
 TEST_CASE("an address that drops packets leaves time for the next one", "[runtime][http]") {
-    const test::BlackHole hole;
+    const test::BlackHole black_hole;
     Peer peer{{answer_all}};
     asio::io_context context;
-    const bool last = GENERATE(false, true);
+    const bool both_drop = GENERATE(false, true);
     Client client{[&](std::string, std::uint16_t port) -> asio::awaitable<Result<Endpoints>> {
         Endpoints both;
-        both.emplace_back(asio::ip::address_v4::loopback(), hole.port());
-        both.emplace_back(asio::ip::address_v4::loopback(), last ? hole.port() : port);
+        both.emplace_back(asio::ip::address_v4::loopback(), black_hole.port());
+        both.emplace_back(asio::ip::address_v4::loopback(), both_drop ? black_hole.port() : port);
         co_return both;
     }};
     Call call{*read_url("http://node:" + std::to_string(peer.port()))};
     call.limit = 1s;
     const auto answer = test::run(context, client.exchange(call));
-    CHECK(answer.has_value() == !last);
+    CHECK(answer.has_value() == !both_drop);
     if (!answer) CHECK(answer.error().code == Errc::timed_out);
 }
 
@@ -375,9 +376,9 @@ TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[ru
         line.read_request();
         line.send("HTTP/1.1 403 Forbidden\r\n\r\n" + body);
     }}};
-    World world;
-    JsonRpcClient client{world.client};
-    const auto result = test::run(world.context, client.call(RpcCall{call_to(peer.port()).url, "m"}));
+    ClientFixture fixture;
+    JsonRpcClient client{fixture.client};
+    const auto result = test::run(fixture.context, client.call(RpcCall{call_to(peer.port()).url, "m"}));
     REQUIRE_FALSE(result.has_value());
     CHECK(result.error().code == 403);
     CHECK((result.error().message.find("add 127.0.0.1 to op-geth's --http.vhosts") != std::string::npos) ==
@@ -386,11 +387,11 @@ TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[ru
 
 TEST_CASE("a JSON-RPC call returns a result, an HTTP status or a transport error", "[runtime][jsonrpc]") {
     std::string request;
-    std::string bare;
+    std::string second_request;
     test::Peer peer{{[&](test::Line& line) {
         request = line.read_request();
         line.send(test::ok(R"({"jsonrpc":"2.0","id":1,"result":true})"));
-        bare = line.read_request();
+        second_request = line.read_request();
         line.send("HTTP/1.1 503 Busy\r\nContent-Length: 4\r\nConnection: close\r\n\r\nbusy");
     }}};
     boost::asio::io_context context;
@@ -411,7 +412,8 @@ TEST_CASE("a JSON-RPC call returns a result, an HTTP status or a transport error
     CHECK(busy.error().code == 503);
     CHECK(busy.error().message == "HTTP status 503: busy");
 
-    CHECK(bare.ends_with(R"({"jsonrpc":"2.0","id":2,"method":"m"})"));  // as Go's client asks
+    CHECK(
+        second_request.ends_with(R"({"jsonrpc":"2.0","id":2,"method":"m"})"));  // no params, as in Go's client
 
     RpcCall third{*read_url("http://127.0.0.1:" + std::to_string(test::free_port())), "m"};
     const auto refused = test::run(context, client.call(third));

@@ -14,21 +14,21 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::string answer_of(const std::string& body) {
+std::string ok_response(const std::string& body) {
     return "HTTP/1.1 200 OK\r\nContent-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
 }
 
-struct TlsWorld {
+struct TlsClientFixture {
     boost::asio::io_context context;  // outlives the client, whose sockets live in it
     // Every host leads to the test's server.
     http::Client client{[](const std::string&, std::uint16_t port) { return resolve("127.0.0.1", port); }};
     std::shared_ptr<const TlsTrust> trust;
 
-    explicit TlsWorld(const std::string& ca) : trust{*TlsTrust::make(ca)} {
+    explicit TlsClientFixture(const std::string& ca) : trust{*TlsTrust::make(ca)} {
         ::signal(SIGPIPE, SIG_IGN);  // as the daemon does
     }
-    Result<http::Answer, http::Failure> ask(const std::string& url, Duration limit = 5s,
-                                            http::Repeat repeat = http::Repeat::never) {
+    Result<http::Answer, http::Failure> send(const std::string& url, Duration limit = 5s,
+                                             http::Repeat repeat = http::Repeat::never) {
         http::Call call{*http::read_tls_url(url), "{}"};
         call.limit = limit;
         call.trust = trust;
@@ -36,7 +36,7 @@ struct TlsWorld {
         return test::run(context, client.exchange(std::move(call)));
     }
     std::string body_or_error(const std::string& url) {
-        const auto answer = ask(url);
+        const auto answer = send(url);
         return answer ? answer->body : answer.error().text;
     }
 };
@@ -45,23 +45,23 @@ struct TlsWorld {
 
 TEST_CASE("calls to a trusted TLS server share one connection", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1,DNS:localhost"};
-    TlsServer server{certificate, answer_of("yes")};
+    TlsServer server{certificate, ok_response("yes")};
     const std::string host = GENERATE("127.0.0.1", "localhost");
-    TlsWorld world{certificate.file()};
-    for (int i = 0; i < 3; ++i) CHECK(world.body_or_error(server.url(host)) == "yes");
+    TlsClientFixture fixture{certificate.file()};
+    for (int i = 0; i < 3; ++i) CHECK(fixture.body_or_error(server.url(host)) == "yes");
     CHECK(server.accepted == 1);
     CHECK(server.request.starts_with("POST / HTTP/1.1\r\nHost: " + host));
-    CHECK(world.client.kept() == 1);
+    CHECK(fixture.client.idle_connections() == 1);
 }
 
 TEST_CASE("no request is sent if the certificate is untrusted or for another host", "[runtime][http][tls]") {
     const Certificate certificate{"DNS:elsewhere.example"};
     const Certificate other{"IP:127.0.0.1"};
-    TlsServer server{certificate, answer_of("yes")};
-    // An empty name: the system's authorities.
+    TlsServer server{certificate, ok_response("yes")};
+    // Trusts a certificate for another host (0), an unrelated certificate (1) or the system's authorities (2).
     const auto which = GENERATE(0, 1, 2);
-    TlsWorld world{which == 0 ? certificate.file() : which == 1 ? other.file() : std::string{}};
-    const auto answer = world.ask(server.url());
+    TlsClientFixture fixture{which == 0 ? certificate.file() : which == 1 ? other.file() : std::string{}};
+    const auto answer = fixture.send(server.url());
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == http::Errc::unreachable);
     CHECK(answer.error().text.starts_with("tls: failed to verify certificate: "));
@@ -77,21 +77,21 @@ TEST_CASE("a certificate is checked against the host without its zone or final d
     }));
     CAPTURE(host);
     const Certificate matching{"IP:fe80::1,IP:::1,DNS:node.example"};
-    TlsServer server{matching, answer_of("yes")};
-    CHECK(TlsWorld{matching.file()}.body_or_error(server.url(host)) == "yes");
+    TlsServer server{matching, ok_response("yes")};
+    CHECK(TlsClientFixture{matching.file()}.body_or_error(server.url(host)) == "yes");
     CHECK(server.request.starts_with("POST / HTTP/1.1\r\nHost: " + sent + ":"));
 
     const Certificate foreign{"IP:fe80::2,DNS:other.example"};
-    TlsServer other{foreign, answer_of("yes")};
-    CHECK(TlsWorld{foreign.file()}.body_or_error(other.url(host)).ends_with(" mismatch"));
+    TlsServer other{foreign, ok_response("yes")};
+    CHECK(TlsClientFixture{foreign.file()}.body_or_error(other.url(host)).ends_with(" mismatch"));
     CHECK(other.requests == 0);
 }
 
 TEST_CASE("a host that OpenSSL would treat as a wildcard is rejected", "[runtime][http][tls]") {
     const std::string host = GENERATE(".", ".example");
     const Certificate certificate{"DNS:node.example"};
-    TlsServer server{certificate, answer_of("yes")};
-    CHECK(TlsWorld{certificate.file()}
+    TlsServer server{certificate, ok_response("yes")};
+    CHECK(TlsClientFixture{certificate.file()}
               .body_or_error(server.url(host))
               .starts_with("tls: cannot verify a certificate"));
     CHECK(server.requests == 0);
@@ -107,26 +107,26 @@ TEST_CASE("the system's authorities are loaded once and shared", "[runtime][http
 TEST_CASE("a handshake that hangs times out without blocking the thread", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     TlsServer server{certificate, std::string{}, {.silent = true}};
-    TlsWorld world{certificate.file()};
-    int turns = 0;  // counts other work on the same thread
-    boost::asio::steady_timer timer{world.context, 10ms};
-    timer.async_wait([&](const auto&) { ++turns; });
-    const auto begun = std::chrono::steady_clock::now();
-    const auto answer = world.ask(server.url(), 100ms);
+    TlsClientFixture fixture{certificate.file()};
+    int timer_runs = 0;  // counts other work on the same thread
+    boost::asio::steady_timer timer{fixture.context, 10ms};
+    timer.async_wait([&](const auto&) { ++timer_runs; });
+    const auto started = std::chrono::steady_clock::now();
+    const auto answer = fixture.send(server.url(), 100ms);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == http::Errc::timed_out);
-    CHECK(std::chrono::steady_clock::now() - begun < 3s);
-    CHECK(turns == 1);
+    CHECK(std::chrono::steady_clock::now() - started < 3s);
+    CHECK(timer_runs == 1);
 }
 
 TEST_CASE("a large TLS response arrives whole, and a truncated one is an error", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsWorld world{certificate.file()};
+    TlsClientFixture fixture{certificate.file()};
     const std::string large(1'000'000, 'x');
-    TlsServer whole{certificate, answer_of(large)};
-    CHECK(world.body_or_error(whole.url()) == large);
+    TlsServer whole{certificate, ok_response(large)};
+    CHECK(fixture.body_or_error(whole.url()) == large);
     TlsServer cut{certificate, "HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\nhalf", {.answers = 1}};
-    const auto answer = world.ask(cut.url());
+    const auto answer = fixture.send(cut.url());
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().code == http::Errc::closed);
     CHECK(answer.error().text == "unexpected EOF");
@@ -134,13 +134,13 @@ TEST_CASE("a large TLS response arrives whole, and a truncated one is an error",
 
 TEST_CASE("a request on a dying TLS connection is retried only with Repeat::once", "[runtime][http][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, answer_of("yes"), {.answers = 1, .drops_last_request = true}};
-    TlsWorld world{certificate.file()};
-    CHECK(world.body_or_error(server.url()) == "yes");
-    const auto lost = world.ask(server.url());
+    TlsServer server{certificate, ok_response("yes"), {.answers = 1, .drops_last_request = true}};
+    TlsClientFixture fixture{certificate.file()};
+    CHECK(fixture.body_or_error(server.url()) == "yes");
+    const auto lost = fixture.send(server.url());
     REQUIRE_FALSE(lost.has_value());
     CHECK(lost.error().code == http::Errc::closed);
-    CHECK(world.body_or_error(server.url()) == "yes");
-    CHECK(world.ask(server.url(), 5s, http::Repeat::once).has_value());
+    CHECK(fixture.body_or_error(server.url()) == "yes");
+    CHECK(fixture.send(server.url(), 5s, http::Repeat::once).has_value());
     CHECK(server.accepted == 3);
 }

@@ -22,11 +22,11 @@ struct Listening {
 };
 
 sockaddr_in loopback(std::uint16_t port) {
-    sockaddr_in place{};
-    place.sin_family = AF_INET;
-    place.sin_port = htons(port);
-    place.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    return place;
+    sockaddr_in endpoint{};
+    endpoint.sin_family = AF_INET;
+    endpoint.sin_port = htons(port);
+    endpoint.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    return endpoint;
 }
 
 Listening listen_on(std::uint16_t port) {
@@ -34,13 +34,13 @@ Listening listen_on(std::uint16_t port) {
     created.socket = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int yes = 1;
     setsockopt(created.socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-    auto place = loopback(port);
-    socklen_t size = sizeof place;
-    auto* address = reinterpret_cast<sockaddr*>(&place);
+    auto endpoint = loopback(port);
+    socklen_t size = sizeof endpoint;
+    auto* address = reinterpret_cast<sockaddr*>(&endpoint);
     if (bind(created.socket, address, size) != 0 || listen(created.socket, 8) != 0 ||
         getsockname(created.socket, address, &size) != 0)
         throw std::runtime_error{"cannot listen"};
-    created.port = ntohs(place.sin_port);
+    created.port = ntohs(endpoint.sin_port);
     return created;
 }
 
@@ -128,8 +128,8 @@ BlackHole::BlackHole() {
     sockets_.push_back(created.socket);
     for (int i = 0; i < 4; ++i) {
         const int filler = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
-        const auto place = loopback(created.port);
-        (void)connect(filler, reinterpret_cast<const sockaddr*>(&place), sizeof place);
+        const auto endpoint = loopback(created.port);
+        (void)connect(filler, reinterpret_cast<const sockaddr*>(&endpoint), sizeof endpoint);
         sockets_.push_back(filler);
     }
 }

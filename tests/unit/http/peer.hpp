@@ -12,7 +12,7 @@
 
 namespace conductor::test {
 
-/// One accepted connection, blocking; every wait ends after 5 s or when the peer stops.
+/// One accepted connection. Its functions block; a wait for input ends after 5 s.
 class Line {
 public:
     explicit Line(int socket) : socket_{socket} {}
@@ -40,7 +40,7 @@ using Script = std::function<void(Line&)>;
 
 class Peer {
 public:
-    /// Listens on `port` (0: any free one) and runs one script per connection. Later connections are refused.
+    /// Listens on `port` (0: any free one) and runs one script per connection. Later ones get no response.
     explicit Peer(std::vector<Script> scripts, std::uint16_t port = 0);
     ~Peer();
     Peer(const Peer&) = delete;
@@ -57,7 +57,7 @@ private:
     std::thread thread_;
 };
 
-/// A port whose queue is full: a connection to it neither succeeds nor fails.
+/// A port whose accept queue is full: a connection to it neither succeeds nor fails.
 class BlackHole {
 public:
     BlackHole();

@@ -20,7 +20,7 @@ using test::Peer;
 
 namespace {
 
-std::shared_ptr<BlockingHttp> to_port(std::uint16_t port, Duration timeout = 5s) {
+std::shared_ptr<BlockingHttp> client_for_port(std::uint16_t port, Duration timeout = 5s) {
     HttpEndpoint node;
     node.url = "http://127.0.0.1:" + std::to_string(port);
     node.timeout = timeout;
@@ -38,7 +38,7 @@ HttpCall call_to(std::string_view endpoint) {
 
 }  // namespace
 
-TEST_CASE("a blocking post gives the answer and sends the endpoint's credentials", "[plugin][http]") {
+TEST_CASE("a blocking POST sends the endpoint's credentials and returns the response", "[plugin][http]") {
     std::string request;
     Peer peer{{[&](Line& line) {
         request = line.read_request();
@@ -46,7 +46,7 @@ TEST_CASE("a blocking post gives the answer and sends the endpoint's credentials
         line.read_request();
         line.send("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
     }}};
-    const auto http = to_port(peer.port());
+    const auto http = client_for_port(peer.port());
     const auto posted = http->post(call_to("node"));
     REQUIRE(posted.has_value());
     CHECK(posted->body == "yes");
@@ -65,7 +65,7 @@ TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, wh
           "[plugin][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
     const bool own = GENERATE(true, false);
-    const auto http = to_port(peer.port(), own ? Duration{10s} : Duration{100ms});
+    const auto http = client_for_port(peer.port(), own ? Duration{10s} : Duration{100ms});
     auto call = call_to("node");
     if (own) call.deadline = std::chrono::steady_clock::now() + 100ms;
     const auto begun = std::chrono::steady_clock::now();
@@ -77,7 +77,7 @@ TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, wh
 
 TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
-    const auto http = to_port(peer.port(), 10s);
+    const auto http = client_for_port(peer.port(), 10s);
     auto call = call_to("node");
     call.cancel_fd = eventfd(0, EFD_CLOEXEC);
     std::thread canceller{[fd = call.cancel_fd] {
@@ -94,25 +94,25 @@ TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {
 
 TEST_CASE("requests above the concurrency limit fail immediately until others complete", "[plugin][http]") {
     Peer peer{{[](Line& line) { line.wait_for_close(); }}};
-    const auto http = to_port(peer.port(), 1s);
-    std::atomic<int> late{0};
-    std::atomic<int> turned_away{0};
+    const auto http = client_for_port(peer.port(), 1s);
+    std::atomic<int> timeouts{0};
+    std::atomic<int> rejected{0};
     std::vector<std::thread> callers;
-    constexpr std::ptrdiff_t many = BlockingHttp::max_under_way + 8;
-    std::latch together{many};
-    for (std::ptrdiff_t i = 0; i < many; ++i)
+    constexpr std::ptrdiff_t caller_count = BlockingHttp::max_under_way + 8;
+    std::latch start_line{caller_count};
+    for (std::ptrdiff_t i = 0; i < caller_count; ++i)
         callers.emplace_back([&] {
-            together.arrive_and_wait();
+            start_line.arrive_and_wait();
             const auto answer = http->post(call_to("node"));
             if (answer) return;
-            if (answer.error().kind == Kind::timed_out) ++late;
-            if (answer.error().text == "too many concurrent requests") ++turned_away;
+            if (answer.error().kind == Kind::timed_out) ++timeouts;
+            if (answer.error().text == "too many concurrent requests") ++rejected;
         });
     for (auto& caller : callers) caller.join();
-    CHECK(late + turned_away == static_cast<int>(callers.size()));
-    CHECK(turned_away > 0);
+    CHECK(timeouts + rejected == static_cast<int>(callers.size()));
+    CHECK(rejected > 0);
 
-    // A caller may return before its request has left the count.
+    // A request may still count against the limit shortly after its caller has returned.
     auto again = http->post(call_to("node"));
     for (int tries = 0; tries < 500 && !again.has_value() && again.error().kind != Kind::timed_out; ++tries) {
         std::this_thread::sleep_for(10ms);
@@ -127,7 +127,7 @@ TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]
         line.read_request();
         line.send(test::ok(std::string(2000, 'x')));
     }}};
-    const auto http = to_port(peer.port());
+    const auto http = client_for_port(peer.port());
     const auto large = http->post(call_to("node"));
     REQUIRE_FALSE(large.has_value());
     CHECK(large.error().kind == Kind::too_large);
@@ -136,7 +136,7 @@ TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]
     REQUIRE_FALSE(nowhere.has_value());
     CHECK(nowhere.error().kind == Kind::no_endpoint);
 
-    const auto dead = to_port(test::free_port());
+    const auto dead = client_for_port(test::free_port());
     const auto refused = dead->post(call_to("node"));
     REQUIRE_FALSE(refused.has_value());
     CHECK(refused.error().kind == Kind::unreachable);
@@ -150,7 +150,7 @@ TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]
 }
 
 TEST_CASE("a path cannot take the credentials to another host", "[plugin][http]") {
-    const auto http = to_port(80);
+    const auto http = client_for_port(80);
     auto call = call_to("node");
     call.path = GENERATE("0/x", ".example/", "@evil/");
     const auto answer = http->get(call);
@@ -159,10 +159,10 @@ TEST_CASE("a path cannot take the credentials to another host", "[plugin][http]"
     CHECK(answer.error().text.find("refused") == std::string::npos);
 }
 
-TEST_CASE("an invalid endpoint is named at the start", "[plugin][http]") {
-    HttpEndpoint odd;
-    odd.url = "gopher://node";
-    const auto created = BlockingHttp::make({{"el", odd}});
+TEST_CASE("an invalid endpoint fails at startup, and the error names it", "[plugin][http]") {
+    HttpEndpoint invalid;
+    invalid.url = "gopher://node";
+    const auto created = BlockingHttp::make({{"el", invalid}});
     REQUIRE_FALSE(created.has_value());
     CHECK(created.error().text.find("endpoints.el.url: ") == 0);
     CHECK(created.error().text.find("must begin with http://") != std::string::npos);
@@ -170,13 +170,13 @@ TEST_CASE("an invalid endpoint is named at the start", "[plugin][http]") {
 
 TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin][http]") {
     std::vector<std::string> requests;
-    const auto note = [&](Line& line) {
+    const auto record_requests = [&](Line& line) {
         requests.push_back(line.read_request());
         line.send(test::ok("yes"));
         requests.push_back(line.read_request());
         line.send(test::ok("yes"));
     };
-    Peer peer{{note}};
+    Peer peer{{record_requests}};
     HttpEndpoint node;
     node.url = "http://127.0.0.1:" + std::to_string(peer.port());
     node.fields = {{"Authorization", "Bearer old"}};

@@ -23,9 +23,9 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const std::string yes{"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes"};
+const std::string yes_response{"HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes"};
 
-std::shared_ptr<BlockingHttp> to(const std::string& url, const std::string& ca, Duration timeout = 5s) {
+std::shared_ptr<BlockingHttp> client_for(const std::string& url, const std::string& ca, Duration timeout = 5s) {
     ::signal(SIGPIPE, SIG_IGN);  // as the daemon does
     HttpEndpoint node{url, timeout, {{"Authorization", "Bearer secret"}}, ca};
     auto created = BlockingHttp::make({{"node", node}});
@@ -33,7 +33,7 @@ std::shared_ptr<BlockingHttp> to(const std::string& url, const std::string& ca, 
     return *created;
 }
 
-Result<HttpReply, HttpError> ask(BlockingHttp& http, int cancel_fd = -1) {
+Result<HttpReply, HttpError> send_post(BlockingHttp& http, int cancel_fd = -1) {
     HttpCall call;
     call.endpoint = "node";
     call.limit = 1000;
@@ -68,10 +68,10 @@ std::string error_for(const std::string& url, const std::string& ca) {
 TEST_CASE("an https endpoint with a trusted certificate receives the request and credentials",
           "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1,DNS:localhost"};
-    TlsServer server{certificate, yes};
+    TlsServer server{certificate, yes_response};
     const std::string host = GENERATE("127.0.0.1", "localhost");
-    const auto http = to(server.url(host), certificate.file());
-    const auto answer = ask(*http);
+    const auto http = client_for(server.url(host), certificate.file());
+    const auto answer = send_post(*http);
     if (!answer) FAIL(answer.error().text);
     CHECK(answer->status == 200);
     CHECK(answer->body == "yes");
@@ -83,10 +83,10 @@ TEST_CASE("an https endpoint with a trusted certificate receives the request and
 TEST_CASE("a server with an untrusted certificate receives no request", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     const Certificate other{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes};
+    TlsServer server{certificate, yes_response};
     for (const auto& ca : {other.file(), std::string{}}) {
-        const auto http = to(server.url(), ca);
-        const auto answer = ask(*http);
+        const auto http = client_for(server.url(), ca);
+        const auto answer = send_post(*http);
         REQUIRE_FALSE(answer.has_value());
         CHECK(answer.error().kind == HttpError::Kind::unreachable);
         CHECK(answer.error().text.starts_with("tls: failed to verify certificate: "));
@@ -96,23 +96,23 @@ TEST_CASE("a server with an untrusted certificate receives no request", "[plugin
 
 TEST_CASE("a certificate for another name is rejected", "[plugin][tls]") {
     const Certificate certificate{"DNS:elsewhere.example"};
-    TlsServer server{certificate, yes};
-    const auto http = to(server.url(), certificate.file());
-    const auto answer = ask(*http);
+    TlsServer server{certificate, yes_response};
+    const auto http = client_for(server.url(), certificate.file());
+    const auto answer = send_post(*http);
     REQUIRE_FALSE(answer.has_value());
     CHECK(answer.error().text.find("mismatch") != std::string::npos);
 }
 
 TEST_CASE("a stalled handshake ends at the timeout or on cancellation", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.silent = true}};
+    TlsServer server{certificate, yes_response, {.silent = true}};
     {
-        const auto http = to(server.url(), certificate.file(), 50ms);
-        CHECK(ask(*http).error().kind == HttpError::Kind::timed_out);
+        const auto http = client_for(server.url(), certificate.file(), 50ms);
+        CHECK(send_post(*http).error().kind == HttpError::Kind::timed_out);
     }
-    const auto http = to(server.url(), certificate.file(), 20s);
+    const auto http = client_for(server.url(), certificate.file(), 20s);
     const int cancel = ::eventfd(1, EFD_CLOEXEC);
-    CHECK(ask(*http, cancel).error().kind == HttpError::Kind::cancelled);
+    CHECK(send_post(*http, cancel).error().kind == HttpError::Kind::cancelled);
     ::close(cancel);
 }
 
@@ -121,43 +121,43 @@ TEST_CASE("oversized and truncated responses over TLS are errors", "[plugin][tls
     SECTION("too large") {
         TlsServer server{certificate,
                          "HTTP/1.1 200 OK\r\nContent-Length: 2000\r\n\r\n" + std::string(2000, 'x')};
-        const auto http = to(server.url(), certificate.file());
-        CHECK(ask(*http).error().kind == HttpError::Kind::too_large);
+        const auto http = client_for(server.url(), certificate.file());
+        CHECK(send_post(*http).error().kind == HttpError::Kind::too_large);
     }
     SECTION("cut off") {
         TlsServer server{certificate, "HTTP/1.1 200 OK\r\nContent-Length: 20\r\n\r\nhalf", {.answers = 1}};
-        const auto http = to(server.url(), certificate.file());
-        CHECK(ask(*http).error().text == "unexpected EOF");
+        const auto http = client_for(server.url(), certificate.file());
+        CHECK(send_post(*http).error().text == "unexpected EOF");
     }
 }
 
-TEST_CASE("exchanges over TLS one after another share a connection", "[plugin][tls]") {
+TEST_CASE("consecutive TLS requests share a connection", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes};
-    const auto http = to(server.url(), certificate.file());
-    for (int i = 0; i < 5; ++i) CHECK(body_or_error(ask(*http)) == "yes");
+    TlsServer server{certificate, yes_response};
+    const auto http = client_for(server.url(), certificate.file());
+    for (int i = 0; i < 5; ++i) CHECK(body_or_error(send_post(*http)) == "yes");
     CHECK(body_or_error(send_get(*http)) == "yes");
     CHECK(server.accepted == 1);
     CHECK(server.requests == 6);
 }
 
-TEST_CASE("a connection that the server does not keep is not kept here", "[plugin][tls]") {
+TEST_CASE("a TLS connection is not reused after Connection: close, HTTP/1.0 or extra bytes", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     const std::string answer = GENERATE("HTTP/1.1 200 OK\r\nConnection: close\r\nContent-Length: 3\r\n\r\nyes",
                                         "HTTP/1.0 200 OK\r\nContent-Length: 3\r\n\r\nyes",
                                         "HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\nyes and more");
     TlsServer server{certificate, answer};
-    const auto http = to(server.url(), certificate.file());
-    for (int i = 0; i < 2; ++i) CHECK(body_or_error(ask(*http)) == "yes");
+    const auto http = client_for(server.url(), certificate.file());
+    for (int i = 0; i < 2; ++i) CHECK(body_or_error(send_post(*http)) == "yes");
     CHECK(server.accepted == 2);
 }
 
 TEST_CASE("an idle connection that the server closed is not reused", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.answers = 1}};
-    const auto http = to(server.url(), certificate.file());
+    TlsServer server{certificate, yes_response, {.answers = 1}};
+    const auto http = client_for(server.url(), certificate.file());
     for (int i = 1; i <= 3; ++i) {
-        CHECK(body_or_error(ask(*http)) == "yes");
+        CHECK(body_or_error(send_post(*http)) == "yes");
         REQUIRE(eventually_true([&] { return server.closed == i; }));
     }
     CHECK(server.accepted == 3);
@@ -165,27 +165,27 @@ TEST_CASE("an idle connection that the server closed is not reused", "[plugin][t
 
 TEST_CASE("after a reused connection fails, a GET is repeated and a POST is not", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.answers = 1, .drops_last_request = true}};
-    const auto http = to(server.url(), certificate.file());
-    CHECK(body_or_error(ask(*http)) == "yes");
-    const auto lost = ask(*http);  // taken, and not answered
+    TlsServer server{certificate, yes_response, {.answers = 1, .drops_last_request = true}};
+    const auto http = client_for(server.url(), certificate.file());
+    CHECK(body_or_error(send_post(*http)) == "yes");
+    const auto lost = send_post(*http);  // received, but not answered
     REQUIRE_FALSE(lost.has_value());
     CHECK(lost.error().kind == HttpError::Kind::unreachable);
     CHECK(server.requests == 2);
     CHECK(body_or_error(send_get(*http)) == "yes");
-    CHECK(body_or_error(send_get(*http)) == "yes");  // the second time over a fresh one
+    CHECK(body_or_error(send_get(*http)) == "yes");  // retried on a new connection
     CHECK(server.accepted == 3);
 }
 
 TEST_CASE("the number of idle TLS connections to one server is limited", "[plugin][tls]") {
     constexpr int parallel = http::Client::max_idle_per_server + 2;
     const Certificate certificate{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes, {.together = parallel}};
-    const auto client = to(server.url(), certificate.file(), 20s);
+    TlsServer server{certificate, yes_response, {.wait_for_connections = parallel}};
+    const auto client = client_for(server.url(), certificate.file(), 20s);
     std::vector<std::thread> callers(parallel);
     std::atomic<int> good{0};
     for (auto& caller : callers)
-        caller = std::thread{[&] { good += body_or_error(ask(*client)) == "yes" ? 1 : 0; }};
+        caller = std::thread{[&] { good += body_or_error(send_post(*client)) == "yes" ? 1 : 0; }};
     for (auto& caller : callers) caller.join();
     CHECK(good == parallel);
     CHECK(server.accepted == parallel);
@@ -195,14 +195,14 @@ TEST_CASE("the number of idle TLS connections to one server is limited", "[plugi
 TEST_CASE("an endpoint with another CA does not reuse a verified connection", "[plugin][tls]") {
     const Certificate certificate{"IP:127.0.0.1"};
     const Certificate other{"IP:127.0.0.1"};
-    TlsServer server{certificate, yes};
-    const auto client = to(server.url(), certificate.file());
+    TlsServer server{certificate, yes_response};
+    const auto client = client_for(server.url(), certificate.file());
     REQUIRE(client->renew({{"other", {server.url(), 5s, {}, other.file()}}}).has_value());
-    CHECK(body_or_error(ask(*client)) == "yes");
+    CHECK(body_or_error(send_post(*client)) == "yes");
     HttpCall call;
     call.endpoint = "other";
     CHECK(body_or_error(client->get(call)).starts_with("tls: failed to verify certificate: "));
-    CHECK(body_or_error(ask(*client)) == "yes");
+    CHECK(body_or_error(send_post(*client)) == "yes");
     CHECK(server.accepted == 2);
 }
 

@@ -28,7 +28,7 @@ Progress read_all(AnswerReader& reader, std::string_view text, std::size_t step)
 
 }  // namespace
 
-TEST_CASE("an answer reads the same in one piece and byte by byte", "[runtime][http]") {
+TEST_CASE("a response is parsed the same however its bytes are split", "[runtime][http]") {
     const std::size_t step = GENERATE(1U, 2U, 7U, 4096U);
     AnswerReader reader{100};
     CHECK(read_all(reader, chunked, step) == Progress::done);
@@ -84,7 +84,7 @@ TEST_CASE("a malformed response is rejected with the reason", "[runtime][http]")
     CHECK(reader.error().find(why) != std::string::npos);
 }
 
-TEST_CASE("heads are bounded, however many lines they have", "[runtime][http]") {
+TEST_CASE("the size limit of a head applies to all its lines together", "[runtime][http]") {
     AnswerReader reader{100};
     auto progress = reader.take("HTTP/1.1 200 OK\r\n");
     for (int line = 0; line < 100 && progress == Progress::more; ++line)

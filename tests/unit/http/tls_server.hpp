@@ -32,7 +32,7 @@ public:
         : key_{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")},
           x509_{X509_new()},
           file_{std::filesystem::temp_directory_path() /
-                ("conductor-tls-" + std::to_string(::getpid()) + "-" + std::to_string(made_++) + ".pem")} {
+                ("conductor-tls-" + std::to_string(::getpid()) + "-" + std::to_string(created_++) + ".pem")} {
         X509_set_version(x509_, 2);
         ASN1_INTEGER_set(X509_get_serialNumber(x509_), 1);
         X509_gmtime_adj(X509_getm_notBefore(x509_), -3600);
@@ -65,48 +65,48 @@ private:
         X509_add_ext(x509_, extension, -1);
         X509_EXTENSION_free(extension);
     }
-    static inline int made_ = 0;
+    static inline int created_ = 0;
     EVP_PKEY* key_;
     X509* x509_;
     std::filesystem::path file_;
 };
 
 /// The behaviour of the server.
-struct Manner {
+struct TlsServerOptions {
     int answers{1000};               ///< per connection; the server then closes it
     bool silent{false};              ///< never performs the handshake
     bool drops_last_request{false};  ///< reads one more request before it closes
-    int together{1};                 ///< waits for this many connections before the first response
+    int wait_for_connections{1};     ///< waits for this many connections before the first response
 };
 
 /// Serves each connection on its own thread.
 class TlsServer {
 public:
     using Answer = std::function<std::string(const std::string& request)>;
-    TlsServer(const Certificate& certificate, std::string answer, Manner manner = {})
-        : TlsServer{certificate, Answer{[answer = std::move(answer)](const auto&) { return answer; }}, manner} {
-    }
-    TlsServer(const Certificate& certificate, Answer answer, Manner manner = {})
-        : answer_{std::move(answer)}, manner_{manner}, context_{SSL_CTX_new(TLS_server_method())} {
+    TlsServer(const Certificate& certificate, std::string answer, TlsServerOptions options = {})
+        : TlsServer{certificate, Answer{[answer = std::move(answer)](const auto&) { return answer; }},
+                    options} {}
+    TlsServer(const Certificate& certificate, Answer answer, TlsServerOptions options = {})
+        : answer_{std::move(answer)}, options_{options}, context_{SSL_CTX_new(TLS_server_method())} {
         SSL_CTX_use_certificate(context_, certificate.x509());
         SSL_CTX_use_PrivateKey(context_, certificate.key());
         listener_ = ::socket(AF_INET, SOCK_STREAM, 0);
-        sockaddr_in here{};
-        here.sin_family = AF_INET;
-        here.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        socklen_t size = sizeof here;
-        REQUIRE(::bind(listener_, reinterpret_cast<const sockaddr*>(&here), size) == 0);
+        sockaddr_in address{};
+        address.sin_family = AF_INET;
+        address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+        socklen_t size = sizeof address;
+        REQUIRE(::bind(listener_, reinterpret_cast<const sockaddr*>(&address), size) == 0);
         REQUIRE(::listen(listener_, 8) == 0);
-        ::getsockname(listener_, reinterpret_cast<sockaddr*>(&here), &size);
-        port_ = ntohs(here.sin_port);
+        ::getsockname(listener_, reinterpret_cast<sockaddr*>(&address), &size);
+        port_ = ntohs(address.sin_port);
         thread_ = std::thread{[this] { run(); }};
     }
     ~TlsServer() {
-        eventfd_write(end_, 1);
+        eventfd_write(stop_event_, 1);
         thread_.join();
         for (auto& worker : serving_) worker.join();
         ::close(listener_);
-        ::close(end_);
+        ::close(stop_event_);
         SSL_CTX_free(context_);
     }
     TlsServer(const TlsServer&) = delete;
@@ -123,7 +123,7 @@ public:
 
 private:
     bool readable(int fd) const {
-        pollfd watched[] = {{fd, POLLIN, 0}, {end_, POLLIN, 0}};
+        pollfd watched[] = {{fd, POLLIN, 0}, {stop_event_, POLLIN, 0}};
         return ::poll(watched, 2, 20'000) > 0 && watched[1].revents == 0;
     }
     void run() {
@@ -131,7 +131,7 @@ private:
             const int fd = ::accept(listener_, nullptr, nullptr);
             ++accepted;
             serving_.emplace_back([this, fd] {
-                if (manner_.silent) {
+                if (options_.silent) {
                     (void)readable(-1);
                 } else {
                     serve(fd);
@@ -146,13 +146,14 @@ private:
         SSL_set_fd(ssl, fd);
         if (SSL_accept(ssl) == 1) {
             int answered = 0;
-            while (answered < manner_.answers && take_request(ssl, fd)) {
-                while (accepted < manner_.together) std::this_thread::sleep_for(std::chrono::milliseconds{1});
+            while (answered < options_.answers && take_request(ssl, fd)) {
+                while (accepted < options_.wait_for_connections)
+                    std::this_thread::sleep_for(std::chrono::milliseconds{1});
                 const auto answer = answer_(request);
                 SSL_write(ssl, answer.data(), static_cast<int>(answer.size()));
                 ++answered;
             }
-            if (manner_.drops_last_request) (void)take_request(ssl, fd);
+            if (options_.drops_last_request) (void)take_request(ssl, fd);
             SSL_shutdown(ssl);
         }
         SSL_free(ssl);
@@ -169,10 +170,10 @@ private:
     }
 
     Answer answer_;
-    Manner manner_;
+    TlsServerOptions options_;
     SSL_CTX* context_;
     int listener_{-1};
-    int end_{::eventfd(0, EFD_CLOEXEC)};
+    int stop_event_{::eventfd(0, EFD_CLOEXEC)};
     std::uint16_t port_{0};
     std::mutex mutex_;
     std::vector<std::thread> serving_;

@@ -57,8 +57,8 @@ TEST_CASE("a float is spelled as Go spells it", "[metrics]") {
 
 TEST_CASE("counters are at zero before their first event", "[metrics]") {
     Metrics metrics{"v1"};
-    rpc::RpcObserver silent;
-    rpc::MetricsObserver observer{metrics, silent};
+    rpc::RpcObserver no_op;
+    rpc::MetricsObserver observer{metrics, no_op};
     observer.create_series({"conductor_leader"});
     auto scrape = scrape_of(metrics);
     CHECK(scrape[prefix + "info"].value({{"version", "v1"}}) == 1);
@@ -170,7 +170,7 @@ TEST_CASE("a duration on a bucket's bound is within that bucket", "[metrics]") {
     CHECK(scrape_of(metrics)[prefix + "loop_execution_time"].value({{"le", "0.005"}}) == 1);
 }
 
-TEST_CASE("labels hold any text, and however many there are, series stay bounded", "[metrics]") {
+TEST_CASE("a label value may be any text, and the number of series is limited", "[metrics]") {
     Metrics metrics{"v1"};
     const std::string odd{"a\"b\\c\nd"};
     metrics.health_checked(odd);
@@ -225,8 +225,8 @@ TEST_CASE("events from many threads are all counted while others scrape", "[metr
     std::vector<std::thread> threads;
     for (int t = 0; t < 4; ++t)
         threads.emplace_back([&metrics, t] {
-            rpc::RpcObserver silent;
-            rpc::MetricsObserver observer{metrics, silent};
+            rpc::RpcObserver no_op;
+            rpc::MetricsObserver observer{metrics, no_op};
             rpc::CallRecord call;
             call.method = "conductor_leader";
             RaftGauges raft;
@@ -249,12 +249,12 @@ TEST_CASE("events from many threads are all counted while others scrape", "[metr
 TEST_CASE("the metrics port answers every path and verb with the scrape", "[metrics][http]") {
     Metrics metrics{"v1"};
     rpc::MetricsRoute route{metrics};
-    rpc::RpcObserver silent;
+    rpc::RpcObserver no_op;
     IoThreads threads{1};
     http::HttpServerOptions options;
     options.address = "127.0.0.1";
     options.port = 0;
-    http::HttpServer server{[&] { return threads.next(); }, route, silent, options};
+    http::HttpServer server{[&] { return threads.next(); }, route, no_op, options};
     const auto port = server.listen();
     REQUIRE(port.has_value());
 
@@ -272,19 +272,19 @@ TEST_CASE("the metrics port answers every path and verb with the scrape", "[metr
     REQUIRE(answer);
     CHECK(answer->status == 200);
     CHECK(answer->field("Content-Type") == "text/plain; version=0.0.4; charset=utf-8; escaping=underscores");
-    const bool packed = request.find("gzip") != std::string::npos;
-    CHECK(answer->field("Content-Encoding").has_value() == packed);
+    const bool compressed = request.find("gzip") != std::string::npos;
+    CHECK(answer->field("Content-Encoding").has_value() == compressed);
     if (head) {
         CHECK(answer->body.empty());
     } else {
-        const auto text = packed ? rpc::test::gunzip(answer->body) : answer->body;
+        const auto text = compressed ? rpc::test::gunzip(answer->body) : answer->body;
         CHECK(parse_scrape(text)[prefix + "info"].value({{"version", "v1"}}) == 1);
     }
     boost::asio::co_spawn(threads.next(), server.stop(), boost::asio::use_future).get();
 }
 
 TEST_CASE("the scrape is compressed for a client that prefers gzip", "[metrics][http]") {
-    const auto [accepted, packed] = GENERATE(table<std::string, bool>({
+    const auto [accepted, compressed] = GENERATE(table<std::string, bool>({
         {"gzip", true},
         {"deflate, gzip", true},
         {"gzip;q=0.5", true},
@@ -307,7 +307,7 @@ TEST_CASE("the scrape is compressed for a client that prefers gzip", "[metrics][
     REQUIRE(admission.at_once.has_value());
     const auto& fields = admission.at_once->fields;
     CHECK(std::ranges::any_of(fields, [](const auto& field) { return field.first == "Content-Encoding"; }) ==
-          packed);
+          compressed);
 }
 
 TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]") {
@@ -323,11 +323,11 @@ TEST_CASE("events of the RPC server are counted and passed on", "[metrics][rpc]"
     Metrics metrics{"v1"};
     Next next;
     rpc::MetricsObserver observer{metrics, next};
-    rpc::CallRecord facts;
-    facts.method = "conductor_leader";
-    facts.error_code = -32000;
-    facts.params_bytes = 2;
-    observer.call_answered(facts);
+    rpc::CallRecord record;
+    record.method = "conductor_leader";
+    record.error_code = -32000;
+    record.params_bytes = 2;
+    observer.call_answered(record);
     observer.payload_transcoded(1ms);
     observer.commit_begins(BlockNumber{7}, BlockHash{});
     observer.commit_answered({rpc::CommitVia::json, BlockNumber{7}, {}, 4ms, 2000, {}});

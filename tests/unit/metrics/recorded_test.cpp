@@ -51,12 +51,12 @@ const std::set<std::string> methods{"admin_sequencerActive",
 std::set<std::string> allowed_differences() {
     std::ifstream page{checkout::sources() + "/docs/divergence.md"};
     std::set<std::string> rows;
-    bool here = false;
+    bool in_section = false;
     bool last_table = false;
     for (std::string line; std::getline(page, line);) {
-        if (line.starts_with("## ")) here = line == "## metrics";
-        if (!here) last_table = false;
-        if (here && line == "| Recorded | Ours |") last_table = true;
+        if (line.starts_with("## ")) in_section = line == "## metrics";
+        if (!in_section) last_table = false;
+        if (in_section && line == "| Recorded | Ours |") last_table = true;
         if (!last_table || !line.starts_with("| `")) continue;
         rows.insert(line.substr(3, line.find('`', 3) - 3));
     }
@@ -67,7 +67,7 @@ Duration seconds_of(double value) {
     return std::chrono::duration_cast<Duration>(std::chrono::duration<double>{value});
 }
 
-// One value for each observation of a histogram: within its bucket.
+// For each observation of a histogram, a value that falls into its bucket.
 std::vector<double> observations(const Family& family, const TestLabels& labels) {
     std::vector<double> values;
     double below = 0;
@@ -100,7 +100,7 @@ TestLabels as_served(TestLabels labels) {
 }
 
 template <class F>
-void times(const Sample& sample, F&& event) {
+void repeat_for(const Sample& sample, F&& event) {
     for (double i = 0; i < sample.value; ++i) event();
 }
 
@@ -109,8 +109,8 @@ Labels success_of(const TestLabels& labels) {
 }
 
 void play_rpc(const Scrape& scrape, Metrics& metrics) {
-    rpc::RpcObserver silent;
-    rpc::MetricsObserver observer{metrics, silent};
+    rpc::RpcObserver no_op;
+    rpc::MetricsObserver observer{metrics, no_op};
     observer.create_series({methods.begin(), methods.end()});
     const auto& responses = family_of(scrape, "rpc_server_responses_total");
     for (const auto& requests : family_of(scrape, "rpc_server_requests_total").samples) {
@@ -129,11 +129,11 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
             const auto& error = response.labels.at("error");
             call.error_code.reset();
             if (error != "<nil>") call.error_code = std::stoi(error.substr(std::string{"rpc_"}.size()));
-            times(response, [&] {
+            repeat_for(response, [&] {
                 call.took = seconds_of(*duration++);
                 observer.call_answered(call);
                 call.params_bytes =
-                    0;  // all of them came with the first call, the results' with the first success
+                    0;  // the first call gets all parameter bytes, the first success all result bytes
                 if (!call.error_code) call.result_bytes = 0;
             });
         }
@@ -144,7 +144,7 @@ void play_rpc(const Scrape& scrape, Metrics& metrics) {
         const auto method = as_served(sample.labels.at("method"));
         call.method = method;
         call.notification = true;
-        times(sample, [&] { observer.call_answered(call); });
+        repeat_for(sample, [&] { observer.call_answered(call); });
     }
 }
 
@@ -168,19 +168,19 @@ void play_commits(const Scrape& scrape, Metrics& metrics) {
 void play(const Scrape& scrape, Metrics& metrics) {
     if (family_of(scrape, "up").value({}) == 1) metrics.up.set(1);
     for (const auto& s : family_of(scrape, "healthchecks_count").samples)
-        times(s, [&] { metrics.health_checked(s.labels.at("error")); });
+        repeat_for(s, [&] { metrics.health_checked(s.labels.at("error")); });
     for (const auto& s : family_of(scrape, "leader_transfers_count").samples)
-        times(s, [&] { metrics.transfers.add(success_of(s.labels)); });
+        repeat_for(s, [&] { metrics.transfers.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "sequencer_starts_count").samples)
-        times(s, [&] { metrics.sequencer_starts.add(success_of(s.labels)); });
+        repeat_for(s, [&] { metrics.sequencer_starts.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "sequencer_stops_count").samples)
-        times(s, [&] { metrics.sequencer_stops.add(success_of(s.labels)); });
+        repeat_for(s, [&] { metrics.sequencer_stops.add(success_of(s.labels)); });
     for (const auto& s : family_of(scrape, "state_changes_count").samples) {
         NodeState state;
         state.leader = s.labels.at("leader") == "true";
         state.healthy = s.labels.at("healthy") == "true";
         state.active = s.labels.at("active") == "true";
-        times(s, [&] { metrics.state_entered(state); });
+        repeat_for(s, [&] { metrics.state_entered(state); });
     }
     for (const double took : observations(family_of(scrape, "loop_execution_time"), {}))
         metrics.loop_time.observe(seconds_of(took));
@@ -222,18 +222,18 @@ TEST_CASE("after the events of a recorded op-conductor conductord serves the sam
         CHECK(found->second.help == family.help);
         CHECK(found->second.type == family.type);
         const bool counts = family_name.starts_with("op_conductor_");
-        const auto mine = summed(found->second);
+        const auto actual_sums = summed(found->second);
         for (const auto& [sample, value] : summed(family)) {
             std::string shown = sample.first;
             for (const auto& [label, text] : sample.second) shown += " " + label + "=" + text;
             INFO(shown);
-            const auto same = mine.find(sample);
-            REQUIRE(same != mine.end());
+            const auto same = actual_sums.find(sample);
+            REQUIRE(same != actual_sums.end());
             if (counts && !sample.first.ends_with("_sum")) CHECK(same->second == value);
             ++compared;
         }
-        // No bucket and no label set of another shape beside the recorded ones.
-        for (const auto& [sample, value] : mine) {
+        // conductord must have no label name and no bucket that the recording lacks.
+        for (const auto& [sample, value] : actual_sums) {
             std::set<std::string> labels;
             for (const auto& label : sample.second) labels.insert(label.first);
             std::set<std::string> recorded_labels;
@@ -252,7 +252,7 @@ TEST_CASE("after the events of a recorded op-conductor conductord serves the sam
 }
 
 TEST_CASE("the scrape is sorted and spelled as Go's, line by line", "[metrics][recorded]") {
-    // Everything but the order and the spelling differs from run to run; both show in a recorded text.
+    // Values differ from run to run, so only the order and the spelling of the series are compared.
     const auto text = metrics::test::recorded("base-failover-leader");
     const auto recording = metrics::test::parse_scrape(text);
     Metrics metrics{"untagged"};

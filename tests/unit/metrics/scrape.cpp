@@ -12,7 +12,7 @@ namespace conductor::metrics::test {
 
 namespace {
 
-[[noreturn]] void wrong(std::string_view problem, std::string_view line) {
+[[noreturn]] void fail_at(std::string_view problem, std::string_view line) {
     throw std::runtime_error{std::string{problem} + ": " + std::string{line}};
 }
 
@@ -30,14 +30,14 @@ std::string family_of(const std::string& name, const Scrape& scrape) {
 Sample parse_sample(std::string_view line) {
     Sample sample;
     const auto name_end = line.find_first_of("{ ");
-    if (name_end == std::string_view::npos) wrong("no sample", line);
+    if (name_end == std::string_view::npos) fail_at("no sample", line);
     sample.name = line.substr(0, name_end);
     auto rest = line.substr(name_end);
     if (rest.front() == '{') {
         rest.remove_prefix(1);
         while (rest.front() != '}') {
             const auto equals = rest.find("=\"");
-            if (equals == std::string_view::npos) wrong("no label", line);
+            if (equals == std::string_view::npos) fail_at("no label", line);
             const std::string label{rest.substr(0, equals)};
             rest.remove_prefix(equals + 2);
             std::string value;
@@ -47,11 +47,11 @@ Sample parse_sample(std::string_view line) {
             }
             rest.remove_prefix(1);
             if (rest.front() == ',') rest.remove_prefix(1);
-            if (!sample.labels.emplace(label, value).second) wrong("a label twice", line);
+            if (!sample.labels.emplace(label, value).second) fail_at("a label twice", line);
         }
         rest.remove_prefix(1);
     }
-    if (rest.front() != ' ') wrong("no value", line);
+    if (rest.front() != ' ') fail_at("no value", line);
     sample.value = std::strtod(std::string{rest.substr(1)}.c_str(), nullptr);
     return sample;
 }
@@ -79,7 +79,7 @@ Scrape parse_scrape(std::string_view text) {
     Scrape scrape;
     while (!text.empty()) {
         const auto end = text.find('\n');
-        if (end == std::string_view::npos) wrong("no end of line", text);
+        if (end == std::string_view::npos) fail_at("no end of line", text);
         const auto line = text.substr(0, end);
         text.remove_prefix(end + 1);
         if (line.starts_with("# HELP ") || line.starts_with("# TYPE ")) {
@@ -90,7 +90,7 @@ Scrape parse_scrape(std::string_view text) {
         }
         auto sample = parse_sample(line);
         const auto found = scrape.find(family_of(sample.name, scrape));
-        if (found == scrape.end() || found->second.type.empty()) wrong("a sample without TYPE", line);
+        if (found == scrape.end() || found->second.type.empty()) fail_at("a sample without TYPE", line);
         found->second.samples.push_back(std::move(sample));
     }
     return scrape;

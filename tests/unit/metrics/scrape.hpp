@@ -1,4 +1,4 @@
-// A scrape, taken apart: families with their help, type and samples.
+// Parses a scrape into families with their help, type and samples.
 #pragma once
 
 #include <map>
@@ -21,14 +21,14 @@ struct Family {
     std::string type;
     std::vector<Sample> samples;
 
-    /// Of the only sample with these labels; REQUIREs that there is one.
+    /// The value of the sample with these labels and this suffix. Throws unless there is exactly one.
     [[nodiscard]] double value(const Labels& labels, std::string_view suffix = {}) const;
     [[nodiscard]] bool has(const Labels& labels) const;
 };
 
 using Scrape = std::map<std::string, Family>;
 
-/// REQUIREs that every line is one of the text format.
+/// Throws if a line is not in Prometheus' text format.
 [[nodiscard]] Scrape parse_scrape(std::string_view text);
 
 /// tests/data/metrics/NAME.txt.gz

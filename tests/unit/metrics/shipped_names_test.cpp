@@ -22,7 +22,7 @@ std::set<std::string> names_in(const std::string& text) {
 
 }  // namespace
 
-TEST_CASE("every series that a dashboard or an alert names is one of the daemon's", "[metrics][packaging]") {
+TEST_CASE("the daemon serves every metric that a dashboard or an alert uses", "[metrics][packaging]") {
     const auto served = names_in(file_of("core/metrics/catalogue.hpp"));
     REQUIRE(served.size() > 40);
     for (const auto* path :

@@ -25,7 +25,7 @@ TEST_CASE("Keccak-256 pads as Ethereum does", "[payload][hash]") {
     CHECK(keccak_of("abc") == "4e03657aea45a94fc7d47ba826c8d667c0d1e6e33a64a036ec44f58fa12d6c45");
 }
 
-TEST_CASE("the digest does not depend on how the bytes are handed over", "[payload][hash]") {
+TEST_CASE("the digest does not depend on how the input is split", "[payload][hash]") {
     std::string text(500, 'x');
     for (std::size_t i = 0; i < text.size(); ++i) text[i] = static_cast<char>(i * 7);
     for (const std::size_t size : {135U, 136U, 137U, 271U, 272U, 500U}) {

@@ -27,15 +27,15 @@ std::vector<std::string> cells_of(const std::string& line) {
     return cells;
 }
 
-struct Page {
-    std::map<std::string, std::string> answers;  // of each rule: how its refusals begin
-    std::map<std::string, std::string> rules;    // of each recorded case
+struct DivergencePage {
+    std::map<std::string, std::string> error_prefixes;  // rule → start of its error messages
+    std::map<std::string, std::string> rules;           // recorded case → rule
 };
 
-Page read_page() {
+DivergencePage read_page() {
     std::ifstream in{conductor::checkout::sources() + "/docs/divergence.md"};
     REQUIRE(in.is_open());
-    Page page;
+    DivergencePage page;
     bool in_section = false;
     std::string line;
     while (std::getline(in, line)) {
@@ -43,7 +43,7 @@ Page read_page() {
         if (!in_section || !line.starts_with("| ")) continue;
         const auto cells = cells_of(line);
         if (cells.size() == 3 && cells[0].starts_with("payload-")) {
-            page.answers[cells[0]] = cells[1].substr(1, cells[1].size() - 2);
+            page.error_prefixes[cells[0]] = cells[1].substr(1, cells[1].size() - 2);
         } else if (cells.size() == 2 && cells[1].starts_with("payload-")) {
             REQUIRE(page.rules.emplace(cells[0], cells[1]).second);
         }
@@ -52,12 +52,12 @@ Page read_page() {
 }
 
 // An input that op-conductor accepts. v1.19 also accepts payloads that its followers cannot apply.
-struct Taken {
+struct AcceptedInput {
     std::string name;
     std::string json;
 };
-std::vector<Taken> taken_by_go() {
-    std::vector<Taken> out;
+std::vector<AcceptedInput> accepted_by_op_conductor() {
+    std::vector<AcceptedInput> out;
     for (const auto& recording : test::recorded("malformed_json")) {
         if (!recording.text("go_error"))
             out.push_back({"malformed_json/" + recording.need("name"), recording.json_input()});
@@ -72,10 +72,10 @@ std::vector<Taken> taken_by_go() {
 TEST_CASE("the page of divergences lists every recording that only conductord rejects",
           "[payload][divergence]") {
     const auto page = read_page();
-    CHECK(page.answers.size() >= 3);
+    CHECK(page.error_prefixes.size() >= 3);
     std::set<std::string> refused;
     std::string missing;
-    for (const auto& [name, text] : taken_by_go()) {
+    for (const auto& [name, text] : accepted_by_op_conductor()) {
         INFO(name);
         const auto answer = envelope_from_json(text);
         if (answer) continue;
@@ -86,9 +86,9 @@ TEST_CASE("the page of divergences lists every recording that only conductord re
             missing += name + ": " + answer.error().message + "\n";
             continue;
         }
-        const auto begins = page.answers.find(rule->second);
-        REQUIRE(begins != page.answers.end());
-        CHECK(answer.error().message.starts_with("invalid argument 0: " + begins->second));
+        const auto error_prefix = page.error_prefixes.find(rule->second);
+        REQUIRE(error_prefix != page.error_prefixes.end());
+        CHECK(answer.error().message.starts_with("invalid argument 0: " + error_prefix->second));
     }
     CHECK(missing.empty());
     if (!missing.empty()) WARN(missing);

@@ -18,7 +18,7 @@ std::vector<std::uint8_t> example() {
         if (recording.need("kind") == "spec" && recording.need("version") == "V4")
             return test::bytes_of(recording.need("ssz"));
     }
-    FAIL("the example of the specification is not among the recordings");
+    FAIL("the worked example is not among the recordings");
     return {};
 }
 
@@ -82,7 +82,8 @@ TEST_CASE("a decoded envelope prints as op-conductor's JSON", "[payload][ssz][js
     CHECK(compared > 20);
 }
 
-TEST_CASE("the facts of an envelope are those that Go reads", "[payload][ssz]") {
+TEST_CASE("an envelope has the number, timestamp, hashes and version that op-conductor reads",
+          "[payload][ssz]") {
     for (const auto& recording : test::recorded("pairs")) {
         INFO(recording.need("name"));
         const auto envelope = envelope_from_ssz(Bytes::adopt(test::bytes_of(recording.need("ssz"))));

@@ -9,11 +9,11 @@ using namespace conductor::payload;
 
 namespace {
 
-constexpr Strictness as_go{.strict = false};
+constexpr Strictness not_strict{.strict = false};
 const std::string prefix = "invalid argument 0: ";
 
 // Compares with op-conductor's result, or with its followers' error if it fails only after replication.
-void check_as_go(const test::Case& recording) {
+void check_against_recording(const test::Case& recording) {
     const auto body = test::commit_call(recording.json_input());
     const auto stage = recording.need("stage");
     const auto frame = json::first_value(body);
@@ -23,7 +23,7 @@ void check_as_go(const test::Case& recording) {
     }
     const auto arguments = test::arguments_of(*frame);
     if (arguments.size() != 1) return;  // the RPC layer rejects this
-    const auto answer = envelope_from_json(arguments[0].raw, as_go);
+    const auto answer = envelope_from_json(arguments[0].raw, not_strict);
     if (stage == "ok") {
         REQUIRE(answer.has_value());
         if (const auto ssz = recording.ssz_input()) {
@@ -44,12 +44,12 @@ void check_as_go(const test::Case& recording) {
     CHECK(answer.error().message == recording.need("go_error"));
 }
 
-std::string spec_text(std::string_view version) {
+std::string worked_example(std::string_view version) {
     for (const auto& recording : test::recorded("pairs")) {
         if (recording.need("kind") == "spec" && recording.need("version") == version)
             return recording.need("json");
     }
-    FAIL("the example of the specification is not among the recordings");
+    FAIL("the worked example is not among the recordings");
     return {};
 }
 
@@ -71,14 +71,14 @@ CommitRefusal refusal_of(const std::string& text, Strictness strictness = {}) {
 TEST_CASE("without strictness every malformed envelope gets op-conductor's result", "[payload][json]") {
     for (const auto& recording : test::recorded("malformed_json")) {
         INFO(recording.need("name"));
-        check_as_go(recording);
+        check_against_recording(recording);
     }
 }
 
 TEST_CASE("every well-formed envelope text becomes the bytes that Go writes", "[payload][json]") {
     for (const auto& recording : test::recorded("pairs")) {
         INFO(recording.need("name"));
-        const auto answer = envelope_from_json(recording.need("json"), as_go);
+        const auto answer = envelope_from_json(recording.need("json"), not_strict);
         if (const auto refused = recording.text("fsm_error")) {
             REQUIRE(answer.has_error());
             CHECK(answer.error() == CommitRefusal{-32602, prefix + *refused});
@@ -93,18 +93,18 @@ TEST_CASE("every well-formed envelope text becomes the bytes that Go writes", "[
 }
 
 TEST_CASE("strict mode refuses missing keys by name", "[payload][json][strict]") {
-    const auto base = spec_text("V4");
+    const auto base = worked_example("V4");
     REQUIRE(envelope_from_json(base).has_value());
     const auto key = GENERATE(as<std::string>{}, "parentHash", "feeRecipient", "stateRoot", "receiptsRoot",
                               "logsBloom", "prevRandao", "blockNumber", "gasLimit", "gasUsed", "timestamp",
                               "extraData", "baseFeePerGas", "blockHash", "transactions");
     const auto without = replaced(base, "\"" + key + "\"", "\"ignored\"");
     CHECK(refusal_of(without) == CommitRefusal{-32602, prefix + "missing required field " + key});
-    CHECK(envelope_from_json(without, as_go).has_value());
+    CHECK(envelope_from_json(without, not_strict).has_value());
 }
 
 TEST_CASE("strict mode keeps op-conductor's error texts", "[payload][json][strict]") {
-    const auto base = spec_text("V4");
+    const auto base = worked_example("V4");
     CHECK(refusal_of(replaced(base, "\"blobGasUsed\"", "\"ignored\"")) ==
           CommitRefusal{-32000,
                         "failed to marshal payload envelope: cannot encode ecotone payload without dencun "
@@ -120,39 +120,39 @@ TEST_CASE("strict mode keeps op-conductor's error texts", "[payload][json][stric
     CHECK(refusal_of(base.substr(0, 100)) == CommitRefusal{-32700, "parse error"});
 }
 
-TEST_CASE("no withdrawals, or a null among them, is refused by name or crashes as in Go",
+TEST_CASE("missing or null withdrawals are named in strict mode, and otherwise get op-conductor's error",
           "[payload][json][strict]") {
-    const auto base = spec_text("V4");
+    const auto base = worked_example("V4");
     const auto list = base.substr(base.find("\"withdrawals\":["),
                                   base.find(",\"blobGasUsed\"") - base.find("\"withdrawals\":["));
     const auto by =
         GENERATE(as<std::string>{}, "\"withdrawals\":null", "\"ignored\":[]", "\"withdrawals\":[null]");
     const auto text = replaced(base, list, by);
     CHECK(refusal_of(text) == CommitRefusal{-32602, prefix + "missing required field withdrawals"});
-    CHECK(refusal_of(text, as_go) == CommitRefusal{-32603, "method handler crashed"});
+    CHECK(refusal_of(text, not_strict) == CommitRefusal{-32603, "method handler crashed"});
 }
 
-TEST_CASE("a missing payload is an answer, never a crash", "[payload][json]") {
+TEST_CASE("a missing payload is an invalid argument in both modes", "[payload][json]") {
     const auto text = GENERATE(as<std::string>{}, "null", "{}", R"({"executionPayload":null})",
                                R"({"parentBeaconBlockRoot":null})");
     const CommitRefusal expected{-32602, "invalid argument 0: missing executionPayload"};
     CHECK(refusal_of(text) == expected);
-    CHECK(refusal_of(text, as_go) == expected);
+    CHECK(refusal_of(text, not_strict) == expected);
 }
 
 TEST_CASE("a withdrawalsRoot of the empty trie is refused on JSON, or dropped as Go drops it",
           "[payload][json][strict]") {
-    const auto text = replaced(spec_text("V4"), std::string(64, '1'),
+    const auto text = replaced(worked_example("V4"), std::string(64, '1'),
                                "56e81f171bcc55a6ff8345e692c0f86e5b48e01b996cadc001622fb5e363b421");
     CHECK(refusal_of(text).code == -32602);
-    const auto dropped = envelope_from_json(text, as_go);
+    const auto dropped = envelope_from_json(text, not_strict);
     REQUIRE(dropped.has_value());
     CHECK(dropped->version == Version::v3);
 }
 
 TEST_CASE("the length of extraData is checked before its type", "[payload][json]") {
     const auto with = [](const std::string& value) {
-        return refusal_of(replaced(spec_text("V4"), "\"0x0c0d\"", value)).message;
+        return refusal_of(replaced(worked_example("V4"), "\"0x0c0d\"", value)).message;
     };
     CHECK(with("[" + std::string(66, ' ') + "]").starts_with(prefix + "json: cannot unmarshal non-string"));
     const std::string too_long =
@@ -162,7 +162,7 @@ TEST_CASE("the length of extraData is checked before its type", "[payload][json]
 }
 
 TEST_CASE("within one withdrawal the last of two members wins, and null means left out", "[payload][json]") {
-    const auto base = spec_text("V4");
+    const auto base = worked_example("V4");
     const auto amount_of = [&](const std::string& members) {
         const auto envelope = envelope_from_json(replaced(base, "\"amount\":\"0x4\"", members));
         REQUIRE(envelope.has_value());
@@ -173,8 +173,8 @@ TEST_CASE("within one withdrawal the last of two members wins, and null means le
     CHECK(amount_of(R"("amount":null,"amount":"0x4")") == 4);
 }
 
-TEST_CASE("a list of any number of withdrawals is refused with its true number", "[payload][json]") {
-    auto text = spec_text("V3");
+TEST_CASE("the error for too many withdrawals has their actual number", "[payload][json]") {
+    auto text = worked_example("V3");
     std::string list = "\"withdrawals\":[{}";
     for (int i = 1; i < 1000; ++i) list += ",{}";
     CHECK(refusal_of(replaced(text, "\"withdrawals\":[", list)).message ==

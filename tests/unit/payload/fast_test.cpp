@@ -68,12 +68,12 @@ TEST_CASE("the fast decoder accepts op-node's requests with any key order and wh
                         envelope + " ] }\n trailing",
                     pool));
     const auto tail = envelope.find(R"(,"executionPayload")");
-    const auto turned =
+    const auto reordered =
         "{" + envelope.substr(tail + 1, envelope.size() - tail - 2) + "," + envelope.substr(1, tail - 1) + "}";
-    CHECK(fast_agrees(test::commit_call(turned), pool));
+    CHECK(fast_agrees(test::commit_call(reordered), pool));
 }
 
-TEST_CASE("the id is handed back as it came", "[payload][fast]") {
+TEST_CASE("the fast decoder returns the request id unchanged", "[payload][fast]") {
     SszPool pool;
     const auto [sent, token] =
         GENERATE(table<std::string, std::string>({{"1", "1"},
@@ -186,10 +186,10 @@ TEST_CASE("the two decoders agree on mutated calls", "[payload][fast]") {
         INFO(text);
         accepted += fast_agrees(text, pool) ? std::size_t{1} : 0;
     }
-    CHECK(accepted > 300);  // digits turned into other digits
+    CHECK(accepted > 300);  // many edits only replace a digit with another
 }
 
-TEST_CASE("payloads of megabytes become the bytes that Go's digest names", "[payload][big]") {
+TEST_CASE("large payloads have the SSZ digest that was recorded from op-conductor", "[payload][big]") {
     SszPool pool;
     for (const auto& recording : test::recorded("big")) {
         INFO(recording.need("name"));
@@ -248,17 +248,17 @@ TEST_CASE("every hex kernel agrees with the portable one on valid and invalid in
         const auto at = random() % digits;
         for (int c = 0; c < 256; ++c) {
             text[at] = static_cast<char>(c);
-            const bool right = decode_hex_with(HexKernel::portable, text.data(), digits, expected.data());
-            REQUIRE(right == (std::isxdigit(c) != 0));
+            const bool valid = decode_hex_with(HexKernel::portable, text.data(), digits, expected.data());
+            REQUIRE(valid == (std::isxdigit(c) != 0));
             for (const auto kernel : kernels) {
                 std::vector<std::uint8_t> out(digits / 2);
-                REQUIRE(decode_hex_with(kernel, text.data(), digits, out.data()) == right);
+                REQUIRE(decode_hex_with(kernel, text.data(), digits, out.data()) == valid);
             }
         }
     }
 }
 
-TEST_CASE("a pooled buffer comes back when its last owner goes, up to the limits", "[payload][pool]") {
+TEST_CASE("a released buffer returns to the pool, up to the pool's limits", "[payload][pool]") {
     SszPool pool{{.idle_buffers = 2, .idle_bytes = 3U << 20U}};
     const auto* first = pool.take(1000)->bytes.get();
     CHECK(pool.idle_buffers() == 1);
@@ -271,7 +271,7 @@ TEST_CASE("a pooled buffer comes back when its last owner goes, up to the limits
         CHECK(pool.idle_buffers() == 0);
     }
     CHECK(pool.idle_buffers() == 2);
-    (void)pool.take(5U << 20U);  // alone above the limit
+    (void)pool.take(5U << 20U);  // larger than idle_bytes, so it is freed
     CHECK(pool.idle_bytes() == 2U << 20U);
 }
 

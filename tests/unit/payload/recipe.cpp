@@ -16,10 +16,9 @@ std::string commit_call(std::string_view envelope) {
 
 namespace {
 
-// SplitMix64.
-class Source {
+class SplitMix64 {
 public:
-    explicit Source(std::uint64_t seed) : state_{seed} {}
+    explicit SplitMix64(std::uint64_t seed) : state_{seed} {}
     std::uint64_t word() {
         state_ += 0x9E3779B97F4A7C15;
         auto z = state_;
@@ -55,35 +54,35 @@ std::string generated_json(const Recipe& recipe) {
     constexpr std::array<std::size_t, 5> fixed{0, 508, 512, 528, 560};
     constexpr std::array<std::size_t, 5> extra_sizes{0, 0, 0, 9, 17};
     const auto extra_size = extra_sizes[recipe.version];
-    Source source{recipe.seed};
+    SplitMix64 random{recipe.seed};
     std::string out = "{";
     const auto put = [&out](std::string_view key, const std::string& value) {
         out += (out.back() == '{' ? "\"" : ",\"") + std::string{key} + "\":\"" + value + "\"";
     };
-    put("parentBeaconBlockRoot", source.bytes(32));
+    put("parentBeaconBlockRoot", random.bytes(32));
     out += R"(,"executionPayload":{)";
-    put("parentHash", source.bytes(32));
-    put("feeRecipient", source.bytes(20));
-    put("stateRoot", source.bytes(32));
-    put("receiptsRoot", source.bytes(32));
-    put("logsBloom", source.bytes(256));
-    put("prevRandao", source.bytes(32));
+    put("parentHash", random.bytes(32));
+    put("feeRecipient", random.bytes(20));
+    put("stateRoot", random.bytes(32));
+    put("receiptsRoot", random.bytes(32));
+    put("logsBloom", random.bytes(256));
+    put("prevRandao", random.bytes(32));
     for (const auto* name : {"blockNumber", "gasLimit", "gasUsed", "timestamp"})
-        put(name, quantity(source.word() >> 32U));
-    put("extraData", source.bytes(extra_size));
-    put("baseFeePerGas", quantity(source.word() >> 16U));
-    put("blockHash", source.bytes(32));
-    const auto blob_gas = recipe.version >= 3 ? quantity(source.word() >> 40U) : "";
-    const auto root = recipe.version == 4 ? source.bytes(32) : "";
+        put(name, quantity(random.word() >> 32U));
+    put("extraData", random.bytes(extra_size));
+    put("baseFeePerGas", quantity(random.word() >> 16U));
+    put("blockHash", random.bytes(32));
+    const auto blob_gas = recipe.version >= 3 ? quantity(random.word() >> 40U) : "";
+    const auto root = recipe.version == 4 ? random.bytes(32) : "";
 
     out += R"(,"transactions":[)";
     const auto transaction = [&](std::size_t size) {
-        out += (out.back() == '[' ? "\"" : ",\"") + source.bytes(size) + "\"";
+        out += (out.back() == '[' ? "\"" : ",\"") + random.bytes(size) + "\"";
     };
     for (const auto size : recipe.lengths) transaction(size);
     auto left = recipe.lengths.empty() ? recipe.size - 32 - fixed[recipe.version] - extra_size : 0;
     while (left >= 4) {
-        auto size = std::min(usual[source.word() % usual.size()], left - 4);
+        auto size = std::min(usual[random.word() % usual.size()], left - 4);
         if (left - 4 - size < 4) size = left - 4;
         transaction(size);
         left -= 4 + size;

@@ -104,7 +104,7 @@ TEST_CASE("the next number moves the head even if its parent is another block", 
     CHECK(state.apply(payload_of(7, 3, 1)).effect == Effect::moved);
 }
 
-TEST_CASE("a reset entry replaces the head whatever its number, and a broken one nothing", "[payload][head]") {
+TEST_CASE("a reset entry replaces the head regardless of its number, unless it is invalid", "[payload][head]") {
     UnsafeHead state;
     REQUIRE(state.apply(payload_of(10, 1, 0)).accepted());
     const auto entry = reset_entry(envelope_of(4, 2));

@@ -17,8 +17,8 @@ using namespace std::chrono_literals;
 
 namespace {
 
-RawAnswer ask(Node& node, std::string_view bytes) {
-    RawClient client{node.port()};
+RawAnswer round_trip(RpcFixture& fixture, std::string_view bytes) {
+    RawClient client{fixture.port()};
     REQUIRE(client.send(bytes));
     auto answer = client.receive();
     REQUIRE(answer);
@@ -35,7 +35,7 @@ std::string binary_post(std::string_view body, std::string_view more = {}) {
 }
 
 const std::string write_call{R"({"jsonrpc":"2.0","id":1,"method":"conductor_overrideLeader","params":[true]})"};
-const std::string page{"Origin: http://site.example\r\n"};
+const std::string web_page_origin{"Origin: http://site.example\r\n"};
 
 std::string json_block() {
     return file_text("commit/okx-ecotone-json-000032-1c8fdc.json");
@@ -47,158 +47,164 @@ std::string ssz_block() {
 }  // namespace
 
 TEST_CASE("a rejected commit returns op-conductor's error text", "[rpc][commit]") {
-    Node node;
-    node.committer.refuse_with(control::CommitError{"node is not the leader"});
-    CHECK(ask(node, json_post(json_block())).body ==
+    RpcFixture fixture;
+    fixture.committer.fail_with(control::CommitError{"node is not the leader"});
+    CHECK(round_trip(fixture, json_post(json_block())).body ==
           "{\"jsonrpc\":\"2.0\",\"id\":33,\"error\":{\"code\":-32000,\"message\":\"failed to apply payload "
           "envelope: "
           "node is not the leader\"}}\n");
-    auto answer = ask(node, binary_post(ssz_block()));
+    auto answer = round_trip(fixture, binary_post(ssz_block()));
     CHECK(answer.status == 500);
     CHECK(answer.body == "failed to apply payload envelope: node is not the leader\n");
 
-    node.committer.refuse_with(control::CommitError{"log data is nil or empty", true});
-    CHECK(ask(node, binary_post(ssz_block())).body ==
+    fixture.committer.fail_with(control::CommitError{"log data is nil or empty", true});
+    CHECK(round_trip(fixture, binary_post(ssz_block())).body ==
           "failed to apply payload envelope to FSM: log data is nil or empty\n");
-    CHECK(node.observer.transcoded == 3);
-    CHECK(node.observer.commits == 3);
-    CHECK(node.observer.commits_failed == 3);
+    CHECK(fixture.observer.transcoded == 3);
+    CHECK(fixture.observer.commits == 3);
+    CHECK(fixture.observer.commits_failed == 3);
 }
 
 TEST_CASE("the fast and the exact decoder produce the same bytes", "[rpc][commit]") {
-    Node node;
-    CHECK(ask(node, json_post(json_block())).body == "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
+    RpcFixture fixture;
+    CHECK(round_trip(fixture, json_post(json_block())).body ==
+          "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
     // A batch always uses the exact decoder.
-    CHECK(ask(node, json_post("[" + json_block() + "]")).body ==
+    CHECK(round_trip(fixture, json_post("[" + json_block() + "]")).body ==
           "[{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}]\n");
-    const auto taken = node.committer.taken();
-    REQUIRE(taken.size() == 2);
-    CHECK(taken[0].ssz == taken[1].ssz);
-    CHECK(taken[0].hash == taken[1].hash);
+    const auto received = fixture.committer.received();
+    REQUIRE(received.size() == 2);
+    CHECK(received[0].ssz == received[1].ssz);
+    CHECK(received[0].hash == received[1].hash);
 }
 
 TEST_CASE("check-hash=sync rejects a payload with a wrong hash before replication", "[rpc][commit]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.refuse_bad_hash = true;
-    Node node{options};
-    CHECK(ask(node, json_post(json_block())).body == "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
-    CHECK(ask(node, binary_post(ssz_block())).status == 200);
+    RpcFixture fixture{options};
+    CHECK(round_trip(fixture, json_post(json_block())).body ==
+          "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
+    CHECK(round_trip(fixture, binary_post(ssz_block())).status == 200);
 
     auto damaged = ssz_block();
     damaged[40] = static_cast<char>(damaged[40] ^ 1);  // in the parent's hash
-    const auto binary = ask(node, binary_post(damaged));
+    const auto binary = round_trip(fixture, binary_post(damaged));
     CHECK(binary.status == 500);
     CHECK(binary.body.find("payload has bad block hash") != std::string::npos);
 
     auto text = json_block();
     const auto gas = text.find("\"gasUsed\":\"0x") + 13;
     text[gas] = text[gas] == '1' ? '2' : '1';
-    const auto json = ask(node, json_post(text)).body;
+    const auto json = round_trip(fixture, json_post(text)).body;
     CHECK(json.find("-32602") != std::string::npos);
     CHECK(json.find("payload has bad block hash") != std::string::npos);
-    CHECK(node.committer.taken().size() == 2);
+    CHECK(fixture.committer.received().size() == 2);
 }
 
 TEST_CASE("a hanging commit times out before the write timeout", "[rpc][commit]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.write_timeout = 250ms;
-    Node node{options};
-    node.committer.keep_silent(true);
-    const auto fast = ask(node, json_post(json_block()));
+    RpcFixture fixture{options};
+    fixture.committer.hold_back(true);
+    const auto fast = round_trip(fixture, json_post(json_block()));
     CHECK(fast.body == R"({"jsonrpc":"2.0","id":33,"error":{"code":-32002,"message":"request timed out"}})");
-    const auto batch = ask(node, json_post("[" + json_block() + "," + write_call + "]"));
+    const auto batch = round_trip(fixture, json_post("[" + json_block() + "," + write_call + "]"));
     CHECK(batch.body == R"([{"jsonrpc":"2.0","id":33,"error":{"code":-32002,"message":"request timed out"}},)"
                         R"({"jsonrpc":"2.0","id":1,"error":{"code":-32002,"message":"request timed out"}}])");
-    CHECK(ask(node, binary_post(ssz_block())).status == 500);
-    node.committer.answer_waiting();
+    CHECK(round_trip(fixture, binary_post(ssz_block())).status == 500);
+    fixture.committer.complete_held();
 }
 
-TEST_CASE("a page may read, and write only from a listed origin", "[rpc][origin]") {
-    auto options = as_go();
+TEST_CASE("any web page may call read methods, and only a listed origin write methods", "[rpc][origin]") {
+    auto options = op_conductor_options();
     options.routes.cors_origins = {"https://listed.example"};
-    Node node{options};
-    const auto read = ask(node, json_post(R"({"jsonrpc":"2.0","id":1,"method":"conductor_leader"})", page));
+    RpcFixture fixture{options};
+    const auto read = round_trip(
+        fixture, json_post(R"({"jsonrpc":"2.0","id":1,"method":"conductor_leader"})", web_page_origin));
     CHECK(read.body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n");
     CHECK(read.field("Access-Control-Allow-Origin") == "*");
 
     const std::string refused{"\"code\":-32000,\"message\":\"origin not allowed\""};
-    CHECK(ask(node, json_post(write_call, page)).body.find(refused) != std::string::npos);
-    CHECK(ask(node, json_post(json_block(), page)).body.find(refused) != std::string::npos);
-    CHECK(ask(node, json_post(json_block(), "Origin: null\r\n")).body.find(refused) != std::string::npos);
-    CHECK(ask(node, binary_post(ssz_block(), page)).status == 403);
-    CHECK(node.committer.taken().empty());
+    CHECK(round_trip(fixture, json_post(write_call, web_page_origin)).body.find(refused) != std::string::npos);
+    CHECK(round_trip(fixture, json_post(json_block(), web_page_origin)).body.find(refused) !=
+          std::string::npos);
+    CHECK(round_trip(fixture, json_post(json_block(), "Origin: null\r\n")).body.find(refused) !=
+          std::string::npos);
+    CHECK(round_trip(fixture, binary_post(ssz_block(), web_page_origin)).status == 403);
+    CHECK(fixture.committer.received().empty());
 
-    CHECK(ask(node, binary_post(ssz_block(), "Origin: https://listed.example\r\n")).status == 200);
-    CHECK(ask(node, json_post(write_call, "Origin: https://listed.example\r\n")).body ==
+    CHECK(round_trip(fixture, binary_post(ssz_block(), "Origin: https://listed.example\r\n")).status == 200);
+    CHECK(round_trip(fixture, json_post(write_call, "Origin: https://listed.example\r\n")).body ==
           "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
 }
 
-TEST_CASE("with the origin * every page may write", "[rpc][origin]") {
-    auto options = as_go();
+TEST_CASE("with the origin * every web page may call write methods", "[rpc][origin]") {
+    auto options = op_conductor_options();
     options.routes.cors_origins = {"*"};
-    Node node{options};
-    CHECK(ask(node, binary_post(ssz_block(), page)).status == 200);
-    CHECK(ask(node, json_post(write_call, page)).body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
+    RpcFixture fixture{options};
+    CHECK(round_trip(fixture, binary_post(ssz_block(), web_page_origin)).status == 200);
+    CHECK(round_trip(fixture, json_post(write_call, web_page_origin)).body ==
+          "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":null}\n");
 }
 
 TEST_CASE("the probes report liveness, readiness and leadership", "[rpc][probes]") {
-    Node node;
-    node.node.leads_ = GENERATE(true, false);
-    node.node.not_ready_ = GENERATE(as<std::string>{}, "", "vote held");
-    CHECK(ask(node, get("/livez")).status == 200);
-    CHECK(ask(node, get("/leaderz")).status == (node.node.leads_ ? 200 : 503));
-    const auto ready = ask(node, get("/readyz"));
-    CHECK(ready.status == (node.node.not_ready_.empty() ? 200 : 503));
-    CHECK((ready.body.find("vote held") != std::string::npos) == !node.node.not_ready_.empty());
+    RpcFixture fixture;
+    fixture.state.leads_ = GENERATE(true, false);
+    fixture.state.not_ready_ = GENERATE(as<std::string>{}, "", "vote held");
+    CHECK(round_trip(fixture, get("/livez")).status == 200);
+    CHECK(round_trip(fixture, get("/leaderz")).status == (fixture.state.leads_ ? 200 : 503));
+    const auto ready = round_trip(fixture, get("/readyz"));
+    CHECK(ready.status == (fixture.state.not_ready_.empty() ? 200 : 503));
+    CHECK((ready.body.find("vote held") != std::string::npos) == !fixture.state.not_ready_.empty());
 }
 
-TEST_CASE("every answer of a node that was stopped ends its connection", "[rpc]") {
-    Node node;
-    CHECK(!ask(node, json_post(json_block())).field("Connection"));
-    node.node.stopped_ = true;
-    CHECK(ask(node, json_post(json_block())).field("Connection") == "close");
+TEST_CASE("after conductor_stop every JSON-RPC response closes its connection", "[rpc]") {
+    RpcFixture fixture;
+    CHECK(!round_trip(fixture, json_post(json_block())).field("Connection"));
+    fixture.state.stopped_ = true;
+    CHECK(round_trip(fixture, json_post(json_block())).field("Connection") == "close");
 }
 
 TEST_CASE("a node that was stopped is not ready", "[rpc][probes]") {
-    Node node;
-    node.node.stopped_ = true;
-    CHECK(ask(node, get("/readyz")).body == "{\"ready\":false,\"why\":\"stopped\"}\n");
+    RpcFixture fixture;
+    fixture.state.stopped_ = true;
+    CHECK(round_trip(fixture, get("/readyz")).body == "{\"ready\":false,\"why\":\"stopped\"}\n");
 }
 
-TEST_CASE("a path that cleans to another is redirected, its query kept", "[rpc][paths]") {
-    Node node;
-    const auto answer = ask(node, get("//healthz/..//x?a=b"));
+TEST_CASE("a path that is not canonical is redirected with its query", "[rpc][paths]") {
+    RpcFixture fixture;
+    const auto answer = round_trip(fixture, get("//healthz/..//x?a=b"));
     CHECK(answer.status == 307);
     CHECK(answer.field("Location") == "/x?a=b");
     CHECK(answer.body == "<a href=\"/x?a=b\">Temporary Redirect</a>.\n\n");
 }
 
 TEST_CASE("the page of a redirect escapes the query", "[rpc][paths]") {
-    Node node;
-    const auto answer = ask(node, get("//x?a=\"<b>&c='"));
+    RpcFixture fixture;
+    const auto answer = round_trip(fixture, get("//x?a=\"<b>&c='"));
     CHECK(answer.field("Location") == "/x?a=\"<b>&c='");
     CHECK(answer.body == "<a href=\"/x?a=&#34;&lt;b&gt;&amp;c=&#39;\">Temporary Redirect</a>.\n\n");
 }
 
 TEST_CASE("batches beyond their limits are refused", "[rpc][batch]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.routes.batches = {3, 150};
-    Node node{options};
+    RpcFixture fixture{options};
     const std::string call{R"({"jsonrpc":"2.0","id":1,"method":"conductor_clusterMembership"})"};
-    CHECK(ask(node, json_post("[" + call + "," + call + "," + call + "," + call + "]")).body ==
+    CHECK(round_trip(fixture, json_post("[" + call + "," + call + "," + call + "," + call + "]")).body ==
           R"({"jsonrpc":"2.0","id":null,"error":{"code":-32600,"message":"batch too large"}})");
-    CHECK(node.observer.calls().empty());
-    const auto cut = ask(node, json_post("[" + call + "," + call + "," + call + "]")).body;
+    CHECK(fixture.observer.calls().empty());
+    const auto cut = round_trip(fixture, json_post("[" + call + "," + call + "," + call + "]")).body;
     CHECK(cut.find("\"version\":0}},{") != std::string::npos);
     CHECK(cut.ends_with("\"error\":{\"code\":-32003,\"message\":\"response too large\"}}]\n"));
 }
 
 TEST_CASE("the observer sees only a bounded set of method names", "[rpc][metrics]") {
-    Node node;
-    (void)ask(node, json_post(R"([{"jsonrpc":"2.0","id":1,"method":"conductor_leader"},)"
-                              R"({"jsonrpc":"2.0","method":"conductor_foo"},{"id":1}])"));
-    (void)ask(node, json_post(json_block()));
-    const auto calls = node.observer.calls();
+    RpcFixture fixture;
+    (void)round_trip(fixture, json_post(R"([{"jsonrpc":"2.0","id":1,"method":"conductor_leader"},)"
+                                        R"({"jsonrpc":"2.0","method":"conductor_foo"},{"id":1}])"));
+    (void)round_trip(fixture, json_post(json_block()));
+    const auto calls = fixture.observer.calls();
     REQUIRE(calls.size() == 4);
     CHECK(calls[0].method == "conductor_leader");
     CHECK_FALSE(calls[0].error_code);
@@ -211,30 +217,33 @@ TEST_CASE("the observer sees only a bounded set of method names", "[rpc][metrics
 }
 
 TEST_CASE("unsubscribing finds no subscription", "[rpc]") {
-    Node node;
+    RpcFixture fixture;
     CHECK(
-        ask(node, json_post(R"({"jsonrpc":"2.0","id":1,"method":"eth_unsubscribe","params":["0x1"]})")).body ==
+        round_trip(fixture,
+                   json_post(R"({"jsonrpc":"2.0","id":1,"method":"eth_unsubscribe","params":["0x1"]})"))
+            .body ==
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-32000,\"message\":\"subscription not found\"}}\n");
 }
 
 TEST_CASE("the proxy passes parameters, results and errors unchanged", "[rpc][proxy]") {
-    Node node;
-    node.upstream.answer_ = std::string{R"({"b":1.50,"a":[ 1 ],"<":"\u003c"})"};
-    const auto answer = ask(
-        node, json_post(R"({"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["0xA", true]})"));
+    RpcFixture fixture;
+    fixture.upstream.answer_ = std::string{R"({"b":1.50,"a":[ 1 ],"<":"\u003c"})"};
+    const auto answer = round_trip(
+        fixture,
+        json_post(R"({"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["0xA", true]})"));
     CHECK(answer.body ==
           "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":{\"b\":1.50,\"a\":[ 1 ],\"<\":\"\\u003c\"}}\n");
-    REQUIRE(node.upstream.asked().size() == 1);
-    CHECK(node.upstream.asked()[0].backend == Backend::execution);
-    CHECK(node.upstream.asked()[0].method == "eth_getBlockByNumber");
-    CHECK(node.upstream.asked()[0].params == R"(["0xA", true])");
+    REQUIRE(fixture.upstream.calls().size() == 1);
+    CHECK(fixture.upstream.calls()[0].backend == Backend::execution);
+    CHECK(fixture.upstream.calls()[0].method == "eth_getBlockByNumber");
+    CHECK(fixture.upstream.calls()[0].params == R"(["0xA", true])");
 
-    node.upstream.answer_ = RpcError{-38001, "unknown", R"({"x":1})"};
-    CHECK(ask(node, json_post(R"({"jsonrpc":"2.0","id":1,"method":"optimism_syncStatus"})")).body ==
+    fixture.upstream.answer_ = RpcError{-38001, "unknown", R"({"x":1})"};
+    CHECK(round_trip(fixture, json_post(R"({"jsonrpc":"2.0","id":1,"method":"optimism_syncStatus"})")).body ==
           "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-38001,\"message\":\"unknown\",\"data\":{\"x\":1}}"
           "}\n");
-    CHECK(node.upstream.asked()[1].backend == Backend::consensus);
-    CHECK(node.upstream.asked()[1].params == "[]");
+    CHECK(fixture.upstream.calls()[1].backend == Backend::consensus);
+    CHECK(fixture.upstream.calls()[1].params == "[]");
 }
 
 TEST_CASE("the proxy checks leadership before and after the call", "[rpc][proxy]") {
@@ -242,25 +251,25 @@ TEST_CASE("the proxy checks leadership before and after the call", "[rpc][proxy]
         "{\"jsonrpc\":\"2.0\",\"id\":1,\"error\":{\"code\":-32000,\"message\":\"refusing to proxy request to "
         "non-leader sequencer\"}}\n"};
     const auto call = json_post(R"({"jsonrpc":"2.0","id":1,"method":"admin_sequencerActive","params":[]})");
-    Node node;
-    node.upstream.answer_ = std::string{"true"};
-    node.node.leads_ = false;
-    CHECK(ask(node, call).body == refusal);
-    CHECK(node.upstream.asked().empty());
+    RpcFixture fixture;
+    fixture.upstream.answer_ = std::string{"true"};
+    fixture.state.leads_ = false;
+    CHECK(round_trip(fixture, call).body == refusal);
+    CHECK(fixture.upstream.calls().empty());
 
-    node.node.leads_ = true;
-    node.upstream.meanwhile_ = [&] { node.node.leads_ = false; };
-    CHECK(ask(node, call).body == refusal);
-    CHECK(node.upstream.asked().size() == 1);
+    fixture.state.leads_ = true;
+    fixture.upstream.during_call_ = [&] { fixture.state.leads_ = false; };
+    CHECK(round_trip(fixture, call).body == refusal);
+    CHECK(fixture.upstream.calls().size() == 1);
 
     // miner_setMaxDASize is forwarded on followers too.
     const auto any =
         json_post(R"({"jsonrpc":"2.0","id":1,"method":"miner_setMaxDASize","params":["0x0","0x1"]})");
-    CHECK(ask(node, any).body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n");
+    CHECK(round_trip(fixture, any).body == "{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\n");
 }
 
 TEST_CASE("invalid block references and numbers are rejected with Go's messages", "[rpc][proxy]") {
-    Node node;
+    RpcFixture fixture;
     const auto [method, params, code, why] = GENERATE(table<std::string, std::string, int, std::string>({
         {"eth_getBlockByNumber", R"(["0x", false])", -32602, R"(invalid argument 0: hex string \"0x\")"},
         {"eth_getBlockByNumber", R"(["", false])", -32602, "invalid argument 0: empty hex string"},
@@ -278,17 +287,17 @@ TEST_CASE("invalid block references and numbers are rejected with Go's messages"
         {"optimism_outputAtBlock", R"(["0x10000000000000000"])", -32000,
          "failed to decode block number: hex number > 64 bits"},
     }));
-    const auto answer = ask(
-        node, json_post(R"({"jsonrpc":"2.0","id":1,"method":")" + method + R"(","params":)" + params + "}"));
+    const auto answer = round_trip(
+        fixture, json_post(R"({"jsonrpc":"2.0","id":1,"method":")" + method + R"(","params":)" + params + "}"));
     auto want = R"("error":{"code":)" + std::to_string(code) + R"(,"message":")" + why + R"("}})";
     for (auto at = want.find('>'); at != std::string::npos; at = want.find('>')) want.replace(at, 1, "\\u003e");
     INFO(answer.body);
     CHECK(answer.body.find(want) != std::string::npos);
-    CHECK(node.upstream.asked().empty());
+    CHECK(fixture.upstream.calls().empty());
 }
 
 TEST_CASE("arguments are decoded, then counted, then validated", "[rpc][params][commit]") {
-    Node node;
+    RpcFixture fixture;
     const auto [method, params, why] = GENERATE(table<std::string, std::string, std::string>({
         {"eth_unsubscribe", "[1,2]",
          "invalid argument 0: json: cannot unmarshal number into Go value of type rpc.ID"},
@@ -305,8 +314,8 @@ TEST_CASE("arguments are decoded, then counted, then validated", "[rpc][params][
         {"conductor_commitUnsafePayload", "[null,null]", "too many arguments, want at most 1"},
     }));
     CAPTURE(method, params);
-    const auto answer = ask(
-        node, json_post(R"({"jsonrpc":"2.0","id":1,"method":")" + method + R"(","params":)" + params + "}"));
+    const auto answer = round_trip(
+        fixture, json_post(R"({"jsonrpc":"2.0","id":1,"method":")" + method + R"(","params":)" + params + "}"));
     CHECK(answer.body.find(R"("error":{"code":-32602,"message":")" + why + R"("}})") != std::string::npos);
 }
 
@@ -322,37 +331,37 @@ TEST_CASE("additional methods are proxied unchecked, except those that control t
     auto answer = boost::asio::co_spawn(context, std::move(task), boost::asio::use_future);
     context.run();
     CHECK(*answer.get() == "\"10\"");
-    CHECK(upstream.asked().at(0).params == params);
+    CHECK(upstream.calls().at(0).params == params);
     CHECK(table.find("net_version")->access == Access::write);
 
-    const std::string steering = GENERATE("admin_startSequencer", "admin_stopSequencer", "miner_start",
-                                          "conductor_pause", "eth", "eth_", "debug_setHead", "");
-    const auto refused = add_proxied_methods(table, {steering}, ports);
+    const std::string forbidden = GENERATE("admin_startSequencer", "admin_stopSequencer", "miner_start",
+                                           "conductor_pause", "eth", "eth_", "debug_setHead", "");
+    const auto refused = add_proxied_methods(table, {forbidden}, ports);
     REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().text == "proxy.methods: \"" + steering + "\" cannot be proxied");
+    CHECK(refused.error().text == "proxy.methods: \"" + forbidden + "\" cannot be proxied");
 }
 
 TEST_CASE("the nodes behind the proxy are asked over HTTP from any thread", "[rpc][proxy][threads]") {
-    Node behind;
+    RpcFixture backend_server;
     IoThreads threads{2};
-    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(behind.port()));
+    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(backend_server.port()));
     const auto closed = "127.0.0.1:" + std::to_string(conductor::test::free_port());
     const auto dead = *http::read_url("http://" + closed + "/key");
     {
         NodeUpstream upstream{threads.next(), {{url}, {dead}}};
-        const auto asked = [&](Backend backend, const std::string& method) {
+        const auto forward = [&](Backend backend, const std::string& method) {
             return boost::asio::co_spawn(threads.next(), upstream.ask(backend, method, "[]"),
                                          boost::asio::use_future);
         };
         std::vector<std::future<Answer>> answers;
-        for (int i = 0; i < 20; ++i) answers.push_back(asked(Backend::execution, "conductor_leader"));
+        for (int i = 0; i < 20; ++i) answers.push_back(forward(Backend::execution, "conductor_leader"));
         for (auto& answer : answers) CHECK(*answer.get() == "true");
 
-        const auto unknown = asked(Backend::execution, "eth_x").get();
+        const auto unknown = forward(Backend::execution, "eth_x").get();
         REQUIRE_FALSE(unknown.has_value());
         CHECK(unknown.error().code == -32601);
         CHECK(unknown.error().message == "the method eth_x does not exist/is not available");
-        const auto refused = asked(Backend::consensus, "optimism_syncStatus").get();
+        const auto refused = forward(Backend::consensus, "optimism_syncStatus").get();
         REQUIRE_FALSE(refused.has_value());
         CHECK(refused.error().code == -32000);
         CHECK(refused.error().message ==
@@ -362,10 +371,10 @@ TEST_CASE("the nodes behind the proxy are asked over HTTP from any thread", "[rp
 
 TEST_CASE("a proxied block of 70 MiB arrives whole and uncompressed, also in a batch", "[rpc][proxy]") {
     const auto block = '"' + std::string(std::size_t{70} << 20U, 'a') + '"';
-    Node behind;
-    behind.upstream.answer_ = block;
+    RpcFixture backend_server;
+    backend_server.upstream.answer_ = block;
     IoThreads threads{1};
-    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(behind.port()));
+    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(backend_server.port()));
     NodeUpstream upstream{threads.next(), {{url}, {url}}};
     const auto result =
         boost::asio::co_spawn(threads.next(),
@@ -375,45 +384,46 @@ TEST_CASE("a proxied block of 70 MiB arrives whole and uncompressed, also in a b
     REQUIRE(result.has_value());
     CHECK((*result == block));
 
-    const auto batch = ask(
-        behind, json_post(R"([{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["0x1",true]}])",
-                          "Accept-Encoding: gzip\r\n"));
+    const auto batch = round_trip(
+        backend_server,
+        json_post(R"([{"jsonrpc":"2.0","id":1,"method":"eth_getBlockByNumber","params":["0x1",true]}])",
+                  "Accept-Encoding: gzip\r\n"));
     CHECK_FALSE(batch.field("Content-Encoding"));
     CHECK((batch.body == "[" + result_text("1", block) + "]\n"));
 }
 
 TEST_CASE("GET /status serves the status page if there is one", "[rpc][paths]") {
-    Node without;
-    CHECK(ask(without, get("/status")).status == 404);
-    auto options = as_go();
+    RpcFixture without;
+    CHECK(round_trip(without, get("/status")).status == 404);
+    auto options = op_conductor_options();
     options.routes.status_page = []() -> boost::asio::awaitable<std::string> { co_return "<p>ok"; };
-    Node node{options};
-    const auto answer = ask(node, get("/status"));
+    RpcFixture fixture{options};
+    const auto answer = round_trip(fixture, get("/status"));
     CHECK(answer.body == "<p>ok");
     CHECK(answer.field("Content-Type") == "text/html; charset=utf-8");
     CHECK(answer.field("Cache-Control") == "no-store");
     CHECK(answer.field("X-Content-Type-Options") == "nosniff");
-    CHECK(ask(node, "POST /status HTTP/1.1\r\nHost: t\r\n\r\n").status == 405);
+    CHECK(round_trip(fixture, "POST /status HTTP/1.1\r\nHost: t\r\n\r\n").status == 405);
 }
 
 TEST_CASE("the proxy supports https, and its errors show the URL without the path", "[rpc][proxy][tls]") {
     const conductor::test::Certificate certificate{"IP:127.0.0.1"};
     const conductor::test::Certificate other{"IP:127.0.0.1"};
-    conductor::test::TlsServer behind{
+    conductor::test::TlsServer backend_server{
         certificate, [](const auto& request) { return conductor::test::rpc_answer(request, "true"); }};
     IoThreads threads{1};
     NodeUpstream upstream{threads.next(),
-                          {*http::read_endpoint(behind.url(), certificate.file()),
-                           *http::read_endpoint(behind.url() + "/key", other.file())}};
-    const auto asked = [&](Backend backend) {
+                          {*http::read_endpoint(backend_server.url(), certificate.file()),
+                           *http::read_endpoint(backend_server.url() + "/key", other.file())}};
+    const auto forward = [&](Backend backend) {
         return boost::asio::co_spawn(threads.next(), upstream.ask(backend, "admin_sequencerActive", "[]"),
                                      boost::asio::use_future)
             .get();
     };
-    for (int i = 0; i < 2; ++i) CHECK(*asked(Backend::execution) == "true");
-    const auto refused = asked(Backend::consensus);
+    for (int i = 0; i < 2; ++i) CHECK(*forward(Backend::execution) == "true");
+    const auto refused = forward(Backend::consensus);
     REQUIRE_FALSE(refused.has_value());
-    CHECK(refused.error().message.starts_with("Post \"" + behind.url() +
+    CHECK(refused.error().message.starts_with("Post \"" + backend_server.url() +
                                               "\": tls: failed to verify certificate: "));
-    CHECK(behind.requests == 2);
+    CHECK(backend_server.requests == 2);
 }

@@ -18,7 +18,7 @@ const std::string leader_answer{"{\"jsonrpc\":\"2.0\",\"id\":1,\"result\":true}\
 
 // Polls until another thread makes the condition true.
 template <class F>
-bool soon(F condition, std::chrono::milliseconds limit = 5s) {
+bool becomes_true(F condition, std::chrono::milliseconds limit = 5s) {
     for (const auto until = std::chrono::steady_clock::now() + limit; !condition();) {
         if (std::chrono::steady_clock::now() > until) return false;
         std::this_thread::sleep_for(2ms);
@@ -29,8 +29,8 @@ bool soon(F condition, std::chrono::milliseconds limit = 5s) {
 }  // namespace
 
 TEST_CASE("a call is answered, and the connection serves the next one", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     for (int i = 0; i < 3; ++i) {
         REQUIRE(client.send(json_post(leader_call)));
         const auto answer = client.receive();
@@ -38,12 +38,12 @@ TEST_CASE("a call is answered, and the connection serves the next one", "[rpc][h
         CHECK(answer->status == 200);
         CHECK(answer->body == leader_answer);
     }
-    CHECK(node.server->connections() == 1);
+    CHECK(fixture.server->connections() == 1);
 }
 
 TEST_CASE("Expect: 100-continue gets an interim response before the body is sent", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     const auto head = json_post(leader_call, "Expect: 100-continue\r\n");
     REQUIRE(client.send(head.substr(0, head.size() - leader_call.size())));
     const auto interim = client.receive();
@@ -56,9 +56,9 @@ TEST_CASE("Expect: 100-continue gets an interim response before the body is sent
 }
 
 TEST_CASE("a body that is declared too large is refused before it is sent", "[rpc][http]") {
-    Node node;
+    RpcFixture fixture;
     const auto path = GENERATE(as<std::string>{}, "/", "/commit-unsafe-payload");
-    RawClient client{node.port()};
+    RawClient client{fixture.port()};
     REQUIRE(client.send("POST " + path + " HTTP/1.1\r\nHost: test\r\nContent-Length: 99999999\r\n" +
                         (path == "/" ? "Content-Type: application/json\r\n" : "") +
                         "Expect: 100-continue\r\n\r\n"));
@@ -67,20 +67,20 @@ TEST_CASE("a body that is declared too large is refused before it is sent", "[rp
     CHECK(answer->status == 413);
     CHECK(answer->field("Connection") == "close");
     CHECK(client.closed_within(2s));
-    CHECK(node.observer.bodies_refused == 1);
+    CHECK(fixture.observer.bodies_refused == 1);
 }
 
 TEST_CASE("an unknown Expect value gets 417", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     REQUIRE(client.send(json_post(leader_call, "Expect: a-miracle\r\n")));
     CHECK(client.receive()->status == 417);
     CHECK(client.closed_within(2s));
 }
 
 TEST_CASE("a client that has shut down its sending side still gets the response", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     REQUIRE(client.send(json_post(leader_call)));
     client.end_sending();
     CHECK(client.receive()->body == leader_answer);
@@ -88,8 +88,8 @@ TEST_CASE("a client that has shut down its sending side still gets the response"
 }
 
 TEST_CASE("a truncated body is a parse error", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     const auto whole = json_post(leader_call);
     REQUIRE(client.send(std::string_view{whole}.substr(0, whole.size() - 5)));
     client.end_sending();
@@ -99,47 +99,47 @@ TEST_CASE("a truncated body is a parse error", "[rpc][http]") {
 }
 
 TEST_CASE("a reset in the middle of a body releases the connection", "[rpc][http]") {
-    Node node;
-    auto client = std::make_unique<RawClient>(node.port());
+    RpcFixture fixture;
+    auto client = std::make_unique<RawClient>(fixture.port());
     REQUIRE(client->send(
         "POST / HTTP/1.1\r\nHost: t\r\nContent-Type: application/json\r\nContent-Length: 4000000\r\n\r\n{"));
-    REQUIRE(soon([&] { return node.server->connections() == 1; }));
+    REQUIRE(becomes_true([&] { return fixture.server->connections() == 1; }));
     client->abort();
-    CHECK(soon([&] { return node.server->connections() == 0; }));
+    CHECK(becomes_true([&] { return fixture.server->connections() == 0; }));
 }
 
 TEST_CASE("an incomplete head times out without a response", "[rpc][http][limits]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.read_timeout = 150ms;
-    Node node{options};
-    RawClient client{node.port()};
+    RpcFixture fixture{options};
+    RawClient client{fixture.port()};
     REQUIRE(client.send("POST / HTTP/1.1\r\nHo"));
     CHECK_FALSE(client.receive());
     CHECK(client.closed_within(3s));
 }
 
 TEST_CASE("an incomplete body times out with an error response", "[rpc][http][limits]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.read_timeout = 150ms;
-    Node node{options};
-    RawClient client{node.port()};
+    RpcFixture fixture{options};
+    RawClient client{fixture.port()};
     const auto whole = json_post(leader_call);
     REQUIRE(client.send(std::string_view{whole}.substr(0, whole.size() - 5)));
     CHECK(client.receive()->body ==
           R"({"jsonrpc":"2.0","id":null,"error":{"code":-32700,"message":"read timeout"}})");
     CHECK(client.closed_within(3s));
 
-    RawClient binary{node.port()};
+    RawClient binary{fixture.port()};
     REQUIRE(binary.send("POST /commit-unsafe-payload HTTP/1.1\r\nHost: t\r\nContent-Length: 9\r\n\r\nx"));
     CHECK(binary.receive()->body == "read body: i/o timeout\n");
 }
 
 TEST_CASE("an idle connection is closed after the idle timeout", "[rpc][http][limits]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.idle_timeout = 100ms;
-    Node node{options};
-    RawClient silent{node.port()};
-    RawClient done{node.port()};
+    RpcFixture fixture{options};
+    RawClient silent{fixture.port()};
+    RawClient done{fixture.port()};
     REQUIRE(done.send(json_post(leader_call)));
     REQUIRE(done.receive());
     CHECK(silent.closed_within(3s));
@@ -147,65 +147,65 @@ TEST_CASE("an idle connection is closed after the idle timeout", "[rpc][http][li
 }
 
 TEST_CASE("a head above its limit is refused", "[rpc][http][limits]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.head_limit = 20'000;
-    Node node{options};
-    RawClient client{node.port()};
+    RpcFixture fixture{options};
+    RawClient client{fixture.port()};
     (void)client.send("GET / HTTP/1.1\r\nHost: t\r\nX: " + std::string(40'000, 'x'));
     CHECK(client.receive()->status == 431);
     CHECK(client.closed_within(3s));
 }
 
-TEST_CASE("idle clients never keep a new one out", "[rpc][http][limits]") {
-    auto options = as_go();
+TEST_CASE("at the connection limit, idle connections are closed for a new client", "[rpc][http][limits]") {
+    auto options = op_conductor_options();
     options.http.max_connections = 8;
-    Node node{options};
+    RpcFixture fixture{options};
     std::vector<std::unique_ptr<RawClient>> idle;
-    for (int i = 0; i < 100; ++i) idle.push_back(std::make_unique<RawClient>(node.port()));
-    RawClient client{node.port()};
+    for (int i = 0; i < 100; ++i) idle.push_back(std::make_unique<RawClient>(fixture.port()));
+    RawClient client{fixture.port()};
     REQUIRE(client.send(json_post(leader_call)));
     const auto answer = client.receive();
     REQUIRE(answer);
     CHECK(answer->body == leader_answer);
-    CHECK(soon([&] { return node.server->connections() <= 8; }));
-    CHECK(node.observer.connections_refused >= 90);
+    CHECK(becomes_true([&] { return fixture.server->connections() <= 8; }));
+    CHECK(fixture.observer.connections_refused >= 90);
 }
 
 TEST_CASE("ten thousand connections stay within the limit", "[rpc][http][limits][slow]") {
-    Node node;
+    RpcFixture fixture;
     std::vector<std::unique_ptr<RawClient>> open;
     for (int i = 0; i < 10'000; ++i) {
         if (open.size() >= 300) open.erase(open.begin());
-        open.push_back(std::make_unique<RawClient>(node.port()));
+        open.push_back(std::make_unique<RawClient>(fixture.port()));
         REQUIRE(open.back()->send("POST / HTTP/1.1\r\n"));
-        REQUIRE(node.server->connections() <= 1100);
+        REQUIRE(fixture.server->connections() <= 1100);
     }
-    RawClient client{node.port()};
+    RawClient client{fixture.port()};
     REQUIRE(client.send(json_post(leader_call)));
     CHECK(client.receive()->body == leader_answer);
 }
 
 TEST_CASE("a body above the shared budget gets 503, and small requests are still served",
           "[rpc][http][limits]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.bodies.total_bytes = std::size_t{6} << 20U;
-    Node node{options};
+    RpcFixture fixture{options};
     const std::string head{
         "POST / HTTP/1.1\r\nHost: t\r\nContent-Type: application/json\r\nContent-Length: 4500000\r\n\r\n"};
-    RawClient first{node.port()};
+    RawClient first{fixture.port()};
     REQUIRE(first.send(head + "{"));
-    REQUIRE(soon([&] { return node.server->connections() == 1; }));
+    REQUIRE(becomes_true([&] { return fixture.server->connections() == 1; }));
     std::this_thread::sleep_for(50ms);
-    RawClient second{node.port()};
+    RawClient second{fixture.port()};
     REQUIRE(second.send(head + "{"));
     CHECK(second.receive()->status == 503);
-    RawClient third{node.port()};
+    RawClient third{fixture.port()};
     REQUIRE(third.send(json_post(leader_call)));
     CHECK(third.receive()->body == leader_answer);
 }
 
 TEST_CASE("a malformed request is rejected and its connection closed", "[rpc][http]") {
-    Node node;
+    RpcFixture fixture;
     const auto [bytes, status] = GENERATE(table<std::string, int>({
         {"nonsense\r\n\r\n", 400},
         {"GET  HTTP/1.1\r\nHost: t\r\n\r\n", 400},
@@ -219,7 +219,7 @@ TEST_CASE("a malformed request is rejected and its connection closed", "[rpc][ht
         {"POST / HTTP/1.1\r\nHost: t\r\nContent-Length: 1\r\nTransfer-Encoding: chunked\r\n\r\n", 400},
     }));
     INFO(bytes);
-    RawClient client{node.port()};
+    RawClient client{fixture.port()};
     REQUIRE(client.send(bytes));
     const auto answer = client.receive();
     REQUIRE(answer);
@@ -228,11 +228,11 @@ TEST_CASE("a malformed request is rejected and its connection closed", "[rpc][ht
 }
 
 TEST_CASE("a # in a request is a character of the path", "[rpc][http][paths]") {
-    Node node;
+    RpcFixture fixture;
     const auto [path, status] = GENERATE(table<std::string, int>(
         {{"/healthz", 200}, {"/healthz?#x", 200}, {"/healthz#x", 404}, {"/#", 404}, {"http://a/#", 404}}));
     INFO(path);
-    RawClient client{node.port()};
+    RawClient client{fixture.port()};
     REQUIRE(client.send("POST " + path + " HTTP/1.1\r\nHost: t\r\n\r\n"));
     const auto answer = client.receive();
     REQUIRE(answer);
@@ -240,8 +240,8 @@ TEST_CASE("a # in a request is a character of the path", "[rpc][http][paths]") {
 }
 
 TEST_CASE("malformed chunks are a parse error and close the connection", "[rpc][http]") {
-    Node node;
-    RawClient client{node.port()};
+    RpcFixture fixture;
+    RawClient client{fixture.port()};
     REQUIRE(
         client.send("POST / HTTP/1.1\r\nHost: t\r\nContent-Type: application/json\r\nTransfer-Encoding: "
                     "chunked\r\n\r\nzz\r\n"));
@@ -251,37 +251,37 @@ TEST_CASE("malformed chunks are a parse error and close the connection", "[rpc][
 }
 
 TEST_CASE("stop closes idle connections and completes requests in progress", "[rpc][http][stop]") {
-    Node node;
-    node.committer.keep_silent(true);
-    RawClient idle{node.port()};
-    RawClient busy{node.port()};
+    RpcFixture fixture;
+    fixture.committer.hold_back(true);
+    RawClient idle{fixture.port()};
+    RawClient busy{fixture.port()};
     REQUIRE(busy.send(json_post(R"({"jsonrpc":"2.0","id":1,"method":"conductor_leader"})")));
     REQUIRE(busy.receive());
     const auto body = file_text("commit/okx-ecotone-json-000032-1c8fdc.json");
     REQUIRE(busy.send(json_post(body)));
-    REQUIRE(soon([&] { return node.committer.taken().size() == 1; }));
+    REQUIRE(becomes_true([&] { return fixture.committer.received().size() == 1; }));
 
-    std::thread stopping{[&] { node.stop(); }};
+    std::thread stopping{[&] { fixture.stop(); }};
     CHECK(idle.closed_within(2s));
-    node.committer.answer_waiting();
+    fixture.committer.complete_held();
     const auto answer = busy.receive();
     stopping.join();
     REQUIRE(answer);
     CHECK(answer->body == "{\"jsonrpc\":\"2.0\",\"id\":33,\"result\":null}\n");
     CHECK(answer->field("Connection") == "close");
-    CHECK_THROWS(RawClient{node.port()});
+    CHECK_THROWS(RawClient{fixture.port()});
 }
 
 TEST_CASE("stop waits no longer than stop_grace", "[rpc][http][stop]") {
-    auto options = as_go();
+    auto options = op_conductor_options();
     options.http.stop_grace = 100ms;
-    Node node{options};
-    node.committer.keep_silent(true);
-    RawClient client{node.port()};
+    RpcFixture fixture{options};
+    fixture.committer.hold_back(true);
+    RawClient client{fixture.port()};
     REQUIRE(client.send(json_post(file_text("commit/okx-ecotone-json-000032-1c8fdc.json"))));
-    REQUIRE(soon([&] { return node.committer.taken().size() == 1; }));
-    node.stop();
-    CHECK(node.server->connections() == 0);
+    REQUIRE(becomes_true([&] { return fixture.committer.received().size() == 1; }));
+    fixture.stop();
+    CHECK(fixture.server->connections() == 0);
     CHECK(client.closed_within(1s));
-    node.committer.answer_waiting();  // a result after the stop is dropped
+    fixture.committer.complete_held();  // a result after the stop is dropped
 }

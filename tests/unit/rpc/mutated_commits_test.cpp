@@ -15,21 +15,21 @@ using namespace conductor::rpc::test;
 
 TEST_CASE("mutated commits give the same response, payload and block hash as in Go",
           "[rpc][recordings][commit]") {
-    Node node;
+    RpcFixture fixture;
     std::size_t payloads = 0;
     for (const auto& line : recorded_lines("rpc/mutated-commits.jsonl.gz")) {
         INFO(line.need("name"));
-        RawClient client{node.port()};
+        RawClient client{fixture.port()};
         REQUIRE(client.send(json_post(line.bytes("body"))));
         const auto answer = client.receive();
         REQUIRE(answer);
         CHECK(answer->body == line.need("answer"));
 
-        const auto taken = node.committer.taken();
+        const auto received = fixture.committer.received();
         const auto expected = line.objects("payloads");
-        REQUIRE(taken.size() == payloads + expected.size());
+        REQUIRE(received.size() == payloads + expected.size());
         for (const auto& recording : expected) {
-            const auto& envelope = taken[payloads++];
+            const auto& envelope = received[payloads++];
             CHECK(hex_with_prefix(payload::keccak256(envelope.ssz.span())) == recording.need("ssz_keccak"));
             const auto hash = payload::block_hash(envelope);
             CHECK((hash ? std::optional{to_hex(*hash)} : std::nullopt) == recording.text("block_hash"));

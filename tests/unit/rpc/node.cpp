@@ -12,9 +12,9 @@ void FakeCommitter::commit(payload::Envelope envelope, control::CommitDone done)
     std::optional<control::CommitError> error;
     {
         const std::lock_guard lock{mutex_};
-        taken_.push_back(std::move(envelope));
-        if (silent_) {
-            waiting_.push_back(std::move(done));
+        received_.push_back(std::move(envelope));
+        if (holding_back_) {
+            held_.push_back(std::move(done));
             return;
         }
         error = error_;
@@ -26,85 +26,85 @@ void FakeCommitter::commit(payload::Envelope envelope, control::CommitDone done)
     }
 }
 
-void FakeCommitter::refuse_with(std::optional<control::CommitError> error) {
+void FakeCommitter::fail_with(std::optional<control::CommitError> error) {
     const std::lock_guard lock{mutex_};
     error_ = std::move(error);
 }
 
-void FakeCommitter::answer_waiting() {
-    std::vector<control::CommitDone> waiting;
+void FakeCommitter::complete_held() {
+    std::vector<control::CommitDone> held;
     {
         const std::lock_guard lock{mutex_};
-        waiting.swap(waiting_);
+        held.swap(held_);
     }
-    for (const auto& done : waiting) done(Result<void, control::CommitError>{});
+    for (const auto& done : held) done(Result<void, control::CommitError>{});
 }
 
-std::vector<payload::Envelope> FakeCommitter::taken() const {
+std::vector<payload::Envelope> FakeCommitter::received() const {
     const std::lock_guard lock{mutex_};
-    return taken_;
+    return received_;
 }
 
 boost::asio::awaitable<Answer> FakeUpstream::ask(Backend backend, std::string method, std::string params) {
     {
         const std::lock_guard lock{mutex_};
-        asked_.push_back({backend, std::move(method), std::move(params)});
+        calls_.push_back({backend, std::move(method), std::move(params)});
     }
-    if (meanwhile_) meanwhile_();
+    if (during_call_) during_call_();
     co_return answer_;
 }
 
-std::vector<FakeUpstream::Question> FakeUpstream::asked() const {
+std::vector<FakeUpstream::Call> FakeUpstream::calls() const {
     const std::lock_guard lock{mutex_};
-    return asked_;
+    return calls_;
 }
 
-void FakeOperator::take(std::string operation, control::OperatorDone done) {
+void FakeOperator::receive(std::string operation, control::OperatorDone done) {
     std::string error;
     {
         const std::lock_guard lock{mutex_};
-        taken_.push_back(std::move(operation));
+        received_.push_back(std::move(operation));
         error = error_;
     }
-    if (!silent_) done(error);
+    if (!holding_back_) done(error);
 }
 
 void FakeOperator::pause(std::string by, control::OperatorDone done) {
     {
         const std::lock_guard lock{mutex_};
-        by_ = std::move(by);
+        client_address_ = std::move(by);
     }
-    take("pause", std::move(done));
+    receive("pause", std::move(done));
 }
 
-void FakeOperator::override_leader(control::LeaderOverride order, control::OperatorDone done) {
+void FakeOperator::override_leader(control::LeaderOverride request, control::OperatorDone done) {
     {
         const std::lock_guard lock{mutex_};
-        by_ = std::move(order.by);
+        client_address_ = std::move(request.by);
     }
-    const std::string lasts = order.lasts ? " for " + std::to_string(order.lasts->count()) + " s" : "";
-    take((order.on ? "override on" : "override off") + lasts, std::move(done));
+    const std::string lasts = request.lasts ? " for " + std::to_string(request.lasts->count()) + " s" : "";
+    receive((request.on ? "override on" : "override off") + lasts, std::move(done));
 }
 
 std::string FakeOperator::by() const {
     const std::lock_guard lock{mutex_};
-    return by_;
+    return client_address_;
 }
 
 void FakeOperator::change(control::ChangeRequest request, control::OperatorDone done) {
     if (request.warn && !warning.empty()) request.warn(warning);
     constexpr const char* names[] = {"add voter", "add nonvoter", "demote", "remove"};
-    take(names[static_cast<std::size_t>(request.change)] + (" " + request.id.text()) + " " + request.address +
-             " " + std::to_string(request.version.value()),
-         std::move(done));
+    receive(names[static_cast<std::size_t>(request.change)] + (" " + request.id.text()) + " " +
+                request.address + " " + std::to_string(request.version.value()),
+            std::move(done));
 }
 
 void FakeOperator::transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) {
-    take(target ? "transfer " + target->text() + " " + address : "transfer to anybody", std::move(done));
+    receive(target ? "transfer " + target->text() + " " + address : "transfer to anybody", std::move(done));
 }
 
 void FakeOperator::reset_head(BlockHash hash, control::OperatorDone done) {
-    take("reset " + to_hex(hash), std::move(done));
+    receive("reset " + to_hex(hash), std::move(done));
 }
 
 void FakeOperator::answer_with(std::string error) {
@@ -112,19 +112,19 @@ void FakeOperator::answer_with(std::string error) {
     error_ = std::move(error);
 }
 
-std::vector<std::string> FakeOperator::taken() const {
+std::vector<std::string> FakeOperator::received() const {
     const std::lock_guard lock{mutex_};
-    return taken_;
+    return received_;
 }
 
-void RecordingObserver::call_answered(const CallRecord& facts) {
+void RecordingObserver::call_answered(const CallRecord& record) {
     const std::lock_guard lock{mutex_};
-    calls_.push_back({std::string{facts.method}, facts.error_code, facts.notification, facts.result_bytes});
+    calls_.push_back({std::string{record.method}, record.error_code, record.notification, record.result_bytes});
 }
 
-void RecordingObserver::commit_answered(const CommitRecord& facts) {
+void RecordingObserver::commit_answered(const CommitRecord& record) {
     ++commits;
-    if (!facts.error.empty()) ++commits_failed;
+    if (!record.error.empty()) ++commits_failed;
 }
 
 void RecordingObserver::body_refused(std::uint64_t, std::uint64_t) {
@@ -136,8 +136,8 @@ std::vector<RecordingObserver::Call> RecordingObserver::calls() const {
     return calls_;
 }
 
-NodeOptions as_go() {
-    NodeOptions options;
+FixtureOptions op_conductor_options() {
+    FixtureOptions options;
     options.http.address = "127.0.0.1";
     options.http.port = 0;
     options.http.linger = 200ms;
@@ -147,8 +147,9 @@ NodeOptions as_go() {
     return options;
 }
 
-Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictness, options.refuse_bad_hash}} {
-    add_read_methods(methods_, node, node);
+RpcFixture::RpcFixture(FixtureOptions options)
+    : commits_{committer, observer, {options.strictness, options.refuse_bad_hash}} {
+    add_read_methods(methods_, state, state);
     add_commit_method(methods_, commits_);
     add_control_methods(methods_, operators);
     add_cluster_methods(methods_, operators, options.compat_go);
@@ -156,7 +157,7 @@ Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictn
         add_config_method(methods_, R"({"options":{}})");
         add_reset_method(methods_, operators);
     }
-    const ProxyPorts ports{[this] { return node.holds_lease() || node.leader_overridden(); }, upstream};
+    const ProxyPorts ports{[this] { return state.holds_lease() || state.leader_overridden(); }, upstream};
     const auto proxied =
         add_proxied_methods(methods_,
                             {"eth_getBlockByNumber", "miner_setMaxDASize", "optimism_syncStatus",
@@ -164,7 +165,7 @@ Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictn
                             ports);
     if (!proxied) throw std::runtime_error{proxied.error().text};
     add_server_methods(methods_, options.routes.version);
-    const Routes::Parts parts{methods_, commits_, node, node, observer};
+    const Routes::Parts parts{methods_, commits_, state, state, observer};
     routes_ = std::make_unique<Routes>(parts, options.routes);
     server = std::make_unique<http::HttpServer>([this] { return threads_.next(); }, *routes_, observer,
                                                 options.http);
@@ -173,13 +174,13 @@ Node::Node(NodeOptions options) : commits_{committer, observer, {options.strictn
     port_ = *bound;
 }
 
-void Node::stop() {
+void RpcFixture::stop() {
     if (stopped_) return;
     stopped_ = true;
     boost::asio::co_spawn(threads_.next(), server->stop(), boost::asio::use_future).get();
 }
 
-Node::~Node() {
+RpcFixture::~RpcFixture() {
     stop();
     threads_.join();
 }

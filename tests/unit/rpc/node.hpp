@@ -21,25 +21,26 @@
 
 namespace conductor::rpc::test {
 
-/// Records commits and completes them immediately, unless keep_silent() holds them back.
+/// Records commits and completes them immediately, unless hold_back() holds them back.
 class FakeCommitter final : public control::Committer {
 public:
     void commit(payload::Envelope envelope, control::CommitDone done) override;
-    void refuse_with(std::optional<control::CommitError> error);
-    void keep_silent(bool silent) { silent_ = silent; }
+    void fail_with(std::optional<control::CommitError> error);
+    void hold_back(bool hold) { holding_back_ = hold; }
     /// Completes the commits that were held back.
-    void answer_waiting();
-    [[nodiscard]] std::vector<payload::Envelope> taken() const;
+    void complete_held();
+    [[nodiscard]] std::vector<payload::Envelope> received() const;
 
 private:
     mutable std::mutex mutex_;
-    std::atomic<bool> silent_{false};
+    std::atomic<bool> holding_back_{false};
     std::optional<control::CommitError> error_;
-    std::vector<payload::Envelope> taken_;
-    std::vector<control::CommitDone> waiting_;
+    std::vector<payload::Envelope> received_;
+    std::vector<control::CommitDone> held_;
 };
 
-class FakeNode final : public control::RaftView, public control::ControlView {
+/// The state of Raft and of the control loop, as the read methods and the probes see it.
+class FakeMemberState final : public control::RaftView, public control::ControlView {
 public:
     bool holds_lease() const override { return leads_; }
     control::LeaderView leader() const override { return leader_; }
@@ -65,47 +66,47 @@ public:
 
     // Set these before the first request.
     Answer answer_{std::string{"null"}};
-    std::function<void()> meanwhile_;  ///< runs during the call
+    std::function<void()> during_call_;  ///< runs during the call
 
-    struct Question {
+    struct Call {
         Backend backend{};
         std::string method;
         std::string params;
     };
-    [[nodiscard]] std::vector<Question> asked() const;
+    [[nodiscard]] std::vector<Call> calls() const;
 
 private:
     mutable std::mutex mutex_;
-    std::vector<Question> asked_;
+    std::vector<Call> calls_;
 };
 
 /// Records operator calls and completes all with the same result, or never.
 class FakeOperator final : public control::ControlOperator, public control::ClusterOperator {
 public:
     void pause(std::string by, control::OperatorDone done) override;
-    void resume(control::OperatorDone done) override { take("resume", std::move(done)); }
-    void waive_peer_check(control::OperatorDone done) override { take("waive", std::move(done)); }
-    void stop(control::OperatorDone done) override { take("stop", std::move(done)); }
-    void override_leader(control::LeaderOverride order, control::OperatorDone done) override;
+    void resume(control::OperatorDone done) override { receive("resume", std::move(done)); }
+    void waive_peer_check(control::OperatorDone done) override { receive("waive", std::move(done)); }
+    void stop(control::OperatorDone done) override { receive("stop", std::move(done)); }
+    void override_leader(control::LeaderOverride request, control::OperatorDone done) override;
     void change(control::ChangeRequest request, control::OperatorDone done) override;
     void transfer(std::optional<ServerId> target, std::string address, control::OperatorDone done) override;
     void reset_head(BlockHash hash, control::OperatorDone done) override;
 
     std::string warning;  ///< for membership changes; set it before the first call
     void answer_with(std::string error);
-    void keep_silent() { silent_ = true; }
-    [[nodiscard]] std::vector<std::string> taken() const;
+    void hold_back() { holding_back_ = true; }
+    [[nodiscard]] std::vector<std::string> received() const;
     /// The client address of the last pause or override.
     [[nodiscard]] std::string by() const;
 
 private:
-    void take(std::string operation, control::OperatorDone done);
+    void receive(std::string operation, control::OperatorDone done);
 
     mutable std::mutex mutex_;
-    std::atomic<bool> silent_{false};
+    std::atomic<bool> holding_back_{false};
     std::string error_;
-    std::string by_;
-    std::vector<std::string> taken_;
+    std::string client_address_;
+    std::vector<std::string> received_;
 };
 
 class RecordingObserver final : public RpcObserver {
@@ -116,9 +117,9 @@ public:
         bool notification{false};
         std::size_t result_bytes{0};
     };
-    void call_answered(const CallRecord& facts) override;
+    void call_answered(const CallRecord& record) override;
     void payload_transcoded(Duration) override { ++transcoded; }
-    void commit_answered(const CommitRecord& facts) override;
+    void commit_answered(const CommitRecord& record) override;
     void body_refused(std::uint64_t declared, std::uint64_t limit) override;
     void connection_refused() override { ++connections_refused; }
 
@@ -134,7 +135,7 @@ private:
     std::vector<Call> calls_;
 };
 
-struct NodeOptions {
+struct FixtureOptions {
     http::HttpServerOptions http;
     RouteOptions routes;
     payload::Strictness strictness;
@@ -143,17 +144,17 @@ struct NodeOptions {
     bool admin{false};  ///< `rpc.enable-admin`
 };
 /// The defaults of op-conductor v1.19: 5 MiB, its version text; waits short enough for tests.
-[[nodiscard]] NodeOptions as_go();
+[[nodiscard]] FixtureOptions op_conductor_options();
 
-class Node {
+class RpcFixture {
 public:
-    explicit Node(NodeOptions options = as_go());
-    ~Node();
+    explicit RpcFixture(FixtureOptions options = op_conductor_options());
+    ~RpcFixture();
     [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
     void stop();
 
     FakeCommitter committer;
-    FakeNode node;
+    FakeMemberState state;
     FakeUpstream upstream;
     FakeOperator operators;
     RecordingObserver observer;

@@ -56,13 +56,13 @@ TEST_CASE("malformed chunk framing is rejected", "[rpc][chunked]") {
     CHECK(unchunk(bytes + "0\r\n\r\n", 1000).status == http::Progress::malformed);
 }
 
-TEST_CASE("framing out of proportion to its data is refused", "[rpc][chunked]") {
+TEST_CASE("a chunked body with far more framing than data is rejected", "[rpc][chunked]") {
     std::string bytes;
     for (int i = 0; i < 100; ++i) bytes += "1;" + std::string(3000, 'x') + "\r\nx\r\n";
     CHECK(unchunk(bytes, 4096).status == http::Progress::malformed);
 }
 
-TEST_CASE("paths clean as Go cleans them", "[rpc][paths]") {
+TEST_CASE("paths are normalized and percent-coded as in Go", "[rpc][paths]") {
     CHECK(http::clean_path("/") == "/");
     CHECK(http::clean_path("//") == "/");
     CHECK(http::clean_path("/a/./b/../c") == "/a/c");
@@ -133,7 +133,7 @@ TEST_CASE("uint64 parameters take the whole range and nothing else", "[rpc][para
     CHECK_FALSE(std::get<0>(*decode_params<std::optional<bool>>(std::nullopt)).has_value());
 }
 
-TEST_CASE("the head is complete at its blank line, wherever the network cut it", "[rpc][request_head]") {
+TEST_CASE("a head ends at its empty line however the input is split", "[rpc][request_head]") {
     const std::string_view whole{"GET / HTTP/1.1\r\nHost: t\r\n\r\nrest"};
     for (std::size_t seen = 0; seen < 27; ++seen)
         for (std::size_t from = 0; from <= seen; ++from)
@@ -141,7 +141,7 @@ TEST_CASE("the head is complete at its blank line, wherever the network cut it",
     for (std::size_t from = 0; from < 27; ++from) CHECK(http::head_length(whole, from) == 27);
 }
 
-TEST_CASE("a host has the characters of names, addresses and ports", "[rpc][request_head]") {
+TEST_CASE("the Host field may have only the characters of names, addresses and ports", "[rpc][request_head]") {
     const auto head = [](const std::string& host) {
         http::RequestParser parser;
         return http::parse_head(parser, "GET / HTTP/1.1\r\nHost: " + host + "\r\n\r\n");

@@ -25,18 +25,18 @@ public:
     std::function<void(std::vector<control::PluginRow>)> rows;
 };
 
-class PeerMethods {
+class StatusMethodsFixture {
 public:
-    PeerMethods() { add_peer_methods(table_, provider); }
-    void ask(const std::string& name) {
+    StatusMethodsFixture() { add_peer_methods(table_, provider); }
+    void call(const std::string& name) {
         const auto* method = table_.find(name);
         REQUIRE(method != nullptr);
         CHECK(method->access == Access::read);
         boost::asio::co_spawn(context, method->later(std::nullopt, {}),
                               [this](const std::exception_ptr&, const Answer& answer) { result = *answer; });
-        turn();
+        poll();
     }
-    void turn() {
+    void poll() {
         context.restart();
         context.poll();
     }
@@ -49,7 +49,7 @@ private:
     MethodTable table_;
 };
 
-control::HealthReport::Check looked(const std::string& instance, control::CheckStatus status) {
+control::HealthReport::Check completed_check(const std::string& instance, control::CheckStatus status) {
     control::HealthReport::Check check;
     check.report.instance = instance;
     check.report.status = status;
@@ -62,50 +62,50 @@ control::HealthReport::Check looked(const std::string& instance, control::CheckS
 }  // namespace
 
 TEST_CASE("conductor_peerStatus waits for the core thread", "[rpc][peers]") {
-    PeerMethods table;
-    table.ask("conductor_peerStatus");
-    CHECK(table.result.empty());
-    REQUIRE(table.provider.status);
+    StatusMethodsFixture fixture;
+    fixture.call("conductor_peerStatus");
+    CHECK(fixture.result.empty());
+    REQUIRE(fixture.provider.status);
     peer_status::Status status;
     status.id = ServerId{"seq-1"};
     status.protocol = peer_status::Protocol::conductord;
     status.paused = peer_status::Tristate::yes;
-    table.provider.status(status);
-    table.turn();
-    CHECK(table.result ==
+    fixture.provider.status(status);
+    fixture.poll();
+    CHECK(fixture.result ==
           R"({"id":"seq-1","version":null,"protocol":"conductord","leaseTimeoutMs":null,"health":null,)"
           R"("paused":true,"overridden":null,"active":null,"ready":null,"head":null})");
 }
 
 TEST_CASE("conductor_peers shows the table", "[rpc][peers]") {
-    PeerMethods table;
-    table.ask("conductor_peers");
-    REQUIRE(table.provider.view);
-    table.provider.view({});
-    table.turn();
-    CHECK(table.result == "[]");
+    StatusMethodsFixture fixture;
+    fixture.call("conductor_peers");
+    REQUIRE(fixture.provider.view);
+    fixture.provider.view({});
+    fixture.poll();
+    CHECK(fixture.result == "[]");
 }
 
 TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc][peers]") {
-    PeerMethods table;
-    table.ask("conductor_healthReport");
-    REQUIRE(table.provider.report);
+    StatusMethodsFixture fixture;
+    fixture.call("conductor_healthReport");
+    REQUIRE(fixture.provider.report);
     control::HealthReport report;
     report.checks.push_back({});
     report.checks[0].report.instance = "sync";
-    table.provider.report(report);
-    table.turn();
-    CHECK(table.result == R"({"verdict":null,"sinceUnixMs":null,"checks":[{"instance":"sync","plugin":null,)"
-                          R"("role":"gate","verdict":null,"class":null,"reason":null,"detail":null,)"
-                          R"("sinceUnixMs":null,"tookMs":null}]})");
+    fixture.provider.report(report);
+    fixture.poll();
+    CHECK(fixture.result == R"({"verdict":null,"sinceUnixMs":null,"checks":[{"instance":"sync","plugin":null,)"
+                            R"("role":"gate","verdict":null,"class":null,"reason":null,"detail":null,)"
+                            R"("sinceUnixMs":null,"tookMs":null}]})");
 }
 
 TEST_CASE("a health report has class and reason only for failing checks", "[rpc][peers]") {
     control::HealthReport report;
     report.verdict.healthy = false;
     report.since = 1'700'000'000'000ms;
-    auto good = looked("sync", control::CheckStatus::healthy);
-    auto bad = looked("peers", control::CheckStatus::unhealthy);
+    auto good = completed_check("sync", control::CheckStatus::healthy);
+    auto bad = completed_check("peers", control::CheckStatus::unhealthy);
     bad.report.role = control::CheckRole::advice;
     bad.report.fault = control::FaultClass::builder_partial;
     bad.report.reason = "too-few";
@@ -124,23 +124,24 @@ TEST_CASE("a health report has class and reason only for failing checks", "[rpc]
 }
 
 TEST_CASE("conductor_plugins lists each instance with its path and state", "[rpc][peers]") {
-    PeerMethods table;
-    table.ask("conductor_plugins");
-    REQUIRE(table.provider.rows);
-    table.provider.rows({{"disk",
-                          "org.example.disk",
-                          "conductor.health-check/1",
-                          "1.0.0",
-                          "0.1",
-                          "/usr/local/lib/conductord/plugins/disk.so",
-                          "healthy",
-                          {}}});
-    table.turn();
-    CHECK(table.result == R"([{"instance":"disk","id":"org.example.disk","kind":"conductor.health-check/1",)"
-                          R"("version":"1.0.0","abi":"0.1","path":"/usr/local/lib/conductord/plugins/disk.so",)"
-                          R"("state":"healthy"}])");
-    table.ask("conductor_plugins");
-    table.provider.rows({});
-    table.turn();
-    CHECK(table.result == "[]");
+    StatusMethodsFixture fixture;
+    fixture.call("conductor_plugins");
+    REQUIRE(fixture.provider.rows);
+    fixture.provider.rows({{"disk",
+                            "org.example.disk",
+                            "conductor.health-check/1",
+                            "1.0.0",
+                            "0.1",
+                            "/usr/local/lib/conductord/plugins/disk.so",
+                            "healthy",
+                            {}}});
+    fixture.poll();
+    CHECK(fixture.result ==
+          R"([{"instance":"disk","id":"org.example.disk","kind":"conductor.health-check/1",)"
+          R"("version":"1.0.0","abi":"0.1","path":"/usr/local/lib/conductord/plugins/disk.so",)"
+          R"("state":"healthy"}])");
+    fixture.call("conductor_plugins");
+    fixture.provider.rows({});
+    fixture.poll();
+    CHECK(fixture.result == "[]");
 }

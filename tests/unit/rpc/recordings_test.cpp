@@ -32,7 +32,7 @@ std::ostream& operator<<(std::ostream& out, const Response& got) {
     return out << " " << got.body.substr(0, 400);
 }
 
-void forget_what_varies(Response& got) {
+void clear_variable_fields(Response& got) {
     bool packed = false;
     for (const auto& [name, value] : got.fields) packed = packed || name == "Content-Encoding";
     for (auto& [name, value] : got.fields) {
@@ -44,13 +44,13 @@ void forget_what_varies(Response& got) {
 Response from_server(const RawAnswer& answer) {
     Response got{answer.status, answer.fields, answer.body};
     if (answer.field("Content-Encoding") && !answer.body.empty()) got.body = gunzip(answer.body);
-    forget_what_varies(got);
+    clear_variable_fields(got);
     return got;
 }
 
 Response from_recording(const Line& response) {
     Response got{static_cast<int>(response.number("status")), response.headers(), response.bytes("body")};
-    forget_what_varies(got);
+    clear_variable_fields(got);
     return got;
 }
 
@@ -71,7 +71,7 @@ bool starts_with_any(std::string_view name, std::initializer_list<std::string_vi
 }
 
 // True if the case needs no second member. The test doubles return the recorded outcomes.
-bool one_node_can_answer(const Line& line) {
+bool needs_only_one_member(const Line& line) {
     const auto name = line.need("name");
     if (name == "connecting after conductor_stop" || line.need("state") == "stopped") return false;
     if (starts_with_any(name, {"protocol",
@@ -95,19 +95,19 @@ bool one_node_can_answer(const Line& line) {
                                "optimism_",
                                "admin_sequencerActive"}))
         return true;
-    // Base's fork is older than demoteVoter; Go's server stops before it answers a stop; the name of a DNS
-    // server was replaced in the recording, its length was not.
-    const bool apart = (name.starts_with("conductor_demoteVoter") && line.need("flavour") == "base") ||
-                       name == "conductor_stop" || name.ends_with("unknown name");
-    return name.starts_with("conductor_") && !apart;
+    // Three cases cannot be compared. Base's fork has no demoteVoter. op-conductor closes the server before it
+    // responds to conductor_stop. One recording has the name of a DNS server replaced, but the original length.
+    const bool excluded = (name.starts_with("conductor_demoteVoter") && line.need("flavour") == "base") ||
+                          name == "conductor_stop" || name.ends_with("unknown name");
+    return name.starts_with("conductor_") && !excluded;
 }
 
-void play(FakeNode& node, const Line& line) {
+void imitate_recording(FakeMemberState& member, const Line& line) {
     const auto state = line.need("state");
-    node.leads_ = state.starts_with("leader");
-    node.overridden_ = state.find("overridden") != std::string::npos;
-    node.paused_ = state.find("paused") != std::string::npos || state.starts_with("quorum lost");
-    node.healthy_ = true;
+    member.leads_ = state.starts_with("leader");
+    member.overridden_ = state.find("overridden") != std::string::npos;
+    member.paused_ = state.find("paused") != std::string::npos || state.starts_with("quorum lost");
+    member.healthy_ = true;
     const auto response = line.object("response");
     if (!response) return;
     const auto body = response->bytes("body");
@@ -116,21 +116,21 @@ void play(FakeNode& node, const Line& line) {
     const Line answer{std::string{frame->raw}};
     const auto name = line.need("name");
     if (name.starts_with("conductor_sequencerHealthy") && answer.raw("result"))
-        node.healthy_ = answer.raw("result")->raw == "true";
+        member.healthy_ = answer.raw("result")->raw == "true";
     const auto result = answer.object("result");
     if (!result) return;
     if (name.starts_with("conductor_leaderWithID"))
-        node.leader_ = {ServerId{result->text("id").value_or("")}, result->text("addr").value_or("")};
+        member.leader_ = {ServerId{result->text("id").value_or("")}, result->text("addr").value_or("")};
     if (name.starts_with("conductor_clusterMembership")) {
-        node.membership_ = {{}, LogIndex{}, true};
+        member.membership_ = {{}, LogIndex{}, true};
         for (const auto& server : result->objects("servers"))
-            node.membership_.servers.push_back(
+            member.membership_.servers.push_back(
                 {ServerId{server.need("id")}, server.need("addr"),
                  server.number("suffrage") == 0 ? consensus::Suffrage::voter : consensus::Suffrage::nonvoter});
     }
 }
 
-void play(FakeUpstream& upstream, const Line& line) {
+void imitate_recording(FakeUpstream& upstream, const Line& line) {
     const auto response = line.object("response");
     const auto body = response ? response->bytes("body") : std::string{};
     const auto frame = json::first_value(body);
@@ -139,7 +139,7 @@ void play(FakeUpstream& upstream, const Line& line) {
     if (const auto result = answer.raw("result")) upstream.answer_ = std::string{result->raw};
 }
 
-std::optional<control::CommitError> as_recorded(const Line& line) {
+std::optional<control::CommitError> commit_error_in(const Line& line) {
     const auto response = line.object("response");
     const auto body = response ? response->bytes("body") : std::string{};
     for (const std::string text :
@@ -155,8 +155,8 @@ std::optional<control::CommitError> as_recorded(const Line& line) {
     return std::nullopt;
 }
 
-// The backend's refusal in a recorded answer; empty: none.
-std::string refusal_in(const Line& line) {
+// The message of the recorded error with the code -32000; empty if there is none.
+std::string operator_error_in(const Line& line) {
     const auto response = line.object("response");
     if (!response) return {};
     const auto body = response->bytes("body");
@@ -194,7 +194,7 @@ public:
         INFO(name << "\n actual   " << got << "\n recorded " << expected);
         CHECK(false);
     }
-    void none_stale() const {
+    void check_no_unused_rows() const {
         for (const auto& row : admitted_) {
             INFO(row.cases);
             CHECK(row.used);
@@ -212,17 +212,17 @@ TEST_CASE("responses match those recorded from op-conductor", "[rpc][recordings]
     Differences differences{"rpc: recorded answers that differ"};
     for (const std::string flavour : {"okx", "base"}) {
         for (const auto& line : recorded_lines("rpc/" + flavour + ".jsonl.gz")) {
-            if (!one_node_can_answer(line)) continue;
+            if (!needs_only_one_member(line)) continue;
             const auto name = line.need("name");
             INFO(flavour << ": " << name);
-            auto options = as_go();
+            auto options = op_conductor_options();
             if (flavour == "base") options.routes.version = "untagged";
-            Node node{options};
-            play(node.node, line);
-            play(node.upstream, line);
-            node.committer.refuse_with(as_recorded(line));
-            node.operators.answer_with(refusal_in(line));
-            RawClient client{node.port()};
+            RpcFixture fixture{options};
+            imitate_recording(fixture.state, line);
+            imitate_recording(fixture.upstream, line);
+            fixture.committer.fail_with(commit_error_in(line));
+            fixture.operators.answer_with(operator_error_in(line));
+            RawClient client{fixture.port()};
             std::string sent;
             for (const auto& request : requests_of(line)) sent += request_bytes(request);
             (void)client.send(sent);  // the server may respond and close before everything is sent
@@ -240,7 +240,7 @@ TEST_CASE("responses match those recorded from op-conductor", "[rpc][recordings]
         }
     }
     CHECK(differences.compared > 500);
-    differences.none_stale();
+    differences.check_no_unused_rows();
 }
 
 TEST_CASE("the recorded call sequences of op-node get the recorded responses", "[rpc][recordings][flows]") {
@@ -248,23 +248,23 @@ TEST_CASE("the recorded call sequences of op-node get the recorded responses", "
     for (const auto& line : recorded_lines("engine/flows.jsonl.gz"))
         if (line.need("link").starts_with("conductor-"))
             flows[line.need("flow") + " " + line.need("link")].push_back(line);
-    int questions = 0;
+    int leader_calls = 0;
     int commits = 0;
     for (auto& [name, lines] : flows) {
         INFO(name);
         std::ranges::stable_sort(lines, {},
                                  [](const Line& line) { return std::stod(std::string{line.raw("t")->raw}); });
-        Node node;
+        RpcFixture fixture;
         for (const auto& line : lines) {
             const auto request = *line.object("request");
             const auto response = *line.object("response");
             auto body = request.text("body").value_or("");
             if (!body.empty()) {
-                node.node.leads_ = response.need("body").find("true") != std::string::npos;
-                ++questions;
+                fixture.state.leads_ = response.need("body").find("true") != std::string::npos;
+                ++leader_calls;
             } else {
                 // The recording omits the block. Send another one with the same encoding and request id.
-                node.committer.refuse_with(as_recorded(line));
+                fixture.committer.fail_with(commit_error_in(line));
                 const bool binary = request.need("path") != "/";
                 body = file_text(binary ? "commit/base-jovian-ssz-000155-9b2811.ssz"
                                         : "commit/okx-jovian-json-000346-231760.json");
@@ -281,20 +281,21 @@ TEST_CASE("the recorded call sequences of op-node get the recorded responses", "
                     .append(": ")
                     .append(field == "Content-Length" ? std::to_string(body.size()) : value)
                     .append("\r\n");
-            RawClient client{node.port()};
+            RawClient client{fixture.port()};
             REQUIRE(client.send(head + "\r\n" + body));
             const auto answer = client.receive();
             REQUIRE(answer);
             CHECK(from_server(*answer) == from_recording(response));
         }
     }
-    CHECK(questions > 15);
+    CHECK(leader_calls > 15);
     CHECK(commits > 60);
 }
 
-TEST_CASE("frames are answered as both op-conductors answer them", "[rpc][recordings]") {
+TEST_CASE("unusual request bodies get the responses of op-conductor v1.19 and of Base's fork",
+          "[rpc][recordings]") {
     Differences differences{"rpc: recorded frames that differ"};
-    Node node;
+    RpcFixture fixture;
     for (const auto& line : recorded_lines("rpc/frames.jsonl.gz")) {
         const auto name = line.need("name");
         INFO(name);
@@ -317,7 +318,7 @@ TEST_CASE("frames are answered as both op-conductors answer them", "[rpc][record
         } else {
             sent += "Content-Length: " + std::to_string(body.size()) + "\r\n\r\n" + body;
         }
-        RawClient client{node.port()};
+        RawClient client{fixture.port()};
         (void)client.send(sent);
         const auto answer = client.receive();
         REQUIRE(answer);
@@ -332,16 +333,16 @@ TEST_CASE("frames are answered as both op-conductors answer them", "[rpc][record
         differences.compare(name, got, want);
     }
     CHECK(differences.compared > 50);
-    differences.none_stale();
+    differences.check_no_unused_rows();
 }
 
-TEST_CASE("commit requests of real op-nodes are answered as they were", "[rpc][recordings][commit]") {
+TEST_CASE("recorded commits of real op-nodes get the recorded responses", "[rpc][recordings][commit]") {
     int commits = 0;
     for (const auto& line : recorded_lines("commit/index.jsonl")) {
         const auto file = line.need("file");
         INFO(file);
-        Node node;
-        node.committer.refuse_with(as_recorded(line));
+        RpcFixture fixture;
+        fixture.committer.fail_with(commit_error_in(line));
         const auto request = *line.object("request");
         const auto body = file_text("commit/" + file);
         REQUIRE(static_cast<long>(body.size()) == line.number("bytes"));
@@ -349,17 +350,17 @@ TEST_CASE("commit requests of real op-nodes are answered as they were", "[rpc][r
             request.need("method") + " " + request.need("path") + " " + request.need("version") + "\r\n";
         for (const auto& [name, value] : request.headers())
             head.append(name).append(": ").append(value).append("\r\n");
-        RawClient client{node.port()};
+        RawClient client{fixture.port()};
         REQUIRE(client.send(head + "\r\n" + body));
         const auto answer = client.receive();
         REQUIRE(answer);
         CHECK(from_server(*answer) == from_recording(*line.object("response")));
 
-        REQUIRE(node.committer.taken().size() == 1);
-        const auto taken = node.committer.taken().front();
-        CHECK(to_hex(taken.hash) == line.need("hash"));
-        CHECK(static_cast<long>(taken.number.value()) == line.number("number"));
-        if (line.need("encoding") == "ssz") CHECK(as_text(taken.ssz.span()) == body);
+        REQUIRE(fixture.committer.received().size() == 1);
+        const auto received = fixture.committer.received().front();
+        CHECK(to_hex(received.hash) == line.need("hash"));
+        CHECK(static_cast<long>(received.number.value()) == line.number("number"));
+        if (line.need("encoding") == "ssz") CHECK(as_text(received.ssz.span()) == body);
         ++commits;
     }
     CHECK(commits > 30);

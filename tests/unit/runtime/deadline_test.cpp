@@ -30,8 +30,8 @@ asio::awaitable<int> fail() {
     throw std::runtime_error{"broken"};
 }
 
-// Ends with a value when it is cancelled, as operations with as_tuple do.
-asio::awaitable<int> polite() {
+// Returns a value instead of throwing, as operations with as_tuple do.
+asio::awaitable<int> returns_when_cancelled() {
     asio::steady_timer timer{co_await asio::this_coro::executor, 10s};
     const auto [error] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
     co_return error ? -1 : 1;
@@ -63,7 +63,7 @@ TEST_CASE("an operation that ends in time gives its value", "[runtime][deadline]
 TEST_CASE("an operation that is late is cancelled and times out", "[runtime][deadline]") {
     CHECK(run(within(1ms, answer_after(60s, 7))).error() == asio::error::timed_out);
     CHECK(run(within(1ms, nothing_after(60s))).error() == asio::error::timed_out);
-    CHECK(run(within(1ms, polite())).error() == asio::error::timed_out);
+    CHECK(run(within(1ms, returns_when_cancelled())).error() == asio::error::timed_out);
 }
 
 TEST_CASE("a failure of the operation is not mistaken for a timeout", "[runtime][deadline]") {

@@ -20,10 +20,10 @@ bool host_has(const std::string& address) {
 
 TEST_CASE("a wildcard listener accepts IPv4 and IPv6, and reports IPv4 clients as IPv4",
           "[runtime][listener]") {
-    const auto* const everywhere = GENERATE("0.0.0.0", "::");
+    const auto* const wildcard = GENERATE("0.0.0.0", "::");
     boost::asio::io_context context;
     tcp::acceptor acceptor{context};
-    REQUIRE_FALSE(listen_at(acceptor, {make_address(everywhere), 0}));
+    REQUIRE_FALSE(listen_at(acceptor, {make_address(wildcard), 0}));
     for (const std::string from : {"127.0.0.1", "::1"}) {
         if (!host_has(from)) continue;
         tcp::socket client{context};
@@ -52,14 +52,14 @@ TEST_CASE("the local port of an outgoing connection can be bound during and afte
     // another process without SO_REUSEADDR would block the listener.
     const auto loopback = make_address("127.0.49.1");
     boost::asio::io_context context;
-    tcp::acceptor far{context};
-    REQUIRE_FALSE(listen_at(far, {loopback, 0}));
+    tcp::acceptor server{context};
+    REQUIRE_FALSE(listen_at(server, {loopback, 0}));
     tcp::socket caller{context};
-    open_outgoing(caller, far.local_endpoint());
+    open_outgoing(caller, server.local_endpoint());
     caller.bind({loopback, 0});
-    caller.connect(far.local_endpoint());
+    caller.connect(server.local_endpoint());
     const auto port = caller.local_endpoint().port();
-    const auto called = far.accept();
+    const auto accepted = server.accept();
     const bool alive = GENERATE(true, false);
     if (!alive) caller.close();
     tcp::acceptor acceptor{context};

@@ -88,7 +88,7 @@ TEST_CASE("JSON keeps numbers and booleans bare and escapes as slog does", "[log
           R"("k":"!ERROR:json: unsupported value: +Inf")");
 }
 
-TEST_CASE("the times of the formats differ in resolution alone", "[logging]") {
+TEST_CASE("each format writes the time with its own resolution", "[logging]") {
     const auto time = noon + 3456789ns;
     const auto start = [&](Format format) { return written({format}, Level::warn, "m", {}, time); };
     CHECK(start(Format::logfmt) == "t=2026-06-01T12:00:00+0000 lvl=warn msg=m\n");

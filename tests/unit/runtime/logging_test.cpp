@@ -11,7 +11,7 @@ using namespace conductor::logging;
 
 namespace {
 
-class Kept {
+class RecordingSink {
 public:
     void operator()(std::string_view line) { lines.emplace_back(line); }
     std::vector<std::string> lines;
@@ -41,9 +41,9 @@ public:
     /// Drains the pipe.
     std::string take() const {
         std::string all;
-        char some[4096];
-        for (ssize_t got = 0; (got = ::read(ends_[0], some, sizeof some)) > 0;)
-            all.append(some, static_cast<std::size_t>(got));
+        char chunk[4096];
+        for (ssize_t got = 0; (got = ::read(ends_[0], chunk, sizeof chunk)) > 0;)
+            all.append(chunk, static_cast<std::size_t>(got));
         return all;
     }
 
@@ -55,33 +55,33 @@ private:
 }  // namespace
 
 TEST_CASE("a line below the level is not written", "[logging]") {
-    Kept kept;
-    Logger logger{Options{Level::warn, Format::logfmt, false, false}, std::ref(kept), epoch};
+    RecordingSink sink;
+    Logger logger{Options{Level::warn, Format::logfmt, false, false}, std::ref(sink), epoch};
     logger.log(Level::info, "quiet");
     CHECK_FALSE(logger.enabled(Level::info));
     logger.log(Level::warn, "loud", {{"n", 1}});
     logger.set_level(Level::debug);
     logger.log(Level::debug, "now too");
-    REQUIRE(kept.lines.size() == 2);
-    CHECK(kept.lines[0].ends_with("lvl=warn msg=loud n=1\n"));
-    CHECK(kept.lines[1].ends_with("lvl=debug msg=\"now too\"\n"));
+    REQUIRE(sink.lines.size() == 2);
+    CHECK(sink.lines[0].ends_with("lvl=warn msg=loud n=1\n"));
+    CHECK(sink.lines[1].ends_with("lvl=debug msg=\"now too\"\n"));
 }
 
 TEST_CASE("lines of several threads stay whole", "[logging]") {
-    Kept kept;
-    Logger logger{Options{Level::info, Format::logfmt, false, false}, std::ref(kept), epoch};
-    const auto speak = [&](char c) {
+    RecordingSink sink;
+    Logger logger{Options{Level::info, Format::logfmt, false, false}, std::ref(sink), epoch};
+    const auto log_many = [&](char c) {
         const std::string text(200, c);
         for (int i = 0; i < 200; ++i) logger.log(Level::info, text, {{"k", text}});
     };
     {
-        std::thread a{speak, 'a'};
-        std::thread b{speak, 'b'};
+        std::thread a{log_many, 'a'};
+        std::thread b{log_many, 'b'};
         a.join();
         b.join();
     }
-    REQUIRE(kept.lines.size() == 400);
-    for (const auto& line : kept.lines) {
+    REQUIRE(sink.lines.size() == 400);
+    for (const auto& line : sink.lines) {
         const char c = line[line.find("msg=") + 4];
         const std::string text(200, c);
         REQUIRE(line.ends_with("msg=" + text + " k=" + text + "\n"));
@@ -118,12 +118,12 @@ TEST_CASE("if the reader hangs, lines are dropped without blocking and the loss 
     CHECK(second.starts_with(first.ends_with("\n") ? "t=" : "\nt="));
 }
 
-TEST_CASE("a held line is written with its fields", "[logging]") {
-    Kept kept;
-    Logger logger{Options{Level::info, Format::json, false, false}, std::ref(kept), epoch};
+TEST_CASE("a DeferredLine is written with its fields", "[logging]") {
+    RecordingSink sink;
+    Logger logger{Options{Level::info, Format::json, false, false}, std::ref(sink), epoch};
     logger.log(DeferredLine{Level::warn, "Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", "OP_X"}}});
-    REQUIRE(kept.lines.size() == 1);
-    CHECK(kept.lines[0].ends_with(
+    REQUIRE(sink.lines.size() == 1);
+    CHECK(sink.lines[0].ends_with(
         R"("lvl":"warn","msg":"Unknown env var","prefix":"OP_CONDUCTOR","env_var":"OP_X"})"
         "\n"));
 }

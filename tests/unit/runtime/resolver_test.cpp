@@ -16,14 +16,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-std::mutex silence;  // of the name server that knows hangs.example
+std::mutex name_server_hangs;  // while it is locked, lookups of hangs.example block
 
 }  // namespace
 
 // Overrides the system's function.
 extern "C" int getaddrinfo(const char* host, const char* service, const addrinfo* hints, addrinfo** found) {
     if (std::strcmp(host, "hangs.example") == 0) {
-        const std::lock_guard wait{silence};
+        const std::lock_guard wait{name_server_hangs};
         return EAI_NONAME;
     }
     static const auto system = reinterpret_cast<decltype(&getaddrinfo)>(dlsym(RTLD_NEXT, "getaddrinfo"));
@@ -54,19 +54,20 @@ boost::asio::awaitable<error_code> answer_within(Duration limit, LookupBudget& l
 }  // namespace
 
 TEST_CASE("hanging lookups exhaust only their own budget", "[runtime][resolver]") {
-    static LookupBudget few{2};
+    static LookupBudget exhausted{2};
     static LookupBudget others{2};
     boost::asio::io_context context;
     const auto ask = [&](LookupBudget& lookups, const char* host, Duration limit = 10s) {
         return test::run(context, answer_within(limit, lookups, host));
     };
     {
-        const std::lock_guard silent{silence};
-        for (int i = 0; i < 2; ++i) CHECK(ask(few, "hangs.example", 10ms) == boost::asio::error::timed_out);
-        CHECK(ask(few, "localhost") == boost::asio::error::try_again);
-        CHECK(ask(few, "127.0.0.1") == error_code{});
+        const std::lock_guard hanging{name_server_hangs};
+        for (int i = 0; i < 2; ++i)
+            CHECK(ask(exhausted, "hangs.example", 10ms) == boost::asio::error::timed_out);
+        CHECK(ask(exhausted, "localhost") == boost::asio::error::try_again);
+        CHECK(ask(exhausted, "127.0.0.1") == error_code{});
         CHECK(ask(others, "localhost") == error_code{});
     }
-    while (few.running != 0) std::this_thread::sleep_for(1ms);
-    CHECK(ask(few, "localhost") == error_code{});
+    while (exhausted.running != 0) std::this_thread::sleep_for(1ms);
+    CHECK(ask(exhausted, "localhost") == error_code{});
 }

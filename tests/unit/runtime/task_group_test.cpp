@@ -53,7 +53,7 @@ TEST_CASE("stop cancels every task and waits for the last", "[runtime][task_grou
     CHECK(seen_at_stop == 4);
 }
 
-TEST_CASE("a stopped group takes no more tasks, and stops again at once", "[runtime][task_group]") {
+TEST_CASE("a stopped TaskGroup starts no task, and a second stop returns at once", "[runtime][task_group]") {
     asio::io_context context;
     TaskGroup group;
     std::atomic<int> ended{0};
