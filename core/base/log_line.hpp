@@ -10,7 +10,8 @@
 namespace conductor::logging {
 
 enum class Level : std::uint8_t { trace, debug, info, warn, error, crit };
-/// `text` is `terminal` with colour and `logfmt` without; `…ms` differ in the resolution of the time.
+/// `text` is `terminal` with colour and `logfmt` without; `logfmtms` adds milliseconds to the time of `logfmt`.
+/// `jsonms` equals `json`.
 enum class Format : std::uint8_t { text, terminal, logfmt, logfmtms, json, jsonms };
 
 /// A line that will be logged later.

@@ -45,10 +45,10 @@ std::string masked_url(std::string_view url) {
 }
 
 std::string masked_urls(std::string_view text) {
-    constexpr std::string_view around = " ,\"'\t\n";
+    constexpr std::string_view delimiters = " ,\"'\t\n";
     std::string out;
     while (!text.empty()) {
-        const auto word = text.substr(0, text.find_first_of(around));
+        const auto word = text.substr(0, text.find_first_of(delimiters));
         const auto scheme = word.find("://");
         // In `id=http://…`, the text before the scheme is a name and is kept.
         const auto start =

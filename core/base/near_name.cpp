@@ -6,7 +6,7 @@
 namespace conductor {
 namespace {
 
-constexpr std::size_t longest_guessed = 128;  // the distance costs the product of both lengths
+constexpr std::size_t max_name_length = 128;  // the distance costs the product of both lengths
 
 // Optimal string alignment: insertions, deletions, changes, and swaps of neighbours, each one step.
 std::size_t distance(std::string_view a, std::string_view b) {
@@ -28,10 +28,10 @@ std::size_t distance(std::string_view a, std::string_view b) {
 
 std::optional<std::string> near_name(std::string_view wrong, std::span<const std::string> names) {
     std::optional<std::string> best;
-    if (wrong.empty() || wrong.size() > longest_guessed) return best;
+    if (wrong.empty() || wrong.size() > max_name_length) return best;
     auto limit = std::max<std::size_t>(1, wrong.size() / 3) + 1;
     for (const auto& name : names) {
-        if (name.size() > longest_guessed) continue;
+        if (name.size() > max_name_length) continue;
         const auto steps = distance(wrong, name);
         if (steps >= limit) continue;
         limit = steps;

@@ -9,7 +9,7 @@
 namespace conductor::config {
 namespace {
 
-std::string wanted(const Option& option) {
+std::string expected_value(const Option& option) {
     switch (option.type) {
         case Type::boolean:
             return "true or false";
@@ -51,7 +51,7 @@ public:
             if (read_special_table(into_, key, entry)) continue;
             if (const auto* option = option_of(key))
                 read_option(*option, entry);
-            else if (const auto* inner = entry.node.as<TomlTable>(); inner != nullptr && begins_a_key(key))
+            else if (const auto* inner = entry.node.as<TomlTable>(); inner != nullptr && is_option_table(key))
                 read(*inner, key + ".");
             else
                 unknown(key, entry);
@@ -65,7 +65,7 @@ private:
         return found == options().end() ? nullptr : &*found;
     }
 
-    static bool begins_a_key(const std::string& key) {
+    static bool is_option_table(const std::string& key) {
         return std::ranges::any_of(options(),
                                    [&](const Option& o) { return file_key_of(o).starts_with(key + "."); });
     }
@@ -97,7 +97,7 @@ private:
                 {&option, std::move(value), Source::file, to_string(node.place) + ": " + file_key_of(option)});
         };
         const auto wrong = [&](const TomlNode& at) {
-            report(option, at.place, "expected " + wanted(option) + ", got " + std::string{at.kind()});
+            report(option, at.place, "expected " + expected_value(option) + ", got " + std::string{at.kind()});
         };
         if (const auto* items = node.as<TomlArray>(); items != nullptr && option.type == Type::list) {
             std::vector<std::string> strings;
@@ -124,7 +124,7 @@ private:
             const bool lists_choices = option.type == Type::choice;
             return report(
                 option, node.place,
-                lists_choices ? reason : go_quote(text) + " is not " + wanted(option) + ": " + reason);
+                lists_choices ? reason : go_quote(text) + " is not " + expected_value(option) + ": " + reason);
         }
         keep(std::move(*value));
     }

@@ -12,7 +12,7 @@
 namespace conductor::config {
 namespace {
 
-constexpr std::uint64_t most = std::numeric_limits<std::uint64_t>::max();
+constexpr std::uint64_t max_uint64 = std::numeric_limits<std::uint64_t>::max();
 
 ValueError strconv(std::string_view function, std::string_view kind, std::string_view text, bool in_range) {
     const std::string problem = in_range ? "invalid syntax" : "value out of range";
@@ -25,30 +25,30 @@ ValueError generic(std::string text) {
     return {{}, text, text};
 }
 
-enum class Magnitude : std::uint8_t { fine, syntax, range };
+enum class ParseStatus : std::uint8_t { ok, syntax, range };
 
-Magnitude parse_magnitude(std::string_view text, std::uint64_t& value) {
+ParseStatus parse_magnitude(std::string_view text, std::uint64_t& value) {
     std::uint64_t base = 10;
     if (text.starts_with('0') && text.size() > 1) {
         const char mark = text::lower(text.substr(1, 1)).front();
         base = mark == 'x' ? 16 : mark == 'b' ? 2 : 8;
         const bool letter = mark == 'x' || mark == 'b' || mark == 'o';
-        if (letter && text.size() < 3) return Magnitude::syntax;
+        if (letter && text.size() < 3) return ParseStatus::syntax;
         text.remove_prefix(letter ? 2 : 1);
     }
     value = 0;
     for (const char c : text) {
         if (c == '_') continue;
         const auto digit = static_cast<std::uint64_t>(text::hex_digit(c));  // -1 exceeds every base
-        if (digit >= base) return Magnitude::syntax;
+        if (digit >= base) return ParseStatus::syntax;
         // Go reports an overflow even if an invalid character follows.
-        if (value > (most - digit) / base) return Magnitude::range;
+        if (value > (max_uint64 - digit) / base) return ParseStatus::range;
         value = value * base + digit;
     }
     // An underscore must stand between two digits, or between the base prefix and a digit.
     const bool misplaced = text.ends_with('_') || text.find("__") != std::string_view::npos ||
                            (base == 10 && text.starts_with('_'));
-    return text.empty() || misplaced ? Magnitude::syntax : Magnitude::fine;
+    return text.empty() || misplaced ? ParseStatus::syntax : ParseStatus::ok;
 }
 
 Result<Value, ValueError> parse_choice(const Option& option, std::string_view text) {
@@ -112,9 +112,9 @@ Result<std::int64_t, ValueError> parse_int(std::string_view text) {
     if (negative || digits.starts_with('+')) digits.remove_prefix(1);
     std::uint64_t value = 0;
     const auto read = parse_magnitude(digits, value);
-    if (read == Magnitude::syntax) return strconv("ParseInt", kind, text, true);
+    if (read == ParseStatus::syntax) return strconv("ParseInt", kind, text, true);
     const auto limit = std::uint64_t{1} << 63U;
-    if (read == Magnitude::range || value > limit || (value == limit && !negative))
+    if (read == ParseStatus::range || value > limit || (value == limit && !negative))
         return strconv("ParseInt", kind, text, false);
     return static_cast<std::int64_t>(negative ? std::uint64_t{0} - value : value);
 }
@@ -122,7 +122,7 @@ Result<std::int64_t, ValueError> parse_int(std::string_view text) {
 Result<std::uint64_t, ValueError> parse_uint(std::string_view text) {
     std::uint64_t value = 0;
     const auto read = parse_magnitude(text, value);
-    if (read != Magnitude::fine) return strconv("ParseUint", "uint64 value", text, read == Magnitude::syntax);
+    if (read != ParseStatus::ok) return strconv("ParseUint", "uint64 value", text, read == ParseStatus::syntax);
     return value;
 }
 
@@ -146,7 +146,7 @@ Result<std::uint64_t, ValueError> parse_size(std::string_view text) {
             break;
         }
     const auto value = parse_uint(number);
-    if (!value || *value > most >> shift) return bad;
+    if (!value || *value > max_uint64 >> shift) return bad;
     return *value << shift;
 }
 

@@ -37,7 +37,7 @@ std::string shown_default(const Option& option) {
 std::string text_of(const Option& option, const std::vector<std::string>& networks) {
     std::string out{option.help};
     if (option.name == "network" && !networks.empty()) out += " Available networks: " + text::join(networks);
-    if (!option.inert.empty()) out += "\nNo effect: " + std::string{option.inert} + ".";
+    if (!option.no_effect.empty()) out += "\nNo effect: " + std::string{option.no_effect} + ".";
     return out;
 }
 

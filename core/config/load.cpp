@@ -22,16 +22,16 @@ DeferredLine application_failed(const std::string& message) {
     return {Level::crit, "Application failed", {{"message", message}}};
 }
 
-constexpr const char* while_reading = "failed to read config: ";
+constexpr const char* read_error_prefix = "failed to read config: ";
 
-class Loading {
+class Loader {
 public:
-    Loading(std::span<const std::string> arguments, const Dependencies& deps)
+    Loader(std::span<const std::string> arguments, const Dependencies& deps)
         : deps_{deps}, variables_{read_environment(deps.environment)}, flags_{parse_flags(arguments)} {
         out_.log.color = deps.output_is_terminal;
         apply_sources();
-        for (const auto& problem : variables_.malformed) problems_.push_back({while_reading, problem});
-        for (const auto& problem : flags_.malformed) problems_.push_back({while_reading, problem});
+        for (const auto& problem : variables_.malformed) problems_.push_back({read_error_prefix, problem});
+        for (const auto& problem : flags_.malformed) problems_.push_back({read_error_prefix, problem});
     }
 
     Loaded run() {
@@ -41,11 +41,11 @@ public:
 
         auto settings = read_settings();
         find_problems(settings);
-        log_remarks();
+        log_notes();
         settings.network.rollup_config = read_rollup_config();
         out_.log = settings.log;
         out_.effective = effective_json(values_, file_, settings.peers.rpc);
-        for (const auto& problem : problems_) out_.problems.push_back(problem.wrapper + problem.text);
+        for (const auto& problem : problems_) out_.problems.push_back(problem.prefix + problem.text);
 
         if (values_.flag("check-config")) {
             if (problems_.empty()) out_.checked = std::move(settings);
@@ -61,7 +61,7 @@ public:
     Settings read_settings() {
         read_files();
         apply_sources();
-        if (is_go()) {
+        if (is_compat_go()) {
             values_ = Resolved{true};
             apply_sources();
         } else {
@@ -99,7 +99,7 @@ private:
                        application_failed(problem)});
     }
 
-    [[nodiscard]] bool is_go() const { return values_.text("compat") == "go"; }
+    [[nodiscard]] bool is_compat_go() const { return values_.text("compat") == "go"; }
 
     void apply_sources() {
         for (const auto& assignment : file_.options) values_.set(assignment);
@@ -120,7 +120,7 @@ private:
         std::ranges::sort(names);
         for (const auto& name : names)
             if (name.ends_with(".toml")) read_one((directory + "/").append(name));
-        for (const auto& problem : file_.problems) problems_.push_back({while_reading, problem});
+        for (const auto& problem : file_.problems) problems_.push_back({read_error_prefix, problem});
     }
 
     bool read_one(const std::string& path) {
@@ -145,7 +145,7 @@ private:
         const auto* option = find_option("raft.server.id");
         std::vector<std::string> malformed;
         const auto id = check_raw_value(*option, found->first, found->second, malformed);
-        for (const auto& problem : malformed) problems_.push_back({while_reading, problem});
+        for (const auto& problem : malformed) problems_.push_back({read_error_prefix, problem});
         values_.set({option, Value{id}, Source::variable, found->first});
         warn("OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id", {{"id", id}});
     }
@@ -159,11 +159,11 @@ private:
             const auto origin = "profile " + go_quote(network) + ": " + name;
             const auto* option = find_option(name);
             if (option == nullptr)
-                problems_.push_back({while_reading, origin + ": no such option"});
+                problems_.push_back({read_error_prefix, origin + ": no such option"});
             else if (const auto value = parse_value(*option, written))
                 values_.set({option, *value, Source::profile, origin});
             else
-                problems_.push_back({while_reading, origin + ": " + value.error().reason});
+                problems_.push_back({read_error_prefix, origin + ": " + value.error().reason});
         }
     }
 
@@ -207,13 +207,13 @@ private:
 
         // op-conductor starts despite a stray argument if the options before it suffice.
         if (flags_.flags_ignored && (!found.empty() || values_.flag("check-config")))
-            return problems_.push_back({while_reading, flags_.stray});
+            return problems_.push_back({read_error_prefix, flags_.stray});
         if (!flags_.stray.empty())
             warn("ignoring the rest of the command line", {{"err", flags_.stray}, {"event", "stray_argument"}});
         if (!file_.incomplete) problems_.insert(problems_.end(), found.begin(), found.end());
     }
 
-    void log_remarks() {
+    void log_notes() {
         if (!variables_.services.empty())
             warn(
                 "ignoring the variables that Kubernetes sets for Services; enableServiceLinks: false removes "
@@ -224,11 +224,12 @@ private:
         const Resolved defaults;
         for (const auto& option : options()) {
             const std::string name{option.name};
-            if (!option.inert.empty() && values_.value(name) != defaults.value(name))
-                warn("option has no effect", {{"option", name}, {"why", std::string{option.inert}}});
+            if (!option.no_effect.empty() && values_.value(name) != defaults.value(name))
+                warn("option has no effect", {{"option", name}, {"why", std::string{option.no_effect}}});
             if (name.ends_with("body-limit-mb") && values_.integer(name) > largest_body_mb)
                 warn("body limit is reduced to 256 MB", {{"option", name}});
-            if (option.need == Need::required_by_go && !values_.given(name) && !is_go() && problems_.empty())
+            if (option.need == Need::required_by_go && !values_.given(name) && !is_compat_go() &&
+                problems_.empty())
                 out_.lines.push_back({Level::info,
                                       "option is not set, using its default",
                                       {{"option", name}, {"value", std::string{option.fallback}}}});
@@ -268,13 +269,13 @@ private:
 }  // namespace
 
 Loaded load(std::span<const std::string> arguments, const Dependencies& deps) {
-    return Loading{arguments, deps}.run();
+    return Loader{arguments, deps}.run();
 }
 
 Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems) {
-    Loading loading{{}, deps};
-    auto settings = loading.read_settings();
-    for (auto& problem : loading.input_problems()) problems.push_back(std::move(problem));
+    Loader loader{{}, deps};
+    auto settings = loader.read_settings();
+    for (auto& problem : loader.input_problems()) problems.push_back(std::move(problem));
     return settings;
 }
 

@@ -40,8 +40,8 @@ struct OptionTraits {
     Need need{Need::optional};
     std::optional<std::string_view> go_fallback{};  ///< the default under compat=go, if it differs
     std::string_view unit{};
-    std::string_view choices{};  ///< separated by spaces
-    std::string_view inert{};    ///< if the option has no effect: the reason
+    std::string_view choices{};    ///< separated by spaces
+    std::string_view no_effect{};  ///< if the option has no effect: the reason
     bool has_variable{true};
     std::string_view alias_of{};  ///< the option that this name sets
     bool in_file{true};

@@ -10,7 +10,7 @@ constexpr std::string_view one_store = "there is only one log store";
 // Name, type, default, help text, traits.
 constexpr Option conductord_table[]{
     Option("beta.extra-networks", Type::boolean, "false", "Deprecated: all networks are known.",
-           {.inert = "all networks are known"}),
+           {.no_effect = "all networks are known"}),
     Option("check-config", Type::boolean, "false",
            "Check the configuration, print every problem and exit: with 0 if it is valid, else with 1.",
            {.has_variable = false, .in_file = false}),
@@ -59,11 +59,11 @@ constexpr Option conductord_table[]{
            "When this member becomes leader, log a warning if another sequencer is still active. That "
            "sequencer is not stopped."),
     Option("execution.header-cache-size", Type::integer, "1000", "Number of block headers to cache.",
-           {.inert = "this program caches no headers"}),
+           {.no_effect = "this program caches no headers"}),
     Option("execution.rpc-timeout", Type::duration, "10s", "Timeout of a call to the execution client.",
            {.positive = true}),
     Option("execution.ws-url", Type::text, "", "WebSocket URL of the execution client.",
-           {.inert = "chain events are not followed"}),
+           {.no_effect = "chain events are not followed"}),
     Option("healthcheck.failures-to-unhealthy", Type::count, "1",
            "Consecutive failed checks after which the node is unhealthy.", {.least = "1"}),
     Option("healthcheck.successes-to-healthy", Type::count, "1",
@@ -102,7 +102,7 @@ constexpr Option conductord_table[]{
     Option("raft.apply-timeout", Type::duration, "5s",
            "How long a commit waits for the Raft log to accept its payload.", {.positive = true}),
     Option("raft.backend", Type::text, "bbolt", "Store of the raft log: bbolt, mdb, pebble, badger or leveldb.",
-           {.inert = one_store}),
+           {.no_effect = one_store}),
     Option("raft.election-timeout", Type::duration_or_auto, "auto",
            "How long a candidate waits for votes before it retries, randomized up to twice this value. auto: "
            "raft.heartbeat-timeout, at least 1s.",
@@ -121,13 +121,13 @@ constexpr Option conductord_table[]{
     Option("raft.max-message-size", Type::size, "1GiB",
            "Largest request or snapshot accepted from another member. An op-conductor leader sends up to 64 "
            "payloads in one request."),
-    Option("raft.mdb.max-size", Type::size, "1GiB", "Size of an mdb store.", {.inert = one_store}),
+    Option("raft.mdb.max-size", Type::size, "1GiB", "Size of an mdb store.", {.no_effect = one_store}),
     Option("raft.storage.backend", Type::text, "boltdb", "Store of the raft log: boltdb or wal.",
-           {.inert = one_store}),
+           {.no_effect = one_store}),
     Option("raft.transfer-timeout", Type::duration, "5s", "Timeout of a leadership transfer.",
            {.positive = true}),
     Option("reorg-recovery.enabled", Type::boolean, "false", "Follow chain events to recover from reorgs.",
-           {.inert = "reorg recovery is not part of this program"}),
+           {.no_effect = "reorg recovery is not part of this program"}),
     Option("rollup-boost.hold-partial", Type::boolean, "true",
            "If rollup-boost is only partially healthy, keep leadership unless a healthier voter is known.",
            {.go_fallback = "false"}),

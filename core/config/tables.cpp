@@ -12,10 +12,10 @@ namespace conductor::config {
 namespace {
 
 // Reads the keys of one table. finish() reports the keys that were not read as unknown.
-class Keys {
+class TableReader {
 public:
     /// `subject` is the prefix of each error: `health "data-disk"`.
-    Keys(FileContents& into, std::string subject, const TomlTable& table, const Place& place)
+    TableReader(FileContents& into, std::string subject, const TomlTable& table, const Place& place)
         : into_{into}, subject_{std::move(subject)}, table_{table}, place_{place} {}
 
     void rename(std::string subject) { subject_ = std::move(subject); }
@@ -104,35 +104,35 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
                              const Place& place) {
     PluginInstance out;
     out.place = place;
-    Keys keys{into, std::string{kind}, table, place};
+    TableReader reader{into, std::string{kind}, table, place};
     const bool is_health = kind == "health";
-    out.name = keys.text("name", is_health);
+    out.name = reader.text("name", is_health);
     if (!is_health && out.name.empty()) out.name = kind;
-    keys.rename(std::string{kind} + " " + go_quote(out.name));
+    reader.rename(std::string{kind} + " " + go_quote(out.name));
     if (out.name.size() > 63 ||
         out.name.find_first_not_of("abcdefghijklmnopqrstuvwxyz0123456789-") != std::string::npos)
-        keys.report(place, "a name has 1 to 63 of a-z, 0-9 and -");
-    out.plugin = keys.text("plugin", true);
+        reader.report(place, "a name has 1 to 63 of a-z, 0-9 and -");
+    out.plugin = reader.text("plugin", true);
     if (const auto* entry = table.find("plugin")) out.plugin_place = entry->node.place;
-    out.timeout = keys.duration("timeout");
+    out.timeout = reader.duration("timeout");
     if (is_health) {
-        out.role = keys.one_of("role", {"gate", "advice"}).value_or("gate");
-        out.interval = keys.duration("interval");
-        out.on_unknown = keys.one_of("on_unknown", {"hold", "unhealthy", "healthy"});
+        out.role = reader.one_of("role", {"gate", "advice"}).value_or("gate");
+        out.interval = reader.duration("interval");
+        out.on_unknown = reader.one_of("on_unknown", {"hold", "unhealthy", "healthy"});
         if (out.on_unknown == "healthy" && out.role == "gate")
-            keys.report(table.find("on_unknown")->node.place, "on_unknown: \"healthy\" is for advice only");
-        out.hold_for = keys.duration("hold_for");
-        out.fault_cooldown = keys.duration("fault_cooldown");
-        out.failures_to_unhealthy = keys.count("failures_to_unhealthy");
-        out.successes_to_healthy = keys.count("successes_to_healthy");
+            reader.report(table.find("on_unknown")->node.place, "on_unknown: \"healthy\" is for advice only");
+        out.hold_for = reader.duration("hold_for");
+        out.fault_cooldown = reader.duration("fault_cooldown");
+        out.failures_to_unhealthy = reader.count("failures_to_unhealthy");
+        out.successes_to_healthy = reader.count("successes_to_healthy");
     }
-    if (const auto* sum = keys.take<std::string>("sha256", "a string")) {
+    if (const auto* sum = reader.take<std::string>("sha256", "a string")) {
         const bool hex = sum->size() == 64 && sum->find_first_not_of("0123456789abcdef") == std::string::npos;
-        if (!hex) keys.report(table.find("sha256")->node.place, "sha256: expected 64 digits 0-9, a-f");
+        if (!hex) reader.report(table.find("sha256")->node.place, "sha256: expected 64 digits 0-9, a-f");
         out.sha256 = *sum;
     }
-    if (const auto* options = keys.take<TomlTable>("options", "a table")) out.options = *options;
-    keys.finish();
+    if (const auto* options = reader.take<TomlTable>("options", "a table")) out.options = *options;
+    reader.finish();
     return out;
 }
 
@@ -185,12 +185,12 @@ void read_endpoints(FileContents& into, const TomlNode& node) {
             wrong_shape(into, "endpoints." + entry.key, entry.node, "a table");
             continue;
         }
-        Keys keys{into, "endpoint " + go_quote(entry.key), *inner, entry.key_place};
-        Endpoint endpoint{entry.key, keys.url(), {}, {}, {}, entry.key_place};
-        endpoint.timeout = keys.duration("timeout");
-        endpoint.ca = keys.text("ca", false);
-        endpoint.token_file = keys.text("token_file", false);
-        keys.finish();
+        TableReader reader{into, "endpoint " + go_quote(entry.key), *inner, entry.key_place};
+        Endpoint endpoint{entry.key, reader.url(), {}, {}, {}, entry.key_place};
+        endpoint.timeout = reader.duration("timeout");
+        endpoint.ca = reader.text("ca", false);
+        endpoint.token_file = reader.text("token_file", false);
+        reader.finish();
         std::erase_if(into.endpoints, [&](const Endpoint& e) { return e.name == endpoint.name; });
         into.endpoints.push_back(std::move(endpoint));
     }
@@ -199,11 +199,12 @@ void read_endpoints(FileContents& into, const TomlNode& node) {
 void read_peers(FileContents& into, const TomlNode& node) {
     for (const auto* item : tables_of(into, "peers.rpc", node)) {
         const auto& table = *item->as<TomlTable>();
-        Keys keys{into, "peers.rpc", table, item->place};
-        PeerRpc peer{keys.text("id", true), keys.url(), keys.text("ca", false), keys.text("token_file", false)};
+        TableReader reader{into, "peers.rpc", table, item->place};
+        PeerRpc peer{reader.text("id", true), reader.url(), reader.text("ca", false),
+                     reader.text("token_file", false)};
         if (!peer.id.empty() && std::ranges::find(into.peers, peer.id, &PeerRpc::id) != into.peers.end())
-            keys.report(item->place, "id " + go_quote(peer.id) + " is listed twice");
-        keys.finish();
+            reader.report(item->place, "id " + go_quote(peer.id) + " is listed twice");
+        reader.finish();
         into.peers.push_back(std::move(peer));
     }
 }

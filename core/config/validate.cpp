@@ -15,19 +15,19 @@ using namespace std::chrono_literals;
 
 constexpr std::int64_t last_port = 65535;
 constexpr std::uint64_t largest_body = largest_body_mb << 20U;
-constexpr std::string_view in_config = "failed to create conductor: invalid config: ";
-constexpr std::string_view in_health =
+constexpr std::string_view config_prefix = "failed to create conductor: invalid config: ";
+constexpr std::string_view health_prefix =
     "failed to create conductor: invalid config: invalid health check config: ";
-constexpr std::string_view in_raft =
+constexpr std::string_view raft_prefix =
     "failed to create conductor: failed to initialize consensus: failed to create raft consensus: failed to "
     "create raft: ";
-constexpr std::string_view in_relay =
+constexpr std::string_view relay_prefix =
     "failed to create conductor: failed to initialize flashblocks handler: failed to create flashblocks "
     "handler: ";
 
-class Validation {
+class Validator {
 public:
-    explicit Validation(const Resolved& values) : values_{values} {}
+    explicit Validator(const Resolved& values) : values_{values} {}
 
     void conductor() {
         not_empty("consensus.addr", "missing consensus address");
@@ -37,33 +37,34 @@ public:
         not_empty("node.rpc", "missing node RPC");
         not_empty("execution.rpc", "missing geth RPC");
         if (values_.flag("rollup-boost.enabled") && values_.flag("rollup-boost.next-enabled"))
-            add(in_config, "only one of rollup-boost or rollup-boost next healthchecks can be enabled",
+            add(config_prefix, "only one of rollup-boost or rollup-boost next healthchecks can be enabled",
                 "rollup-boost.enabled");
         if (values_.flag("rollup-boost.next-enabled") &&
             values_.text("rollup-boost.next-healthcheck-url").empty())
-            add(in_config, "missing rollup-boost next healthcheck URL", "rollup-boost.next-healthcheck-url");
+            add(config_prefix, "missing rollup-boost next healthcheck URL",
+                "rollup-boost.next-healthcheck-url");
     }
 
     void health() {
         if (given("healthcheck.interval") && values_.duration("healthcheck.interval") == 0s)
-            add(in_health, "missing health check interval", "healthcheck.interval");
+            add(health_prefix, "missing health check interval", "healthcheck.interval");
         if (values_.duration("healthcheck.safe-interval") == 0s)
-            add(in_health, "missing safe interval", "healthcheck.safe-interval");
+            add(health_prefix, "missing safe interval", "healthcheck.safe-interval");
         if (given("healthcheck.min-peer-count") && values_.count("healthcheck.min-peer-count") == 0)
-            add(in_health, "missing minimum peer count", "healthcheck.min-peer-count");
+            add(health_prefix, "missing minimum peer count", "healthcheck.min-peer-count");
         if (values_.flag("healthcheck.execution-p2p-enabled")) {
             if (values_.count("healthcheck.execution-p2p-min-peer-count") == 0)
-                add(in_health, "missing minimum el p2p peers", "healthcheck.execution-p2p-min-peer-count");
+                add(health_prefix, "missing minimum el p2p peers", "healthcheck.execution-p2p-min-peer-count");
             const auto& api = values_.text("healthcheck.execution-p2p-check-api");
             if (!api.empty() && api != "net" && api != "admin")
-                add(in_health, "invalid el p2p check api", "healthcheck.execution-p2p-check-api");
+                add(health_prefix, "invalid el p2p check api", "healthcheck.execution-p2p-check-api");
         }
         const bool limit = values_.count("healthcheck.rollup-boost-partial-healthiness-tolerance-limit") != 0;
         const bool interval =
             values_.duration("healthcheck.rollup-boost-partial-healthiness-tolerance-interval-seconds") != 0s;
         if (limit != interval)
             problems_.push_back(
-                {std::string{in_health},
+                {std::string{health_prefix},
                  "only one of RollupBoostPartialHealthinessToleranceLimit or "
                  "RollupBoostPartialHealthinessToleranceIntervalSeconds found to be defined. Either "
                  "define both of them or none."});
@@ -78,7 +79,7 @@ public:
         body_limit("rpc.binary-body-limit-mb", "binary body limit");
         const auto relay_port = values_.integer("websocket.server-port");
         if (!builder_urls(values_).empty() && (relay_port < 0 || relay_port > last_port))
-            add(in_relay, "WebSocket server port invalid: " + std::to_string(relay_port),
+            add(relay_prefix, "WebSocket server port invalid: " + std::to_string(relay_port),
                 "websocket.server-port");
     }
 
@@ -88,18 +89,18 @@ public:
         const auto heartbeat = values_.duration("raft.heartbeat-timeout");
         const auto lease = values_.duration("raft.lease-timeout");
         const auto election = election_timeout_of(values_);
-        if (heartbeat < least) add(in_raft, "HeartbeatTimeout is too low", "raft.heartbeat-timeout");
-        if (election < least) add(in_raft, "ElectionTimeout is too low", "raft.election-timeout");
+        if (heartbeat < least) add(raft_prefix, "HeartbeatTimeout is too low", "raft.heartbeat-timeout");
+        if (election < least) add(raft_prefix, "ElectionTimeout is too low", "raft.election-timeout");
         if (values_.duration("raft.snapshot-interval") < least)
-            add(in_raft, "SnapshotInterval is too low", "raft.snapshot-interval");
-        if (lease < least) add(in_raft, "LeaderLeaseTimeout is too low", "raft.lease-timeout");
+            add(raft_prefix, "SnapshotInterval is too low", "raft.snapshot-interval");
+        if (lease < least) add(raft_prefix, "LeaderLeaseTimeout is too low", "raft.lease-timeout");
         if (lease > heartbeat)
-            add(in_raft,
+            add(raft_prefix,
                 "LeaderLeaseTimeout (" + go_duration(lease) + ") cannot be larger than heartbeat timeout (" +
                     go_duration(heartbeat) + ")",
                 "raft.lease-timeout");
         if (election < heartbeat)
-            add(in_raft,
+            add(raft_prefix,
                 "ElectionTimeout (" + go_duration(election) +
                     ") must be equal or greater than Heartbeat Timeout (" + go_duration(heartbeat) + ")",
                 "raft.election-timeout");
@@ -109,14 +110,14 @@ public:
         one_of("raft.storage.backend", {"boltdb", "wal"}, "invalid raft storage backend ");
         one_of("raft.backend", {"bbolt", "mdb", "pebble", "badger", "leveldb"}, "invalid raft backend ");
         if (values_.count("raft.mdb.max-size") == 0)
-            add(in_config, "invalid raft mdb max size: must be greater than zero", "raft.mdb.max-size");
+            add(config_prefix, "invalid raft mdb max size: must be greater than zero", "raft.mdb.max-size");
         if (values_.flag("reorg-recovery.enabled") && values_.text("execution.ws-url").empty())
-            add(in_config, "reorg-recovery enabled but missing execution WS URL (--execution.ws-url)",
+            add(config_prefix, "reorg-recovery enabled but missing execution WS URL (--execution.ws-url)",
                 "reorg-recovery.enabled");
     }
 
     void above_zero(std::string_view name) {
-        if (values_.duration(name) <= 0s) add(in_config, "must be a duration above 0", name);
+        if (values_.duration(name) <= 0s) add(config_prefix, "must be a duration above 0", name);
     }
 
     void addresses() {
@@ -140,9 +141,9 @@ public:
         if (option.positive) above_zero(option.name);
         if (values_.is_auto(option.name)) return;
         if (!option.least.empty() && value < *parse_value(option, option.least))
-            add(in_config, "must be " + std::string{option.least} + " or more", option.name);
+            add(config_prefix, "must be " + std::string{option.least} + " or more", option.name);
         if (!option.most.empty() && value > *parse_value(option, option.most))
-            add(in_config, "must be " + std::string{option.most} + " or less", option.name);
+            add(config_prefix, "must be " + std::string{option.most} + " or less", option.name);
     }
 
     void conductord_options(const std::vector<PeerRpc>& peers) {
@@ -156,16 +157,16 @@ public:
         if (values_.flag("rollup-boost.enabled") || values_.flag("rollup-boost.next-enabled"))
             above_zero("rollup-boost.healthcheck-timeout");
         if (values_.duration("control.retry-min") > values_.duration("control.retry-max"))
-            add(in_config, "is larger than control.retry-max", "control.retry-min");
+            add(config_prefix, "is larger than control.retry-max", "control.retry-min");
         // Otherwise a block that the leader has accepted could never reach this member.
         if (values_.count("raft.max-message-size") <= largest_body)
-            add(in_config, "must be above 256MiB, the largest body of a commit", "raft.max-message-size");
+            add(config_prefix, "must be above 256MiB, the largest body of a commit", "raft.max-message-size");
         for (const auto& network : values_.list("raft.allow-cidr"))
             if (!IpNetwork::parse(network))
-                add(in_config, go_quote(network) + " is not a network", "raft.allow-cidr");
+                add(config_prefix, go_quote(network) + " is not a network", "raft.allow-cidr");
         for (auto peer = peers.begin(); peer != peers.end(); ++peer)
             if (std::find_if(peers.begin(), peer, [&](const PeerRpc& p) { return p.id == peer->id; }) != peer)
-                add(in_config, "id " + go_quote(peer->id) + " is listed twice", "peers.rpc");
+                add(config_prefix, "id " + go_quote(peer->id) + " is listed twice", "peers.rpc");
     }
 
     std::vector<Problem> take() { return std::move(problems_); }
@@ -173,37 +174,38 @@ public:
 private:
     [[nodiscard]] bool given(std::string_view name) const { return values_.given(name); }
 
-    void add(std::string_view wrapper, const std::string& text, std::string_view option) {
-        problems_.push_back({std::string{wrapper}, text + " (" + std::string{option} + ")"});
+    void add(std::string_view prefix, const std::string& text, std::string_view option) {
+        problems_.push_back({std::string{prefix}, text + " (" + std::string{option} + ")"});
     }
 
     /// Unless `error` is empty, reports it under the flag, variable or key that set the option.
     void add_as_written(std::string_view name, const std::string& error) {
-        if (!error.empty()) problems_.push_back({std::string{in_config}, values_.origin(name) + ": " + error});
+        if (!error.empty())
+            problems_.push_back({std::string{config_prefix}, values_.origin(name) + ": " + error});
     }
 
     // missing_options() covers options that are not set.
     void not_empty(std::string_view name, const std::string& text) {
-        if (given(name) && values_.text(name).empty()) add(in_config, text, name);
+        if (given(name) && values_.text(name).empty()) add(config_prefix, text, name);
     }
 
     void port(std::string_view name, const std::string& text) {
         const auto number = values_.integer(name);
         if (number < 0 || number > last_port)
-            add(in_config, text, std::string{name} + ": " + std::to_string(number));
+            add(config_prefix, text, std::string{name} + ": " + std::to_string(number));
     }
 
     void body_limit(std::string_view name, const std::string& subject) {
         const auto limit = values_.integer(name);
         if (limit < 1)
-            add(in_config, subject + " must be greater than 0, got " + std::to_string(limit) + "MB", name);
+            add(config_prefix, subject + " must be greater than 0, got " + std::to_string(limit) + "MB", name);
     }
 
     void one_of(std::string_view name, std::initializer_list<std::string_view> choices,
                 const std::string& text) {
         const auto& choice = values_.text(name);
         if (std::ranges::find(choices, std::string_view{choice}) == choices.end())
-            add(in_config, text + go_quote(choice), name);
+            add(config_prefix, text + go_quote(choice), name);
     }
 
     const Resolved& values_;
@@ -213,24 +215,24 @@ private:
 }  // namespace
 
 std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>& peers) {
-    Validation validation{values};
-    validation.conductor();
-    validation.health();
-    validation.servers();
-    validation.raft();
-    validation.fork_options();
-    validation.addresses();
-    validation.conductord_options(peers);
-    return validation.take();
+    Validator validator{values};
+    validator.conductor();
+    validator.health();
+    validator.servers();
+    validator.raft();
+    validator.fork_options();
+    validator.addresses();
+    validator.conductord_options(peers);
+    return validator.take();
 }
 
 std::string joined(const std::vector<Problem>& problems) {
     std::string out;
-    const std::string* wrapper = nullptr;
+    const std::string* prefix = nullptr;
     for (const auto& problem : problems) {
         if (!out.empty()) out += "; ";
-        if (wrapper == nullptr || *wrapper != problem.wrapper) out += problem.wrapper;
-        wrapper = &problem.wrapper;
+        if (prefix == nullptr || *prefix != problem.prefix) out += problem.prefix;
+        prefix = &problem.prefix;
         out += problem.text;
     }
     return out;

@@ -12,8 +12,8 @@
 namespace conductor::config {
 
 struct Problem {
-    std::string wrapper;  ///< `failed to create conductor: invalid config: `
-    std::string text;     ///< `missing raft server ID (raft.server.id)`
+    std::string prefix;  ///< `failed to create conductor: invalid config: `
+    std::string text;    ///< `missing raft server ID (raft.server.id)`
 };
 
 /// Larger body limits are reduced to this.
@@ -24,7 +24,7 @@ inline constexpr std::int64_t largest_body_mb = 256;
 /// All other problems, in the order in which op-conductor would find them.
 [[nodiscard]] std::vector<Problem> validate(const Resolved& values, const std::vector<PeerRpc>& peers);
 
-/// All problems in one line. Consecutive problems share their wrapper.
+/// All problems in one line. Consecutive problems share their prefix.
 [[nodiscard]] std::string joined(const std::vector<Problem>& problems);
 
 /// raft.election-timeout with `auto` resolved.

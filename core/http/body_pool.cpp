@@ -8,7 +8,7 @@ namespace conductor::http {
 
 // Connections run on several threads and share the budget, hence the mutex; it is held for pointer moves.
 struct Body::Shared {
-    explicit Shared(BodyPoolLimits server_options) : limits{server_options} {}
+    explicit Shared(BodyPoolLimits pool_limits) : limits{pool_limits} {}
 
     const BodyPoolLimits limits;
     std::mutex mutex;

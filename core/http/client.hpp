@@ -30,9 +30,9 @@ enum class Errc : std::uint8_t {
     refused,       ///< connection refused: the peer has not seen the request
     unreachable,   ///< no connection for another reason: the peer has not seen the request
     timed_out,     ///< whether the peer acted is unknown
-    too_large,     ///< the answer exceeds the limit
+    too_large,     ///< the response exceeds the limit
     bad_response,  ///< the response is not valid HTTP/1.x
-    closed,        ///< the connection ended before the answer did; whether the peer acted is unknown
+    closed,        ///< the connection ended before the response did; whether the peer acted is unknown
 };
 
 struct Failure {

@@ -65,9 +65,9 @@ void HttpConnection::close_when_idle() {
 void HttpConnection::set_deadline(Instant when) {
     expired_ = false;
     watchdog_.expires_after(std::max(when - now(), Duration{0}));
-    auto expire = [self = weak_from_this(), watch = ++deadline_count_](error_code error) {
+    auto expire = [self = weak_from_this(), deadline_id = ++deadline_count_](error_code error) {
         const auto alive = self.lock();
-        if (error || !alive || alive->deadline_count_ != watch) return;
+        if (error || !alive || alive->deadline_count_ != deadline_id) return;
         alive->expired_ = true;
         error_code ignored;
         alive->socket_.cancel(ignored);
@@ -98,7 +98,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::serve_one() {
     write_by_ = now() + options_.write_timeout;
     if (!head) {
         set_deadline(write_by_);
-        co_await write_text(std::move(head.error().answer));
+        co_await write_text(std::move(head.error().response));
         co_return Next::linger;
     }
     after_post_ = head->method == "POST";
@@ -129,7 +129,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& len
         if (length != 0) co_return Next::request;
         searched = input_.size();
         if (searched > options_.head_limit) {
-            co_await write_text(head_too_large().answer);
+            co_await write_text(head_too_large().response);
             co_return Next::linger;
         }
         const auto got = co_await read_more(head_step);
@@ -137,7 +137,7 @@ asio::awaitable<HttpConnection::Next> HttpConnection::read_head(std::size_t& len
         // As in Go, only a client that closes in the middle of a head gets a response. A timeout gets none.
         if (got.error() != asio::error::eof || input_.find('\n') == std::string_view::npos)
             co_return Next::close;
-        co_await write_text(bad_request().answer);
+        co_await write_text(bad_request().response);
         co_return Next::linger;
     }
 }
@@ -191,12 +191,12 @@ asio::awaitable<void> HttpConnection::linger() {
     error_code ignored;
     socket_.shutdown(asio::ip::tcp::socket::shutdown_send, ignored);
     set_deadline(now() + options_.linger);
-    constexpr std::size_t most = 256U << 20U;  // close earlier if the client keeps sending
-    for (std::size_t taken = 0; taken < most;) {
+    constexpr std::size_t max_discarded = 256U << 20U;  // close earlier if the client keeps sending
+    for (std::size_t discarded = 0; discarded < max_discarded;) {
         input_.clear();
         const auto got = co_await read_more(64 * 1024);
         if (!got) co_return;
-        taken += *got;
+        discarded += *got;
     }
 }
 

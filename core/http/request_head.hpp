@@ -13,7 +13,7 @@ namespace conductor::http {
 
 /// A complete error response. The server closes the connection after it.
 struct HeadRefusal {
-    std::string answer;
+    std::string response;
 };
 
 /// `block` is exactly one head. If the body is chunked, `parser` reads it afterwards.

@@ -25,7 +25,7 @@ struct HttpServerOptions {
     std::uint16_t port{8545};        ///< 0: any free one
     std::string name{"rpc"};         ///< names the server in errors and logs
     Duration read_timeout{std::chrono::seconds{30}};   ///< a request, head and body
-    Duration write_timeout{std::chrono::seconds{30}};  ///< from the end of the head to the end of the answer
+    Duration write_timeout{std::chrono::seconds{30}};  ///< from the end of the head to the end of the response
     Duration idle_timeout{std::chrono::seconds{120}};  ///< between requests
     Duration answer_reserve{std::chrono::milliseconds{100}};  ///< of write_timeout, kept for sending
     Duration linger{std::chrono::milliseconds{500}};          ///< for the client to read the last response

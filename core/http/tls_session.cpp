@@ -66,9 +66,9 @@ TlsTrust::~TlsTrust() {
 Result<std::shared_ptr<const TlsTrust>, ErrorText> TlsTrust::make(const std::string& ca_file) {
     // Loading the system's authorities takes about 60 ms, and about six components need them, so they are
     // cached.
-    static std::mutex reading;
+    static std::mutex cache_mutex;
     static std::weak_ptr<const TlsTrust> system_trust;
-    std::unique_lock lock{reading, std::defer_lock};
+    std::unique_lock lock{cache_mutex, std::defer_lock};
     if (ca_file.empty()) {
         lock.lock();
         if (auto known = system_trust.lock()) return known;

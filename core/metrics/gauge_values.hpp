@@ -48,7 +48,7 @@ struct ChainGauges {
 struct PeerRpc {
     std::string id;
     bool known{false};
-    bool guessed{false};
+    bool guessed{false};  ///< the member is not in `peers.rpc`, so its URL is derived from its Raft address
 };
 
 }  // namespace conductor::metrics

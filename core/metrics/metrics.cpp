@@ -89,7 +89,7 @@ Metrics::Metrics(const std::string& version) {
 
 std::string Metrics::scrape() {
     scrapes_in_flight.set(++scraping_);
-    auto families = r.Collect();
+    auto families = registry.Collect();
     for (auto& family : process_families()) families.push_back(std::move(family));
     auto body = exposition(std::move(families));
     scrapes_in_flight.set(--scraping_);
@@ -168,14 +168,14 @@ void Metrics::show(const std::vector<PeerRpc>& peers) {
 
 void Metrics::plugin_gauge(const PluginSeries& series, double value) {
     const std::lock_guard lock{plugin_mutex_};
-    auto* const family = plugin_family(r, plugin_gauges_, plugin_counters_, series);
+    auto* const family = plugin_family(registry, plugin_gauges_, plugin_counters_, series);
     if (family == nullptr) return plugin_refusals.add();
     family->set(plugin_labels(series), value);
 }
 
 void Metrics::plugin_counter(const PluginSeries& series, std::uint64_t delta) {
     const std::lock_guard lock{plugin_mutex_};
-    auto* const family = plugin_family(r, plugin_counters_, plugin_gauges_, series);
+    auto* const family = plugin_family(registry, plugin_counters_, plugin_gauges_, series);
     if (family == nullptr) return plugin_refusals.add();
     family->add(plugin_labels(series), delta);
 }

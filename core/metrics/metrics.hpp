@@ -42,7 +42,7 @@ public:
     /// One result of one check.
     void check_answered(std::string_view check, Duration took, bool passed);
     void state_entered(const NodeState& state);
-    /// Both values come from the fixed sets in core/control/action.hpp.
+    /// Both values become labels, so they must be fixed words, never an error text.
     void action_failed(std::string_view action, std::string_view reason);
     /// Creates the relay's series at zero. Without a relay they are absent, so its alerts cannot fire.
     void relay_started();

@@ -4,15 +4,15 @@
 
 namespace conductor::payload::rlp {
 
-Prefix prefix(std::uint8_t small, std::uint64_t body) noexcept {
+Prefix prefix(std::uint8_t base, std::uint64_t body) noexcept {
     Prefix out;
     if (body < 56) {
-        out.bytes[out.size++] = static_cast<std::uint8_t>(small + body);
+        out.bytes[out.size++] = static_cast<std::uint8_t>(base + body);
         return out;
     }
     std::uint8_t length_size = 0;
     for (auto rest = body; rest != 0; rest >>= 8U) ++length_size;
-    out.bytes[out.size++] = static_cast<std::uint8_t>(small + 55U + length_size);
+    out.bytes[out.size++] = static_cast<std::uint8_t>(base + 55U + length_size);
     for (unsigned i = length_size; i > 0; --i) {
         out.bytes[out.size++] = static_cast<std::uint8_t>(body >> 8U * (i - 1) & 0xffU);
     }

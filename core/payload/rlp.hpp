@@ -11,13 +11,14 @@ namespace conductor::payload::rlp {
 
 using ByteVector = std::vector<std::uint8_t>;
 
-/// The bytes in front of a body; `small` 0x80 for a string, 0xc0 for a list.
+/// The bytes that encode the type and length of a body.
 struct Prefix {
     std::array<std::uint8_t, 9> bytes{};
     std::size_t size{0};
     [[nodiscard]] ByteSpan span() const noexcept { return {bytes.data(), size}; }
 };
-[[nodiscard]] Prefix prefix(std::uint8_t small, std::uint64_t body) noexcept;
+/// `base` is 0x80 for a string and 0xc0 for a list.
+[[nodiscard]] Prefix prefix(std::uint8_t base, std::uint64_t body) noexcept;
 /// The prefix of a string. A single byte below 0x80 has none.
 [[nodiscard]] Prefix string_prefix(ByteSpan text) noexcept;
 

@@ -15,7 +15,7 @@
 namespace conductor::payload {
 namespace {
 
-constexpr std::size_t depth_around = 2;  // the request object and the params array
+constexpr std::size_t enclosing_depth = 2;  // the request object and the params array
 
 constexpr Place payload_place{"", "executionPayload", "eth.ExecutionPayload"};
 
@@ -54,7 +54,7 @@ public:
             auto done = envelope_member(*member);
             if (!done) return done;
         }
-        if (first_soft_) return *std::exchange(first_soft_, std::nullopt);
+        if (deferred_error_) return *std::exchange(deferred_error_, std::nullopt);
         return {};
     }
 
@@ -73,7 +73,7 @@ private:
         if (member.value.kind == json::Kind::null) {
             payload_.reset();
         } else if (member.value.kind != json::Kind::object) {
-            remember(cannot_unmarshal(json::kind_name(member.value.kind), payload_place));
+            defer_error(cannot_unmarshal(json::kind_name(member.value.kind), payload_place));
         } else {  // a second object merges into the first
             if (!payload_) payload_.emplace();
             return payload_object(member.value, *payload_);
@@ -103,11 +103,11 @@ private:
             if (value.kind == json::Kind::array || value.kind == json::Kind::null)
                 return which.form == Form::transactions ? transactions(value, place, payload)
                                                         : withdrawals(value, payload);
-            remember(cannot_unmarshal(json::kind_name(value.kind), place));
+            defer_error(cannot_unmarshal(json::kind_name(value.kind), place));
             return {};
         }
-        const bool pointer = index > key::withdrawals;
-        payload.draft.present.set(index, !(pointer && value.kind == json::Kind::null));
+        const bool nullable = index > key::withdrawals;
+        payload.draft.present.set(index, !(nullable && value.kind == json::Kind::null));
         if (!payload.draft.present[index]) return {};
         const auto out = payload.draft.at(which);
         return which.form == Form::data ? read_fixed(value, place, out) : read_quantity(value, place, out);
@@ -183,13 +183,13 @@ private:
         return {};
     }
 
-    void remember(ErrorText error) {
-        if (!first_soft_) first_soft_ = std::move(error);
+    void defer_error(ErrorText error) {
+        if (!deferred_error_) deferred_error_ = std::move(error);
     }
 
     std::optional<std::array<std::uint8_t, 32>> root_;
     std::optional<Payload> payload_;
-    std::optional<ErrorText> first_soft_;
+    std::optional<ErrorText> deferred_error_;
 };
 
 // The errors of op-conductor's SSZ encoder. Where that encoder crashes, strict mode names the cause instead.
@@ -244,7 +244,7 @@ Bytes encode(Payload& payload) {
 }
 
 std::optional<CommitRefusal> read(Decoder& decoder, std::string_view param) {
-    const auto value = json::first_value(param, json::max_depth - depth_around);
+    const auto value = json::first_value(param, json::max_depth - enclosing_depth);
     if (!value) return CommitRefusal{-32700, "parse error"};
     auto decoded = decoder.decode(*value);
     if (!decoded) return refuse_argument(decoded.error().text);

@@ -34,8 +34,8 @@ asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, Commit
         if (!checked) co_return invalid_argument(0, checked.error().text);
     }
     const auto started = now();
-    CommitRecord facts{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
-    observer_.commit_begins(facts.number, facts.hash);
+    CommitRecord record{via, envelope.number, envelope.hash, {}, envelope.ssz.size(), {}};
+    observer_.commit_begins(record.number, record.hash);
     const Pending<Result<void, control::CommitError>> pending{co_await asio::this_coro::executor};
     auto done = [pending](Result<void, control::CommitError> result) { pending.give(std::move(result)); };
     committer_.commit(std::move(envelope), std::move(done));
@@ -47,9 +47,9 @@ asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, Commit
     } else if (!*result) {
         error = message_of(result->error());
     }
-    facts.took = now() - started;
-    facts.error = error;
-    observer_.commit_answered(facts);
+    record.took = now() - started;
+    record.error = error;
+    observer_.commit_answered(record);
     if (!error.empty()) co_return application_error(std::move(error));
     co_return std::string{"null"};
 }

@@ -50,55 +50,55 @@ std::optional<RpcError> unavailable(const Message& message, const Method* method
 Dispatcher::Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits)
     : methods_{methods}, observer_{observer}, limits_{limits} {}
 
-// Also fills in the fields of `facts` that depend on the method.
+// Also fills in the fields of `record` that depend on the method.
 asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const Caller& caller,
-                                                 CallRecord& facts) const {
+                                                 CallRecord& record) const {
     if (!message.is_call() && !message.is_notification()) co_return Answer{invalid_request()};
-    facts.method = "unknown";
+    record.method = "unknown";
     const auto* const method = methods_.find(message.method);
     if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
-    facts.method = message.method;
-    facts.changes = method->access == Access::write;
-    if (facts.changes && !caller.trusted) co_return Answer{application_error("origin not allowed")};
-    if (method->now) co_return method->now(message.params);
-    auto running = method->later(message.params, caller.peer);
+    record.method = message.method;
+    record.changes = method->access == Access::write;
+    if (record.changes && !caller.trusted) co_return Answer{application_error("origin not allowed")};
+    if (method->run_sync) co_return method->run_sync(message.params);
+    auto running = method->run_async(message.params, caller.peer);
     co_return co_await within(caller.answer_by - now(), std::move(running));
 }
 
 asio::awaitable<RpcResponse> Dispatcher::handle(const Message& message, const Caller& caller) const {
     const auto started = now();
-    CallRecord facts;
-    facts.id = message.response_id();
-    facts.asked = message.method;
-    facts.peer = caller.peer;
-    if (message.params) facts.params = message.params->raw;
-    facts.params_bytes = facts.params.size();
-    facts.notification = message.is_notification();
-    const auto answer = co_await call(message, caller, facts);
-    co_return respond(facts, answer, started);
+    CallRecord record;
+    record.id = message.response_id();
+    record.asked = message.method;
+    record.peer = caller.peer;
+    if (message.params) record.params = message.params->raw;
+    record.params_bytes = record.params.size();
+    record.notification = message.is_notification();
+    const auto answer = co_await call(message, caller, record);
+    co_return respond(record, answer, started);
 }
 
-RpcResponse Dispatcher::respond(CallRecord facts, const Result<Answer>& answer, Instant started) const {
+RpcResponse Dispatcher::respond(CallRecord record, const Result<Answer>& answer, Instant started) const {
     RpcResponse response{{}, !answer};
     RpcError error;
     if (answer && *answer) {
-        facts.result_bytes = (*answer)->size();
-        if (!facts.notification) response.body = result_text(facts.id, **answer);
+        record.result_bytes = (*answer)->size();
+        if (!record.notification) response.body = result_text(record.id, **answer);
     } else {
         error = answer ? answer->error() : timed_out();
-        facts.error_code = error.code;
-        facts.error = error.message;
-        if (!facts.notification) response.body = error_text(facts.id, error);
+        record.error_code = error.code;
+        record.error = error.message;
+        if (!record.notification) response.body = error_text(record.id, error);
     }
-    facts.took = now() - started;
-    observer_.call_answered(facts);
+    record.took = now() - started;
+    observer_.call_answered(record);
     return response;
 }
 
 asio::awaitable<RpcResponse> Dispatcher::dispatch(json::RawValue frame, Caller caller) const {
     if (frame.kind == json::Kind::array) co_return co_await batch(frame, caller);
     const auto message = read_message(frame);
-    if (message.is_answer()) co_return RpcResponse{};
+    if (message.is_response()) co_return RpcResponse{};
     auto answer = co_await handle(message, caller);
     answer.end_line();
     co_return answer;
@@ -118,7 +118,7 @@ asio::awaitable<RpcResponse> Dispatcher::batch(json::RawValue frame, Caller call
     const RpcError too_large{code::too_large, "response too large", {}};
     for (json::ElementCursor elements{frame}; const auto element = elements.next();) {
         const auto message = read_message(*element);
-        if (message.is_answer()) continue;
+        if (message.is_response()) continue;
         // As in Go, once a limit of time or size is reached, each remaining call gets an error and is not run.
         RpcResponse item;
         if (!full && !answer.from_transport) {

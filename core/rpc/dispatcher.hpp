@@ -46,12 +46,12 @@ public:
     boost::asio::awaitable<RpcResponse> dispatch(json::RawValue frame, Caller caller) const;
     /// Reports a finished call to the observer and returns its response object. `answer` fails if the deadline
     /// passed.
-    [[nodiscard]] RpcResponse respond(CallRecord facts, const Result<Answer>& answer, Instant started) const;
+    [[nodiscard]] RpcResponse respond(CallRecord record, const Result<Answer>& answer, Instant started) const;
 
 private:
     boost::asio::awaitable<RpcResponse> handle(const Message& message, const Caller& caller) const;
     boost::asio::awaitable<Result<Answer>> call(const Message& message, const Caller& caller,
-                                                CallRecord& facts) const;
+                                                CallRecord& record) const;
     boost::asio::awaitable<RpcResponse> batch(json::RawValue frame, Caller caller) const;
 
     const MethodTable& methods_;

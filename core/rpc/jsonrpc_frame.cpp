@@ -20,9 +20,9 @@ void take_member(Message& message, const json::Member& member) {
     } else if (json::key_matches(member.key, "params")) {
         message.params = value;
     } else if (json::key_matches(member.key, "result")) {
-        message.has_answer = true;
+        message.has_outcome = true;
     } else if (json::key_matches(member.key, "error")) {
-        message.has_answer = message.has_answer || value.kind != json::Kind::null;
+        message.has_outcome = message.has_outcome || value.kind != json::Kind::null;
     }
 }
 

@@ -37,7 +37,7 @@ struct Message {
     std::optional<std::string_view> id;  ///< as written; `null` is an id
     std::string method;
     std::optional<json::RawValue> params;
-    bool has_answer{false};  ///< a `result` or an `error`
+    bool has_outcome{false};  ///< a `result` or an `error`
 
     [[nodiscard]] bool has_valid_id() const noexcept {
         return id && !id->starts_with('{') && !id->starts_with('[');
@@ -45,8 +45,8 @@ struct Message {
     [[nodiscard]] std::string_view response_id() const noexcept { return has_valid_id() ? *id : "null"; }
     [[nodiscard]] bool is_call() const noexcept { return version_ok && has_valid_id() && !method.empty(); }
     [[nodiscard]] bool is_notification() const noexcept { return version_ok && !id && !method.empty(); }
-    [[nodiscard]] bool is_answer() const noexcept {
-        return version_ok && has_valid_id() && method.empty() && !params && has_answer;
+    [[nodiscard]] bool is_response() const noexcept {
+        return version_ok && has_valid_id() && method.empty() && !params && has_outcome;
     }
 };
 

@@ -34,8 +34,8 @@ struct Method {
     /// Takes `Params` by value, because a coroutine starts after the caller's temporaries are destroyed.
     using Coroutine = std::function<boost::asio::awaitable<Answer>(Params, std::string_view peer)>;
     Access access{Access::write};
-    std::function<Answer(const Params&)> now;
-    Coroutine later;  ///< used if `now` is empty
+    std::function<Answer(const Params&)> run_sync;
+    Coroutine run_async;  ///< used if `run_sync` is empty
 };
 
 /// An error with the general code −32000.
@@ -64,14 +64,14 @@ public:
         Method method;
         method.access = access;
         if constexpr (std::is_same_v<std::invoke_result_t<F, Args...>, Answer>) {
-            method.now = [f = std::move(f)](const Params& params) -> Answer {
+            method.run_sync = [f = std::move(f)](const Params& params) -> Answer {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) return arguments.error();
                 return std::apply(f, std::move(*arguments));
             };
         } else {
-            method.later = [f = std::move(f)](Params params,
-                                              std::string_view /*peer*/) -> boost::asio::awaitable<Answer> {
+            method.run_async = [f = std::move(f)](Params params,
+                                                  std::string_view /*peer*/) -> boost::asio::awaitable<Answer> {
                 auto arguments = decode_params<Args...>(params);
                 if (!arguments) co_return arguments.error();
                 auto running = std::apply(f, std::move(*arguments));

@@ -25,18 +25,18 @@ void MetricsObserver::create_series(const std::vector<std::string>& methods) {
     }
 }
 
-void MetricsObserver::call_answered(const CallRecord& facts) {
-    const auto labels = method_labels(facts.method);
-    if (facts.notification) {
+void MetricsObserver::call_answered(const CallRecord& record) {
+    const auto labels = method_labels(record.method);
+    if (record.notification) {
         metrics_.rpc_notifications.add(labels);  // and nothing else, as in Go
     } else {
         metrics_.rpc_requests.add(labels);
-        metrics_.rpc_time.observe(labels, facts.took);
-        metrics_.rpc_responses.add(response_labels(labels, facts.error_code));
-        metrics_.rpc_params.add(labels, facts.params_bytes);
-        if (!facts.error_code) metrics_.rpc_results.add(labels, facts.result_bytes);
+        metrics_.rpc_time.observe(labels, record.took);
+        metrics_.rpc_responses.add(response_labels(labels, record.error_code));
+        metrics_.rpc_params.add(labels, record.params_bytes);
+        if (!record.error_code) metrics_.rpc_results.add(labels, record.result_bytes);
     }
-    next_.call_answered(facts);
+    next_.call_answered(record);
 }
 
 void MetricsObserver::payload_transcoded(Duration took) {
@@ -44,18 +44,18 @@ void MetricsObserver::payload_transcoded(Duration took) {
     next_.payload_transcoded(took);
 }
 
-void MetricsObserver::commit_answered(const CommitRecord& facts) {
-    const bool stored = facts.error.empty();
-    const bool binary = facts.via == CommitVia::binary;
+void MetricsObserver::commit_answered(const CommitRecord& record) {
+    const bool stored = record.error.empty();
+    const bool binary = record.via == CommitVia::binary;
     metrics_.commits.add({{"result", stored ? "success" : "failure"}});
-    metrics_.commit_time.observe({{"transport", binary ? "binary" : "json"}}, facts.took);
-    if (binary) metrics_.binary_commit_time.observe(metrics::success_label(stored), facts.took);
+    metrics_.commit_time.observe({{"transport", binary ? "binary" : "json"}}, record.took);
+    if (binary) metrics_.binary_commit_time.observe(metrics::success_label(stored), record.took);
     // Base's fork of op-conductor counts only successful commits in these two families.
     if (stored) {
-        metrics_.payload_bytes.observe(facts.bytes);
-        metrics_.replication_time.observe(facts.took);
+        metrics_.payload_bytes.observe(record.bytes);
+        metrics_.replication_time.observe(record.took);
     }
-    next_.commit_answered(facts);
+    next_.commit_answered(record);
 }
 
 void MetricsObserver::body_refused(std::uint64_t declared, std::uint64_t limit) {

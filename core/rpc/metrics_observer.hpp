@@ -13,12 +13,12 @@ public:
     /// Creates the series of these methods at zero.
     void create_series(const std::vector<std::string>& methods);
 
-    void call_answered(const CallRecord& facts) override;
+    void call_answered(const CallRecord& record) override;
     void payload_transcoded(Duration took) override;
     void commit_begins(BlockNumber number, const BlockHash& hash) override {
         next_.commit_begins(number, hash);
     }
-    void commit_answered(const CommitRecord& facts) override;
+    void commit_answered(const CommitRecord& record) override;
     void body_refused(std::uint64_t declared, std::uint64_t limit) override;
     void connection_refused() override;
 

@@ -20,7 +20,7 @@ struct CallRecord {
     std::string_view asked;   ///< the method as it was sent, of any length
     std::string_view id;      ///< JSON as it was sent
     std::string_view params;  ///< JSON as it was sent; empty if absent or for a commit
-    std::string_view error;   ///< empty: it succeeded
+    std::string_view error;   ///< empty on success
     std::string_view peer;    ///< `host:port` of the client
     bool changes{false};      ///< the method has Access::write
     Duration took{};
@@ -39,7 +39,7 @@ struct CommitRecord {
     BlockHash hash;  ///< as its sender claims it
     Duration took{};
     std::size_t bytes{0};    ///< as SSZ
-    std::string_view error;  ///< empty: it was stored
+    std::string_view error;  ///< empty on success
 };
 
 class RpcObserver : public http::ServerObserver {

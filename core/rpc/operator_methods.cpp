@@ -20,7 +20,7 @@ using control::OperatorDone;
 
 namespace {
 
-using Begin = std::function<void(OperatorDone)>;
+using Operation = std::function<void(OperatorDone)>;
 using Version = std::optional<std::uint64_t>;
 
 Answer null_or_error(const std::string& error) {
@@ -33,8 +33,8 @@ Answer null_on_follower(const std::string& error) {
     return null_or_error(error == "node is not the leader" ? "" : error);
 }
 
-asio::awaitable<Answer> outcome_of(Begin begin) {
-    return answer_from_callback(std::move(begin), &null_or_error);
+asio::awaitable<Answer> run_operation(Operation start) {
+    return answer_from_callback(std::move(start), &null_or_error);
 }
 
 /// One year: longer than any intended override, and far from an overflow.
@@ -55,14 +55,14 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, Params params,
                 1, "the time to live is 1 to " + std::to_string(longest_override_s) + " seconds");
         request.lasts = std::chrono::seconds{*seconds};
     }
-    Begin begin = std::bind_front(&ControlOperator::override_leader, &control, request);
-    co_return co_await outcome_of(std::move(begin));
+    Operation start = std::bind_front(&ControlOperator::override_leader, &control, request);
+    co_return co_await run_operation(std::move(start));
 }
 
 asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string_view peer) {
     if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
-    Begin begin = std::bind_front(&ControlOperator::pause, &control, std::string{peer});
-    co_return co_await outcome_of(std::move(begin));
+    Operation start = std::bind_front(&ControlOperator::pause, &control, std::string{peer});
+    co_return co_await run_operation(std::move(start));
 }
 
 asio::awaitable<Answer> reset_head(ClusterOperator& cluster, std::string text) {
@@ -71,8 +71,8 @@ asio::awaitable<Answer> reset_head(ClusterOperator& cluster, std::string text) {
     if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
         co_return invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
     std::ranges::copy(*bytes, hash.bytes.begin());
-    Begin begin = [&cluster, hash](OperatorDone done) { cluster.reset_head(hash, std::move(done)); };
-    co_return co_await outcome_of(std::move(begin));
+    Operation start = [&cluster, hash](OperatorDone done) { cluster.reset_head(hash, std::move(done)); };
+    co_return co_await run_operation(std::move(start));
 }
 
 Answer reload_answer(const control::ReloadReport& report) {
@@ -93,8 +93,8 @@ asio::awaitable<Answer> change(ClusterOperator& cluster, MemberChange kind, std:
     // The core thread writes the warning before it reports success, and it is read only after success.
     const auto warning = std::make_shared<std::string>();
     if (may_warn) request.warn = [warning](std::string text) { *warning = std::move(text); };
-    Begin begin = std::bind_front(&ClusterOperator::change, &cluster, std::move(request));
-    auto answer = co_await outcome_of(std::move(begin));
+    Operation start = std::bind_front(&ClusterOperator::change, &cluster, std::move(request));
+    auto answer = co_await run_operation(std::move(start));
     if (answer && !warning->empty()) co_return with_warning(*answer, *warning);
     co_return answer;
 }
@@ -108,7 +108,7 @@ void add_control_methods(MethodTable& table, ControlOperator& control) {
                         std::bind_front(&override_leader, std::ref(control)));
     const auto add = [&](const char* name, auto operation) {
         table.add<>(name, write,
-                    [&control, operation] { return outcome_of(std::bind_front(operation, &control)); });
+                    [&control, operation] { return run_operation(std::bind_front(operation, &control)); });
     };
     add("conductor_resume", &ControlOperator::resume);
     add("conductor_stop", &ControlOperator::stop);
@@ -147,15 +147,17 @@ void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool comp
             return change(cluster, changed, std::move(id), {}, version, !compat_go);
         });
     table.add<>("conductor_transferLeader", write, [&cluster, compat_go] {
-        Begin begin = [&cluster](OperatorDone done) { cluster.transfer(std::nullopt, {}, std::move(done)); };
-        return answer_from_callback(std::move(begin), compat_go ? &null_on_follower : &null_or_error);
+        Operation start = [&cluster](OperatorDone done) {
+            cluster.transfer(std::nullopt, {}, std::move(done));
+        };
+        return answer_from_callback(std::move(start), compat_go ? &null_on_follower : &null_or_error);
     });
     // Published runbooks pass a third argument. It is ignored.
     table.add<Text, Text, std::optional<json::RawValue>>(
         "conductor_transferLeaderToServer", write,
         [&cluster](Text id, Text address, const std::optional<json::RawValue>&) {
-            return outcome_of(std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::move(id)},
-                                              std::move(address)));
+            return run_operation(std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::move(id)},
+                                                 std::move(address)));
         });
 }
 

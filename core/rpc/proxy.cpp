@@ -13,7 +13,7 @@ namespace asio = boost::asio;
 
 namespace {
 
-using Refused = std::optional<RpcError>;
+using ValidationError = std::optional<RpcError>;
 
 // The error of go-ethereum's hexutil for a quantity, or null if it is valid. The checks have Go's order.
 const char* quantity_error(std::string_view text, bool big = false) {
@@ -54,14 +54,14 @@ ParamError decode_param(const json::RawValue& value, BigNumber&) {
 }
 
 template <class... Args>
-Refused check(const Params& params) {
+ValidationError check(const Params& params) {
     const auto arguments = decode_params<Args...>(params);
     if (!arguments) return arguments.error();
     return std::nullopt;
 }
 
 // op-conductor takes a string and decodes the number itself, so the error code is −32000.
-Refused check_output_at_block(const Params& params) {
+ValidationError check_output_at_block(const Params& params) {
     const auto arguments = decode_params<std::string>(params);
     if (!arguments) return arguments.error();
     if (const auto* error = quantity_error(std::get<0>(*arguments)))
@@ -69,22 +69,23 @@ Refused check_output_at_block(const Params& params) {
     return std::nullopt;
 }
 
-enum class On : std::uint8_t { leader, any_member };
+enum class ServedBy : std::uint8_t { leader, any_member };
 
 struct Route {
     Backend backend{Backend::execution};
-    On on{On::leader};
+    ServedBy served_by{ServedBy::leader};
     Access access{Access::write};
-    Refused (*validate)(const Params&){nullptr};
+    ValidationError (*validate)(const Params&){nullptr};
 };
 
 const std::map<std::string_view, Route> go_routes{
-    {"eth_getBlockByNumber", {Backend::execution, On::leader, Access::read, check<BlockReference, bool>}},
-    {"miner_setMaxDASize", {Backend::execution, On::any_member, Access::write, check<BigNumber, BigNumber>}},
-    {"optimism_syncStatus", {Backend::consensus, On::leader, Access::read, check<>}},
-    {"optimism_outputAtBlock", {Backend::consensus, On::leader, Access::read, check_output_at_block}},
-    {"optimism_rollupConfig", {Backend::consensus, On::leader, Access::read, check<>}},
-    {"admin_sequencerActive", {Backend::consensus, On::leader, Access::read, check<>}},
+    {"eth_getBlockByNumber", {Backend::execution, ServedBy::leader, Access::read, check<BlockReference, bool>}},
+    {"miner_setMaxDASize",
+     {Backend::execution, ServedBy::any_member, Access::write, check<BigNumber, BigNumber>}},
+    {"optimism_syncStatus", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
+    {"optimism_outputAtBlock", {Backend::consensus, ServedBy::leader, Access::read, check_output_at_block}},
+    {"optimism_rollupConfig", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
+    {"admin_sequencerActive", {Backend::consensus, ServedBy::leader, Access::read, check<>}},
 };
 
 std::optional<Route> route_of(std::string_view method) {
@@ -101,16 +102,16 @@ std::string not_proxiable(const std::string& method) {
     return "proxy.methods: " + go_quote(method) + " cannot be proxied";
 }
 
-asio::awaitable<Answer> forward(ProxyPorts ports, Route route, std::string method, Params params) {
+asio::awaitable<Answer> forward(ProxyDependencies deps, Route route, std::string method, Params params) {
     if (route.validate != nullptr)
-        if (auto refused = route.validate(params)) co_return *refused;
-    const auto not_served = [&] { return route.on == On::leader && !ports.serves(); };
+        if (auto error = route.validate(params)) co_return *error;
+    const auto not_served = [&] { return route.served_by == ServedBy::leader && !deps.serves(); };
     const auto refusal = application_error("refusing to proxy request to non-leader sequencer");
     if (not_served()) co_return refusal;
 
     const bool given = params && params->kind != json::Kind::null;
-    auto request = ports.upstream.ask(route.backend, std::move(method),
-                                      given ? std::string{params->raw} : std::string{"[]"});
+    auto request = deps.upstream.ask(route.backend, std::move(method),
+                                     given ? std::string{params->raw} : std::string{"[]"});
     auto answer = co_await std::move(request);
     if (not_served()) co_return refusal;
     co_return answer;
@@ -126,13 +127,13 @@ std::vector<std::string> proxy_method_errors(const std::vector<std::string>& met
 }
 
 Result<void, ErrorText> add_proxied_methods(MethodTable& table, const std::vector<std::string>& methods,
-                                            const ProxyPorts& ports) {
+                                            const ProxyDependencies& deps) {
     const std::set<std::string> distinct{methods.begin(), methods.end()};
     for (const auto& method : distinct) {
         const auto route = route_of(method);
         if (!route) return ErrorText{not_proxiable(method)};
-        table.add_raw(method, route->access, [ports, route = *route, method](const Params& params) {
-            return forward(ports, route, method, params);
+        table.add_raw(method, route->access, [deps, route = *route, method](const Params& params) {
+            return forward(deps, route, method, params);
         });
     }
     return {};

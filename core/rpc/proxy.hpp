@@ -22,7 +22,7 @@ public:
     virtual boost::asio::awaitable<Answer> ask(Backend backend, std::string method, std::string params) = 0;
 };
 
-struct ProxyPorts {
+struct ProxyDependencies {
     std::function<bool()> serves;  ///< true if this member leads now or is overridden; any thread
     Upstream& upstream;            ///< outlives the table
 };
@@ -36,6 +36,6 @@ struct ProxyPorts {
 /// error names the method and leaves the table partly filled.
 [[nodiscard]] Result<void, ErrorText> add_proxied_methods(MethodTable& table,
                                                           const std::vector<std::string>& methods,
-                                                          const ProxyPorts& ports);
+                                                          const ProxyDependencies& deps);
 
 }  // namespace conductor::rpc

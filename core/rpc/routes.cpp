@@ -49,7 +49,8 @@ http::HttpResponse redirect(const http::RequestHead& head, const std::string& pa
     return response;
 }
 
-http::HttpResponse star(const http::RequestHead& head) {
+// The response to a request whose target is `*`.
+http::HttpResponse asterisk_response(const http::RequestHead& head) {
     http::HttpResponse response;
     if (head.method == "OPTIONS") {
         response.plain = true;
@@ -102,7 +103,7 @@ bool Routes::leads() const {
 }
 
 http::Admission Routes::admit(const http::RequestHead& head) {
-    if (head.star) return at_once(star(head));
+    if (head.star) return at_once(asterisk_response(head));
     if (head.method != "CONNECT") {
         if (auto clean = http::clean_path(head.escaped_path); clean != head.escaped_path)
             return at_once(redirect(head, clean));
@@ -218,15 +219,15 @@ asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
 
 asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
                                                         http::HttpRequest& request, Instant started) {
-    CallRecord facts;
-    facts.method = facts.asked = "conductor_commitUnsafePayload";
-    facts.id = id;
-    facts.peer = request.peer;
-    facts.changes = true;
-    facts.params_bytes = request.body.buffer().size();
+    CallRecord record;
+    record.method = record.asked = "conductor_commitUnsafePayload";
+    record.id = id;
+    record.peer = request.peer;
+    record.changes = true;
+    record.params_bytes = request.body.buffer().size();
     auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
-    auto answer = dispatcher_.respond(facts, stored, started);
+    auto answer = dispatcher_.respond(record, stored, started);
     answer.end_line();
     co_return answer;
 }

@@ -85,9 +85,11 @@ void Logger::log(Level level, std::string_view message, FieldSpan fields) {
     if (lost != 0 && output_state.lost == lost) {  // writing works again
         output_state.lost = 0;
         text_.clear();
-        const std::initializer_list<Field> facts{{"lines", lost}, {"event", "log_lines_lost"}};
-        const Line line{
-            now_(), Level::warn, "the log was not read, lines are lost", {facts.begin(), facts.size()}};
+        const std::initializer_list<Field> loss_fields{{"lines", lost}, {"event", "log_lines_lost"}};
+        const Line line{now_(),
+                        Level::warn,
+                        "the log was not read, lines are lost",
+                        {loss_fields.begin(), loss_fields.size()}};
         render(text_, line, style_, padding_);
         sink_(text_);
     }

@@ -23,7 +23,7 @@ using boost::system::error_code;
 
 namespace {
 
-constinit LookupBudget common{16};
+constinit LookupBudget common_budget{16};
 
 // Shared by the caller and the lookup thread. The mutex prevents the thread from using the caller's executor
 // after the caller has returned.
@@ -35,12 +35,12 @@ struct Lookup {
 };
 
 // Destroys the channel when the caller returns or is cancelled.
-class Waiting {
+class ChannelGuard {
 public:
-    explicit Waiting(std::shared_ptr<Lookup> lookup) : lookup_{std::move(lookup)} {}
-    Waiting(const Waiting&) = delete;
-    Waiting& operator=(const Waiting&) = delete;
-    ~Waiting() {
+    explicit ChannelGuard(std::shared_ptr<Lookup> lookup) : lookup_{std::move(lookup)} {}
+    ChannelGuard(const ChannelGuard&) = delete;
+    ChannelGuard& operator=(const ChannelGuard&) = delete;
+    ~ChannelGuard() {
         const std::lock_guard lock{lookup_->mutex};
         lookup_->answer.reset();
     }
@@ -71,8 +71,8 @@ std::pair<error_code, Endpoints> look_up(const std::string& host, std::uint16_t 
     return {endpoints.empty() ? error_code{asio::error::host_not_found} : error_code{}, endpoints};
 }
 
-void work(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
-          std::uint16_t port) {
+void run_lookup(LookupBudget& lookups, const std::shared_ptr<Lookup>& lookup, const std::string& host,
+                std::uint16_t port) {
     auto [error, endpoints] = look_up(host, port);
     lookups.running.fetch_sub(1);
     const std::lock_guard lock{lookup->mutex};
@@ -92,9 +92,9 @@ asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups, st
     }
     const auto executor = co_await asio::this_coro::executor;
     const auto lookup = std::make_shared<Lookup>(executor);
-    const Waiting waiting{lookup};
+    const ChannelGuard guard{lookup};
     try {
-        std::thread{work, std::ref(lookups), lookup, host, port}.detach();
+        std::thread{run_lookup, std::ref(lookups), lookup, host, port}.detach();
     } catch (const std::system_error&) {
         lookups.running.fetch_sub(1);
         co_return error_code{asio::error::try_again};
@@ -105,7 +105,7 @@ asio::awaitable<Result<Endpoints>> resolve_with_budget(LookupBudget& lookups, st
 }
 
 asio::awaitable<Result<Endpoints>> resolve(std::string host, std::uint16_t port) {
-    return resolve_with_budget(common, std::move(host), port);
+    return resolve_with_budget(common_budget, std::move(host), port);
 }
 
 }  // namespace conductor

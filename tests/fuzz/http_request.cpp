@@ -49,7 +49,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     http::RequestParser parser;
     const auto head = http::parse_head(parser, std::string_view{bytes}.substr(0, length));
     if (!head) {
-        CONDUCTOR_CHECK(head.error().answer.starts_with("HTTP/1.1 "));
+        CONDUCTOR_CHECK(head.error().response.starts_with("HTTP/1.1 "));
         return 0;
     }
     CONDUCTOR_CHECK(head->star || head->path.starts_with('/') || !head->path.empty());

@@ -77,7 +77,7 @@ std::string description(const Option& option) {
     if (!out.ends_with('.')) out += '.';
     if (const auto note = notes.find(option.name); note != notes.end()) out += note->second;
     if (option.go_fallback) out += " Default under compat=go: " + std::string{*option.go_fallback} + ".";
-    if (!option.inert.empty()) out += " No effect: " + std::string{option.inert} + ".";
+    if (!option.no_effect.empty()) out += " No effect: " + std::string{option.no_effect} + ".";
     return out;
 }
 

@@ -323,11 +323,11 @@ TEST_CASE("additional methods are proxied unchecked, except those that control t
     FakeUpstream upstream;
     upstream.answer_ = std::string{"\"10\""};
     MethodTable table;
-    const ProxyPorts ports{[] { return true; }, upstream};
-    REQUIRE(add_proxied_methods(table, {"net_version", "opp2p_peers", "net_version"}, ports).has_value());
+    const ProxyDependencies deps{[] { return true; }, upstream};
+    REQUIRE(add_proxied_methods(table, {"net_version", "opp2p_peers", "net_version"}, deps).has_value());
     boost::asio::io_context context;
     const std::string params{R"({"any":"thing"})"};
-    auto task = table.find("net_version")->later(*json::first_value(params), {});
+    auto task = table.find("net_version")->run_async(*json::first_value(params), {});
     auto answer = boost::asio::co_spawn(context, std::move(task), boost::asio::use_future);
     context.run();
     CHECK(*answer.get() == "\"10\"");
@@ -336,7 +336,7 @@ TEST_CASE("additional methods are proxied unchecked, except those that control t
 
     const std::string forbidden = GENERATE("admin_startSequencer", "admin_stopSequencer", "miner_start",
                                            "conductor_pause", "eth", "eth_", "debug_setHead", "");
-    const auto refused = add_proxied_methods(table, {forbidden}, ports);
+    const auto refused = add_proxied_methods(table, {forbidden}, deps);
     REQUIRE_FALSE(refused.has_value());
     CHECK(refused.error().text == "proxy.methods: \"" + forbidden + "\" cannot be proxied");
 }

@@ -157,12 +157,12 @@ RpcFixture::RpcFixture(FixtureOptions options)
         add_config_method(methods_, R"({"options":{}})");
         add_reset_method(methods_, operators);
     }
-    const ProxyPorts ports{[this] { return state.holds_lease() || state.leader_overridden(); }, upstream};
+    const ProxyDependencies deps{[this] { return state.holds_lease() || state.leader_overridden(); }, upstream};
     const auto proxied =
         add_proxied_methods(methods_,
                             {"eth_getBlockByNumber", "miner_setMaxDASize", "optimism_syncStatus",
                              "optimism_outputAtBlock", "optimism_rollupConfig", "admin_sequencerActive"},
-                            ports);
+                            deps);
     if (!proxied) throw std::runtime_error{proxied.error().text};
     add_server_methods(methods_, options.routes.version);
     const Routes::Parts parts{methods_, commits_, state, state, observer};

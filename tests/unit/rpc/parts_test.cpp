@@ -110,13 +110,13 @@ TEST_CASE("members of a frame match in any case, and the last one wins", "[rpc][
 }
 
 TEST_CASE("only a message with version 2.0 counts as a response", "[rpc][jsonrpc]") {
-    const auto is_answer = [](std::string_view text) {
-        return read_message(*json::first_value(text)).is_answer();
+    const auto is_response = [](std::string_view text) {
+        return read_message(*json::first_value(text)).is_response();
     };
-    CHECK(is_answer(R"({"jsonrpc":"2.0","id":1,"result":true})"));
-    CHECK(is_answer(R"({"jsonrpc":"2.0","id":1,"error":{"code":1}})"));
-    CHECK_FALSE(is_answer(R"({"id":1,"result":true})"));
-    CHECK_FALSE(is_answer(R"({"jsonrpc":"1.0","id":1,"error":{"code":1}})"));
+    CHECK(is_response(R"({"jsonrpc":"2.0","id":1,"result":true})"));
+    CHECK(is_response(R"({"jsonrpc":"2.0","id":1,"error":{"code":1}})"));
+    CHECK_FALSE(is_response(R"({"id":1,"result":true})"));
+    CHECK_FALSE(is_response(R"({"jsonrpc":"1.0","id":1,"error":{"code":1}})"));
 }
 
 TEST_CASE("uint64 parameters take the whole range and nothing else", "[rpc][params]") {
@@ -150,7 +150,7 @@ TEST_CASE("the Host field may have only the characters of names, addresses and p
         CHECK(head(good).has_value());
     for (const auto* const bad : {"a/b", "a b", "a@b", "\xC3\xA9"}) {
         REQUIRE_FALSE(head(bad).has_value());
-        CHECK(head(bad).error().answer.starts_with("HTTP/1.1 400 Bad Request: malformed Host header\r\n"));
+        CHECK(head(bad).error().response.starts_with("HTTP/1.1 400 Bad Request: malformed Host header\r\n"));
     }
 }
 
