@@ -25,8 +25,8 @@ constexpr Option conductord_table[]{
     Option("commit.strict", Type::boolean, "true",
            "Reject payloads that op-conductor would accept and silently change.", {.go_fallback = "false"}),
     Option("compat", Type::choice, "none",
-           "go: use op-conductor's defaults and rules, except where ours protect stored data. Options that are "
-           "set explicitly still apply.",
+           "go: use op-conductor's defaults and rules, except where conductord's protect stored data. Options "
+           "that are set explicitly still apply.",
            {.choices = "none go"}),
     Option("config", Type::text, "/etc/conductord/conductord.toml",
            "TOML file with further options; conf.d/*.toml next to it is read afterwards. The default file may "
@@ -158,7 +158,7 @@ constexpr Option conductord_table[]{
     Option("storage.stall-timeout", Type::duration, "2s",
            "If a disk write takes longer, the leader steps down until the disk responds.", {.positive = true}),
     Option("unsafe-repair-depth", Type::count, "32",
-           "How many payloads a leader posts to its node if that lags behind the replicated head.",
+           "How many payloads a leader posts to its node if the node lags behind the replicated head.",
            {.go_fallback = "1"}),
     Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),
     Option("websocket.client-queue", Type::count, "256", "Number of messages that may wait for one client.",
@@ -180,10 +180,10 @@ constexpr Option conductord_table[]{
            "A connection that stays silent for this long after a ping is closed.", {.least = "10ms"}),
     Option("websocket.replay-block", Type::boolean, "false",
            "Send a new client the flashblocks of the current block."),
-    Option(
-        "websocket.slow-client", Type::choice, "drop",
-        "If a client's queue is full, drop disconnects the client and skip continues with the newest message.",
-        {.choices = "drop skip"}),
+    Option("websocket.slow-client", Type::choice, "drop",
+           "What happens if a client's queue is full. drop: disconnect the client. skip: continue with the "
+           "newest message.",
+           {.choices = "drop skip"}),
 };
 
 }  // namespace

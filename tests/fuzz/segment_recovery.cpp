@@ -12,7 +12,7 @@ using namespace conductor::storage;
 
 namespace {
 
-constexpr std::size_t instruction_bytes = 8;  // file (1), kind (1), offset (4), value (2)
+constexpr std::size_t instruction_bytes = 8;  // file, kind, offset (3 bytes), unused, value, length
 constexpr std::size_t max_corruptions = 64;
 constexpr std::uint64_t entries = 12;
 

@@ -21,7 +21,7 @@
 
 namespace conductor::rpc::test {
 
-/// Records commits and completes them immediately, unless hold_back() holds them back.
+/// Records commits and completes them immediately, except after hold_back(true).
 class FakeCommitter final : public control::Committer {
 public:
     void commit(payload::Envelope envelope, control::CommitDone done) override;
@@ -66,7 +66,7 @@ public:
 
     // Set these before the first request.
     Answer answer_{std::string{"null"}};
-    std::function<void()> during_call_;  ///< runs during the call
+    std::function<void()> during_call_;
 
     struct Call {
         Backend backend{};
