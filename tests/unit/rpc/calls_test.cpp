@@ -6,7 +6,7 @@
 #include "core/rpc/node_upstream.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/tls_server.hpp"
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"
 

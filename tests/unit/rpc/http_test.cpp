@@ -2,7 +2,7 @@
 #include <memory>
 #include <thread>
 
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"
 

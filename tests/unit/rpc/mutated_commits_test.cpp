@@ -6,7 +6,7 @@
 #include "core/base/hex.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/keccak.hpp"
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"
 

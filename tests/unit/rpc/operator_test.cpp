@@ -1,7 +1,7 @@
 // The operator methods pass their arguments to the control loop and the cluster, and return their errors.
 #include <catch2/catch.hpp>
 
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 
 using namespace conductor;

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "core/rpc/jsonrpc_frame.hpp"
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"
 

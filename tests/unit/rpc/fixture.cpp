@@ -1,4 +1,4 @@
-#include "tests/unit/rpc/node.hpp"
+#include "tests/unit/rpc/fixture.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
