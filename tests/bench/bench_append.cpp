@@ -55,9 +55,9 @@ struct Case {
 };
 
 // A log in its steady state: trimmed by snapshots, its segments recycled.
-class Subject {
+class StoreUnderTest {
 public:
-    Subject(FileSystem& files, const std::string& directory, std::uint64_t retain) : files_{files} {
+    StoreUnderTest(FileSystem& files, const std::string& directory, std::uint64_t retain) : files_{files} {
         options_.directory = directory;
         options_.retain_bytes = retain;
         open();
@@ -105,9 +105,9 @@ private:
 };
 
 // The floor: bytes into a file that is there and full of zeros, then fdatasync.
-class Floor {
+class RawFile {
 public:
-    Floor(FileSystem& files, const std::string& path) : file_{must(files.open(path, OpenMode::create))} {
+    RawFile(FileSystem& files, const std::string& path) : file_{must(files.open(path, OpenMode::create))} {
         const std::vector<std::uint8_t> zeros(1U << 20U);
         for (std::uint64_t at = 0; at < size; at += zeros.size()) must(write_all(*file_, at, ByteSpan{zeros}));
         must(file_->sync());
@@ -158,8 +158,8 @@ void print_case(const std::string& name, const std::vector<double>& ours, const 
 
 void run_case(FileSystem& files, const std::string& root, const Case& one) {
     fs::create_directories(root);
-    Floor floor{files, root + "/floor"};
-    Subject subject{files, root + "/store", 256ULL << 20U};
+    RawFile floor{files, root + "/floor"};
+    StoreUnderTest subject{files, root + "/store", 256ULL << 20U};
     const auto data = body(one.bytes);
     const auto kept = std::max<std::uint64_t>(4, (64ULL << 20U) / one.bytes);
     subject.await_spares();
@@ -213,7 +213,7 @@ void forget_pages(const std::string& root) {
 
 void run_open(FileSystem& files, const std::string& root) {
     {
-        Subject subject{files, root, 2ULL << 30U};
+        StoreUnderTest subject{files, root, 2ULL << 30U};
         const auto data = body(1'300'000);
         for (std::uint64_t written = 0; written < (1ULL << 30U); written += data.size()) subject.append(data);
         subject.idle();
@@ -223,7 +223,7 @@ void run_open(FileSystem& files, const std::string& root) {
     for (int round = 0; round < 5; ++round) {
         forget_pages(root);
         const auto start = Clock::now();
-        Subject subject{files, root, 2ULL << 30U};
+        StoreUnderTest subject{files, root, 2ULL << 30U};
         took.push_back(Milliseconds{Clock::now() - start}.count());
         subject.await_spares();
     }
@@ -238,8 +238,8 @@ void run_open(FileSystem& files, const std::string& root) {
 
 void run_growth(FileSystem& files, const std::string& root) {
     const auto data = body(20'000);
-    Subject small{files, root + "/small", 256ULL << 20U};
-    Subject large{files, root + "/large", 256ULL << 20U};
+    StoreUnderTest small{files, root + "/small", 256ULL << 20U};
+    StoreUnderTest large{files, root + "/large", 256ULL << 20U};
     for (int i = 0; i < 100; ++i) small.append(data);
     const auto seed = body(200);
     for (int i = 0; i < 9900; ++i) large.append(seed);

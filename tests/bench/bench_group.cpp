@@ -31,7 +31,7 @@ void Results::compare(const std::string& row, const std::string& unit, const std
 namespace {
 
 bool reaches(const Measurement& one, double goal) {
-    return one.more ? one.value >= goal : one.value <= goal;
+    return one.higher_is_better ? one.value >= goal : one.value <= goal;
 }
 
 }  // namespace
@@ -58,24 +58,24 @@ using namespace conductor::bench;
 namespace {
 
 constexpr std::array cases{
-    GroupCase{"breakdown", "the phases of one commit on leader and follower", breakdown_case},
-    GroupCase{"commit", "commits against the floor and op-conductor, four sizes, JSON and binary", commit_case},
-    GroupCase{"young", "the same on a log whose segments are written for the first time", young_case},
-    GroupCase{"failover", "SIGKILL of the leader, until another leads and has committed", failover_case},
-    GroupCase{"silent", "the leader frozen, until another leads", silent_case},
-    GroupCase{"frozen", "the leader frozen, until another node produces", frozen_case},
-    GroupCase{"production", "SIGKILL of the leader, until another node produces", production_case},
-    GroupCase{"transfer", "a planned hand-over, until the new node's first block", transfer_case},
-    GroupCase{"throughput", "commits a second of one client and of four", throughput_case},
-    GroupCase{"leader", "conductor_leader beside commits", leader_case},
-    GroupCase{"cost", "memory and processor of leader and followers", cost_case},
-    GroupCase{"overhead", "idle memory, idle processor time and start time, against other builds",
+    BenchCase{"breakdown", "the phases of one commit on leader and follower", breakdown_case},
+    BenchCase{"commit", "commits against the floor and op-conductor, four sizes, JSON and binary", commit_case},
+    BenchCase{"young", "the same on a log whose segments are written for the first time", young_case},
+    BenchCase{"failover", "SIGKILL of the leader, until another leads and has committed", failover_case},
+    BenchCase{"silent", "the leader frozen, until another leads", silent_case},
+    BenchCase{"frozen", "the leader frozen, until another node produces", frozen_case},
+    BenchCase{"production", "SIGKILL of the leader, until another node produces", production_case},
+    BenchCase{"transfer", "a planned hand-over, until the new node's first block", transfer_case},
+    BenchCase{"throughput", "commits a second of one client and of four", throughput_case},
+    BenchCase{"leader", "conductor_leader beside commits", leader_case},
+    BenchCase{"cost", "memory and processor of leader and followers", cost_case},
+    BenchCase{"overhead", "idle memory, idle processor time and start time, against other builds",
               overhead_case},
-    GroupCase{"disk", "peak size of the data directory", disk_case},
-    GroupCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
-    GroupCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
-    GroupCase{"members", "commits with five and seven members against three", members_case},
-    GroupCase{"elections", "elections under large blocks on thin links and a slow disk", elections_case},
+    BenchCase{"disk", "peak size of the data directory", disk_case},
+    BenchCase{"growth", "latency, memory and restart time: long log, more members, large blocks", growth_case},
+    BenchCase{"entries", "commits with 10 000 entries in the log against 100", entries_case},
+    BenchCase{"members", "commits with five and seven members against three", members_case},
+    BenchCase{"elections", "elections under large blocks on thin links and a slow disk", elections_case},
 };
 
 int usage() {
@@ -95,10 +95,10 @@ int usage() {
 }  // namespace
 
 int main(int argc, char** argv) {
-    GroupOptions options;
+    CaseOptions options;
     const auto go = std::filesystem::path{daemon_program()}.parent_path() / "../../chain/op-conductor";
     if (std::filesystem::exists(go)) options.op_conductor = go.string();
-    std::vector<const GroupCase*> wanted;
+    std::vector<const BenchCase*> wanted;
     for (int i = 1; i < argc; ++i) {
         const std::string argument{argv[i]};
         if (argument == "--repetitions" && i + 1 < argc) {
@@ -116,7 +116,7 @@ int main(int argc, char** argv) {
             options.back_to_back = true;
         } else {
             const auto* found = std::find_if(cases.begin(), cases.end(),
-                                             [&](const GroupCase& one) { return argument == one.name; });
+                                             [&](const BenchCase& one) { return argument == one.name; });
             if (found == cases.end()) return usage();
             wanted.push_back(found);
         }

@@ -89,19 +89,19 @@ std::vector<Phase> phases_of(const Timeline& leader, const Timeline& fast, const
 }
 
 void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, int commits) {
-    const auto leads = cluster.leader();
+    const auto leader = cluster.leader();
     const auto block = block_of(ssz);
     const std::atomic_ref count{trace.count};
     std::vector<std::vector<Phase>> samples;
     for (int i = 0; i < commits; ++i) {
         count.store(0);
-        if (cluster.commit(leads, block) < 0) fail("a commit failed");
+        if (cluster.commit(leader, block) < 0) fail("a commit failed");
         rest_after(block);
         const std::span calls{&trace.calls[0], std::min<std::size_t>(count.load(), trace_capacity)};
         std::array<Timeline, 3> lines;
         for (std::size_t member = 0; member < lines.size(); ++member)
             lines[member] =
-                timeline_of(calls, cluster.pid((leads + member) % 3), static_cast<long>(ssz * 9 / 10));
+                timeline_of(calls, cluster.pid((leader + member) % 3), static_cast<long>(ssz * 9 / 10));
         if (lines[2].answer.begin < lines[1].answer.begin) std::swap(lines[1], lines[2]);
         auto phases = phases_of(lines[0], lines[1], lines[2]);
         const auto observed = [](const Phase& one) {
@@ -126,7 +126,7 @@ void print_breakdown(Cluster& cluster, CallTrace& trace, std::size_t ssz, int co
 
 }  // namespace
 
-void breakdown_case(const GroupOptions& options, Results& /*results*/) {
+void breakdown_case(const CaseOptions& options, Results& /*results*/) {
     const auto name = "/conductord-trace-" + std::to_string(::getpid());
     const int memory = ::shm_open(name.c_str(), O_RDWR | O_CREAT | O_EXCL, 0600);
     if (memory < 0 || ::ftruncate(memory, sizeof(CallTrace)) != 0) fail("cannot create shared memory");

@@ -9,7 +9,7 @@
 
 namespace conductor::bench {
 
-struct GroupOptions {
+struct CaseOptions {
     int repetitions{0};                ///< 0: the default of the case
     double scale{1};                   ///< factor for durations and rounds
     std::vector<std::string> against;  ///< paths of other builds of conductord
@@ -25,7 +25,7 @@ struct Measurement {
     double value;
     double must;
     double aim;
-    bool more{false};
+    bool higher_is_better{false};
 };
 
 class Results {
@@ -42,28 +42,28 @@ private:
     std::vector<Measurement> all_;
 };
 
-struct GroupCase {
+struct BenchCase {
     const char* name;
     const char* what;
-    void (*run)(const GroupOptions&, Results&);
+    void (*run)(const CaseOptions&, Results&);
 };
 
-void breakdown_case(const GroupOptions& options, Results& results);
-void growth_case(const GroupOptions& options, Results& results);
-void frozen_case(const GroupOptions& options, Results& results);
-void commit_case(const GroupOptions& options, Results& results);
-void young_case(const GroupOptions& options, Results& results);
-void failover_case(const GroupOptions& options, Results& results);
-void silent_case(const GroupOptions& options, Results& results);
-void production_case(const GroupOptions& options, Results& results);
-void transfer_case(const GroupOptions& options, Results& results);
-void throughput_case(const GroupOptions& options, Results& results);
-void leader_case(const GroupOptions& options, Results& results);
-void cost_case(const GroupOptions& options, Results& results);
-void overhead_case(const GroupOptions& options, Results& results);
-void disk_case(const GroupOptions& options, Results& results);
-void entries_case(const GroupOptions& options, Results& results);
-void members_case(const GroupOptions& options, Results& results);
-void elections_case(const GroupOptions& options, Results& results);
+void breakdown_case(const CaseOptions& options, Results& results);
+void growth_case(const CaseOptions& options, Results& results);
+void frozen_case(const CaseOptions& options, Results& results);
+void commit_case(const CaseOptions& options, Results& results);
+void young_case(const CaseOptions& options, Results& results);
+void failover_case(const CaseOptions& options, Results& results);
+void silent_case(const CaseOptions& options, Results& results);
+void production_case(const CaseOptions& options, Results& results);
+void transfer_case(const CaseOptions& options, Results& results);
+void throughput_case(const CaseOptions& options, Results& results);
+void leader_case(const CaseOptions& options, Results& results);
+void cost_case(const CaseOptions& options, Results& results);
+void overhead_case(const CaseOptions& options, Results& results);
+void disk_case(const CaseOptions& options, Results& results);
+void entries_case(const CaseOptions& options, Results& results);
+void members_case(const CaseOptions& options, Results& results);
+void elections_case(const CaseOptions& options, Results& results);
 
 }  // namespace conductor::bench

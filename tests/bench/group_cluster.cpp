@@ -56,10 +56,10 @@ ClusterPlan short_log() {
 }
 
 void Cluster::warm_up(double scale) {
-    const auto leads = leader();
+    const auto member = leader();
     const auto filler = block_of(1'300'000);
     for (int i = 0; i < 450 * std::min(scale, 1.0); ++i)
-        if (commit(leads, filler) < 0) fail("a commit failed");
+        if (commit(member, filler) < 0) fail("a commit failed");
 }
 
 Cluster::Cluster(const std::string& name, ClusterPlan plan) : work_{"bench-" + name}, plan_{std::move(plan)} {

@@ -41,7 +41,7 @@ struct Size {
 constexpr Size sizes[] = {
     {"0.5MB", 500'000, 40}, {"1.3MB", 1'300'000, 20}, {"2MB", 2'000'000, 15}, {"10MB", 10'000'000, 6}};
 
-int rounds_of(const GroupOptions& options, int usual) {
+int rounds_of(const CaseOptions& options, int usual) {
     return std::max(5, static_cast<int>(std::lround(usual * options.scale)));
 }
 
@@ -51,7 +51,7 @@ std::string build_name(std::size_t index) {
 
 /// The cluster under test and the clusters that it is compared with.
 struct Contenders {
-    Contenders(const GroupOptions& options, ClusterPlan plan) : ours{"commit", plan} {
+    Contenders(const CaseOptions& options, ClusterPlan plan) : ours{"commit", plan} {
         for (const auto& program : options.against) {
             std::printf("%s is %s\n", build_name(others.size()).c_str(), program.c_str());
             plan.program = program;
@@ -99,9 +99,9 @@ void print_samples(const Row& row) {
     std::puts("");
 }
 
-void commits(Contenders& all, const std::string& log, const GroupOptions& options, Results& results) {
+void measure_commits(Contenders& all, const std::string& log, const CaseOptions& options, Results& results) {
     const TempDir work{"bench-group-floor"};
-    const GroupFloor floor{3, work.path()};
+    const ClusterFloor floor{3, work.path()};
     HttpClient floor_client{"127.0.0.1", floor.port(), 10s};
     std::this_thread::sleep_for(3s);  // the floor fills its files, and the members finish their spare segments
     std::vector<Row> rows;
@@ -162,7 +162,7 @@ void commits(Contenders& all, const std::string& log, const GroupOptions& option
 }
 
 double commits_per_second(Cluster& cluster, int clients, double seconds) {
-    const auto leads = cluster.leader();
+    const auto leader = cluster.leader();
     // All clients send the same height: a payload that is not newer is stored too. Their bytes differ, because
     // conductord stores identical payloads in flight only once.
     std::vector<std::string> bodies(static_cast<std::size_t>(clients));
@@ -180,7 +180,7 @@ double commits_per_second(Cluster& cluster, int clients, double seconds) {
     const auto elapsed = [began] { return std::chrono::duration<double>(Clock::now() - began).count(); };
     for (const auto& body : bodies)
         threads.emplace_back([&, body] {
-            for (const auto client = cluster.daemon(leads).client(); elapsed() < seconds; ++count) {
+            for (const auto client = cluster.daemon(leader).client(); elapsed() < seconds; ++count) {
                 const auto answer = client->post("/", "application/json", body);
                 if (!answer || answer->body.find("\"result\":null") == std::string::npos)
                     fail("a commit failed");
@@ -194,23 +194,23 @@ double commits_per_second(Cluster& cluster, int clients, double seconds) {
 
 }  // namespace
 
-void commit_case(const GroupOptions& options, Results& results) {
+void commit_case(const CaseOptions& options, Results& results) {
     Contenders all{options, short_log()};
     all.warm_up(options.scale);
-    commits(all, "", options, results);
+    measure_commits(all, "", options, results);
 }
 
 // A new log: each segment is written for the first time, while the next spares are being prepared.
-void young_case(const GroupOptions& options, Results& results) {
+void young_case(const CaseOptions& options, Results& results) {
     ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "8589934592";  // no segment is recycled
     auto without_go = options;
     without_go.op_conductor.clear();
     Contenders all{without_go, plan};
-    commits(all, ", young log", options, results);
+    measure_commits(all, ", young log", options, results);
 }
 
-void throughput_case(const GroupOptions& options, Results& results) {
+void throughput_case(const CaseOptions& options, Results& results) {
     Contenders all{options, short_log()};
     all.warm_up(options.scale);
     for (const int clients : {1, 4}) {
@@ -242,14 +242,14 @@ void throughput_case(const GroupOptions& options, Results& results) {
     }
 }
 
-void leader_case(const GroupOptions& options, Results& results) {
+void leader_case(const CaseOptions& options, Results& results) {
     Cluster cluster{"leader", short_log()};
-    const auto leads = cluster.leader();
+    const auto leader = cluster.leader();
     cluster.warm_up(options.scale);
     const auto block = block_of(2'000'000);
     std::atomic<bool> over{false};
     std::thread committer{[&] {
-        const auto client = cluster.daemon(leads).client();
+        const auto client = cluster.daemon(leader).client();
         for (auto next = Clock::now(); !over; std::this_thread::sleep_until(next)) {
             const auto commit = at_height(block, next_number());
             const auto answer = client->post("/", "application/json", commit.body);
@@ -262,7 +262,7 @@ void leader_case(const GroupOptions& options, Results& results) {
     const auto until = Clock::now() + std::chrono::duration<double>(20 * options.scale);
     while (Clock::now() < until) {
         const auto start = Clock::now();
-        if (!cluster.is_leader(leads)) fail("the leader has changed");
+        if (!cluster.is_leader(leader)) fail("the leader has changed");
         took.push_back(std::chrono::duration<double, std::milli>(Clock::now() - start).count());
         std::this_thread::sleep_for(10ms);
     }
@@ -277,20 +277,21 @@ void leader_case(const GroupOptions& options, Results& results) {
 namespace {
 
 /// Alternates commits between two clusters. `other` is reported as the floor.
-Row beside(const std::string& name, Cluster& subject, Cluster& other, const RecordedBlock& block, int rounds) {
+Row alternate_commits(const std::string& name, Cluster& subject, Cluster& other, const RecordedBlock& block,
+                      int rounds) {
     Row row{"group growth", name, {}, {}};
-    const auto subject_leads = subject.leader();
-    const auto other_leads = other.leader();
+    const auto subject_leader = subject.leader();
+    const auto other_leader = other.leader();
     for (int i = 0; i < 5; ++i) {
-        succeeded(subject.commit(subject_leads, block));
-        succeeded(other.commit(other_leads, block));
+        succeeded(subject.commit(subject_leader, block));
+        succeeded(other.commit(other_leader, block));
     }
     for (int round = 0; round < rounds; ++round) {
         std::vector<double> subject_ms;
         std::vector<double> other_ms;
         for (int i = 0; i < 20; ++i) {
-            subject_ms.push_back(succeeded(subject.commit(subject_leads, block)));
-            other_ms.push_back(succeeded(other.commit(other_leads, block)));
+            subject_ms.push_back(succeeded(subject.commit(subject_leader, block)));
+            other_ms.push_back(succeeded(other.commit(other_leader, block)));
         }
         row.subject.add_round(subject_ms);
         row.floor.add_round(other_ms);
@@ -301,26 +302,26 @@ Row beside(const std::string& name, Cluster& subject, Cluster& other, const Reco
 
 }  // namespace
 
-void entries_case(const GroupOptions& options, Results& results) {
+void entries_case(const CaseOptions& options, Results& results) {
     Cluster few{"few", {}};
     Cluster many{"many", {}};
     const auto filler = block_of(20'000);
-    const auto few_lead = few.leader();
-    const auto many_lead = many.leader();
-    for (int i = 0; i < 100; ++i) succeeded(few.commit(few_lead, filler));
-    for (int i = 0; i < 10'000; ++i) succeeded(many.commit(many_lead, filler));
-    const auto row =
-        beside("10 000 entries against 100, 0.5MB", many, few, block_of(500'000), rounds_of(options, 9));
+    const auto few_leader = few.leader();
+    const auto many_leader = many.leader();
+    for (int i = 0; i < 100; ++i) succeeded(few.commit(few_leader, filler));
+    for (int i = 0; i < 10'000; ++i) succeeded(many.commit(many_leader, filler));
+    const auto row = alternate_commits("10 000 entries against 100, 0.5MB", many, few, block_of(500'000),
+                                       rounds_of(options, 9));
     results.add(
         {"commit p50, 10 000 entries against 100", "x", row.subject.p50() / row.floor.p50(), 1.1, 1.05});
 }
 
 // Also measures the floor with as many processes, because all members share this machine's cores.
-void members_case(const GroupOptions& options, Results& results) {
+void members_case(const CaseOptions& options, Results& results) {
     const auto block = block_of(500'000);
     Cluster three{"three", {}};
     const TempDir three_work{"bench-floor-3"};
-    const GroupFloor three_floor{3, three_work.path()};
+    const ClusterFloor three_floor{3, three_work.path()};
     HttpClient three_client{"127.0.0.1", three_floor.port(), 10s};
     for (const std::size_t size : {5U, 7U}) {
         const auto name = std::to_string(size);
@@ -328,9 +329,10 @@ void members_case(const GroupOptions& options, Results& results) {
         plan.size = size;
         Cluster large{"members-" + name, plan};
         const TempDir work{"bench-floor-" + name};
-        const GroupFloor floor{size, work.path()};
+        const ClusterFloor floor{size, work.path()};
         HttpClient client{"127.0.0.1", floor.port(), 10s};
-        const auto row = beside(name + " members against 3, 0.5MB", large, three, block, rounds_of(options, 9));
+        const auto row =
+            alternate_commits(name + " members against 3, 0.5MB", large, three, block, rounds_of(options, 9));
         Row raw{"group growth", name + " processes against 3, 0.5MB", {}, {}};
         for (int round = 0; round < rounds_of(options, 9); ++round) {
             std::vector<double> of_large;

@@ -22,7 +22,7 @@ struct Goals {
     double memory_must, memory_aim, cpu_must, cpu_aim;  ///< 0: none
 };
 
-struct LoadOf {
+struct LoadCase {
     const char* name;
     std::size_t ssz;  ///< 0: none
     Goals goals;
@@ -41,22 +41,22 @@ double disk_mb(const std::filesystem::path& directory) {
 }  // namespace
 
 // As in production, each conductor checks its node's health once a second and polls its peers.
-void cost_case(const GroupOptions& options, Results& results) {
+void cost_case(const CaseOptions& options, Results& results) {
     const auto span = std::chrono::duration<double>(30 * options.scale);
     for (const auto& load :
-         {LoadOf{"idle", 0, {25, 12, 0.5, 0.2}}, LoadOf{"1.3 MB every 2 s", 1'300'000, {60, 40, 2, 1}},
-          LoadOf{"10 MB every 2 s", 10'000'000, {200, 120, 0, 0}}}) {
+         {LoadCase{"idle", 0, {25, 12, 0.5, 0.2}}, LoadCase{"1.3 MB every 2 s", 1'300'000, {60, 40, 2, 1}},
+          LoadCase{"10 MB every 2 s", 10'000'000, {200, 120, 0, 0}}}) {
         ClusterPlan plan;
         plan.node_flags = {"--block-time-ms=1000"};
         Cluster cluster{"cost", plan};
-        const auto leads = cluster.leader();
+        const auto leader = cluster.leader();
         const auto block = block_of(load.ssz > 0 ? load.ssz : 20'000);
         std::this_thread::sleep_for(3s);
         std::vector<double> before;
         for (std::size_t i = 0; i < cluster.size(); ++i) before.push_back(cpu_seconds(cluster.pid(i)));
         const auto began = Clock::now();
         for (auto next = began; Clock::now() - began < span; std::this_thread::sleep_until(next += 2s))
-            if (load.ssz > 0 && cluster.commit(leads, block) < 0) fail("a commit failed");
+            if (load.ssz > 0 && cluster.commit(leader, block) < 0) fail("a commit failed");
         const auto wall = std::chrono::duration<double>(Clock::now() - began).count();
         double follower_cpu = 0;
         double follower_memory = 0;
@@ -66,9 +66,9 @@ void cost_case(const GroupOptions& options, Results& results) {
             std::printf(
                 R"({"bench":"group cost","case":"%s","role":"%s","cpu_percent":%.3f,"resident_mb":%.1f,"peak_mb":%.1f})"
                 "\n",
-                load.name, i == leads ? "leader" : "follower", cpu, memory,
+                load.name, i == leader ? "leader" : "follower", cpu, memory,
                 memory_mb(cluster.pid(i), "VmHWM:"));
-            if (i == leads) {
+            if (i == leader) {
                 const std::string name{load.name};
                 results.add({"leader, " + name + ", memory", "MB", memory, load.goals.memory_must,
                              load.goals.memory_aim});
@@ -90,18 +90,18 @@ void cost_case(const GroupOptions& options, Results& results) {
     }
 }
 
-void disk_case(const GroupOptions& options, Results& results) {
+void disk_case(const CaseOptions& options, Results& results) {
     constexpr double retained_mb = 256;
     constexpr double segment_mb = 64;
     ClusterPlan plan;
     plan.environment["OP_CONDUCTOR_STORAGE_RETAIN_BYTES"] = "268435456";
     Cluster cluster{"disk", plan};
-    const auto leads = cluster.leader();
+    const auto leader = cluster.leader();
     const auto block = block_of(1'300'000);
     const auto commits = static_cast<int>(std::lround(1200 * options.scale));
     double most = 0;
     for (int i = 0; i < commits; ++i) {
-        if (cluster.commit(leads, block) < 0) fail("a commit failed");
+        if (cluster.commit(leader, block) < 0) fail("a commit failed");
         if (i % 5 != 0) continue;
         for (std::size_t member = 0; member < cluster.size(); ++member)
             most = std::max(most, disk_mb(cluster.daemon(member).store()));

@@ -22,8 +22,8 @@ constexpr double bytes_per_second = 200e6 / 8;
 
 }  // namespace
 
-void elections_case(const GroupOptions& options, Results& results) {
-    std::map<std::size_t, std::unique_ptr<ThinLink>> links;
+void elections_case(const CaseOptions& options, Results& results) {
+    std::map<std::size_t, std::unique_ptr<RateLimitedLink>> links;
     ClusterPlan plan;
     plan.environment = {{"OP_CONDUCTOR_METRICS_ENABLED", "true"},
                         {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
@@ -34,23 +34,23 @@ void elections_case(const GroupOptions& options, Results& results) {
                         {"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "1000000"}};  // the nodes stand still
     plan.advertise = [&links](std::size_t member, const std::string& address) {
         auto& link = links[member];
-        if (!link) link = std::make_unique<ThinLink>(address, bytes_per_second);
+        if (!link) link = std::make_unique<RateLimitedLink>(address, bytes_per_second);
         return link->address();
     };
     plan.node_flags = {"--block-time-ms=1000"};
     Cluster cluster{"elections", plan};
     cluster.sequence();  // gives all members the same election timeout
     for (std::size_t i = 0; i < cluster.size(); ++i) cluster.node(i).sim("sim_stall", "[true]");
-    const auto leads = cluster.leader();
+    const auto leader = cluster.leader();
     const auto block = block_of(10'000'000);
     std::this_thread::sleep_for(2s);
-    const auto term = cluster.term(leads);
+    const auto term = cluster.term(leader);
     int commits = 0;
     int failures = 0;
     std::vector<double> took;
     const auto until = Clock::now() + std::chrono::duration<double>(120 * options.scale);
     for (auto next = Clock::now(); Clock::now() < until; std::this_thread::sleep_until(next)) {
-        took.push_back(cluster.commit(leads, block));
+        took.push_back(cluster.commit(leader, block));
         ++(took.back() < 0 ? failures : commits);
         next = std::max(next + 1500ms, Clock::now());
     }

@@ -65,7 +65,7 @@ int listener(std::uint16_t& port) {
     return socket;
 }
 
-void at_once(int socket) {
+void set_no_delay(int socket) {
     const int on = 1;
     ::setsockopt(socket, IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
 }
@@ -77,7 +77,7 @@ int connect_to(std::uint16_t port) {
     to.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
     to.sin_port = htons(port);
     need(::connect(socket, reinterpret_cast<sockaddr*>(&to), sizeof to) == 0, "connect");
-    at_once(socket);
+    set_no_delay(socket);
     return socket;
 }
 
@@ -196,7 +196,7 @@ bool read_body(int connection, std::vector<char>& body, std::size_t& length) {
     while (true) {
         const int connection = ::accept(clients, nullptr, nullptr);
         if (connection < 0) ::_exit(0);
-        at_once(connection);
+        set_no_delay(connection);
         std::size_t length = 0;
         while (read_body(connection, body, length)) {
             replicator.begin(body.data(), length / 2);
@@ -214,7 +214,7 @@ bool read_body(int connection, std::vector<char>& body, std::size_t& length) {
 
 }  // namespace
 
-GroupFloor::GroupFloor(std::size_t members, const std::filesystem::path& directory) {
+ClusterFloor::ClusterFloor(std::size_t members, const std::filesystem::path& directory) {
     const int clients = listener(port_);
     std::uint16_t inner_port = 0;
     const int inner = listener(inner_port);
@@ -229,7 +229,7 @@ GroupFloor::GroupFloor(std::size_t members, const std::filesystem::path& directo
         }
         pids_.push_back(pid);
         followers.push_back(::accept(inner, nullptr, nullptr));
-        at_once(followers.back());
+        set_no_delay(followers.back());
     }
     const auto pid = ::fork();
     need(pid >= 0, "fork");
@@ -243,7 +243,7 @@ GroupFloor::GroupFloor(std::size_t members, const std::filesystem::path& directo
     ::close(clients);
 }
 
-GroupFloor::~GroupFloor() {
+ClusterFloor::~ClusterFloor() {
     for (const auto pid : pids_) ::kill(pid, SIGKILL);
     for (const auto pid : pids_) ::waitpid(pid, nullptr, 0);
 }

@@ -12,13 +12,13 @@
 
 namespace conductor::bench {
 
-class GroupFloor {
+class ClusterFloor {
 public:
     /// Forks the processes; their files lie in `directory`.
-    GroupFloor(std::size_t members, const std::filesystem::path& directory);
-    ~GroupFloor();
-    GroupFloor(const GroupFloor&) = delete;
-    GroupFloor& operator=(const GroupFloor&) = delete;
+    ClusterFloor(std::size_t members, const std::filesystem::path& directory);
+    ~ClusterFloor();
+    ClusterFloor(const ClusterFloor&) = delete;
+    ClusterFloor& operator=(const ClusterFloor&) = delete;
     [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
 private:

@@ -34,7 +34,7 @@ double restart_ms(Cluster& cluster, std::size_t member) {
 
 }  // namespace
 
-void growth_case(const GroupOptions& options, Results& /*results*/) {
+void growth_case(const CaseOptions& options, Results& /*results*/) {
     std::printf("%-20s %8s %8s %8s %10s %12s %11s\n", "cluster", "entries", "p50 ms", "p99 ms", "leader MB",
                 "follower MB", "restart ms");
     for (const auto& shape : shapes) {
@@ -42,22 +42,22 @@ void growth_case(const GroupOptions& options, Results& /*results*/) {
         plan.size = shape.members;
         plan.environment["OP_CONDUCTOR_RAFT_TRAILING_LOGS"] = std::to_string(shape.entries);
         Cluster cluster{"growth", plan};
-        const auto leads = cluster.leader();
+        const auto leader = cluster.leader();
         const auto filler = block_of(shape.entry_bytes);
         const auto entries = static_cast<int>(shape.entries * options.scale);
         for (int i = 0; i < entries; ++i)
-            if (cluster.commit(leads, filler) < 0) fail("a commit failed");
+            if (cluster.commit(leader, filler) < 0) fail("a commit failed");
 
         const auto block = block_of(shape.commit_bytes);
         std::vector<double> took(options.repetitions > 0 ? static_cast<std::size_t>(options.repetitions) : 60);
         for (auto& one : took) {
             rest_after(block);
-            one = cluster.commit(leads, block);
+            one = cluster.commit(leader, block);
             if (one < 0) fail("a commit failed");
         }
-        const auto follower = (leads + 1) % cluster.size();
+        const auto follower = (leader + 1) % cluster.size();
         std::printf("%-20s %8d %8.2f %8.2f %10.1f %12.1f ", shape.name, entries, quantile(took, 0.5),
-                    quantile(took, 0.99), memory_mb(cluster.pid(leads), "VmRSS:"),
+                    quantile(took, 0.99), memory_mb(cluster.pid(leader), "VmRSS:"),
                     memory_mb(cluster.pid(follower), "VmRSS:"));
         std::vector<double> restarts(3);
         for (auto& one : restarts) one = restart_ms(cluster, follower);

@@ -31,7 +31,7 @@ ClusterPlan with_large_blocks() {
     return plan;
 }
 
-std::chrono::milliseconds some_time(int from, int to) {
+std::chrono::milliseconds random_delay(int from, int to) {
     static std::mt19937 random{7};
     return std::chrono::milliseconds{std::uniform_int_distribution{from, to}(random)};
 }
@@ -53,14 +53,14 @@ Row row_of(const std::string& name, const std::vector<double>& samples) {
 
 }  // namespace
 
-void failover_case(const GroupOptions& options, Results& results) {
+void failover_case(const CaseOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 200;
     Cluster cluster{"failover", with_large_blocks()};
     cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
         const auto old = cluster.leader();
-        std::this_thread::sleep_for(some_time(300, 1300));
+        std::this_thread::sleep_for(random_delay(300, 1300));
         if (!cluster.is_leader(old)) fail("leadership moved by itself");
         const auto start = Clock::now();
         cluster.kill(old);
@@ -75,7 +75,7 @@ void failover_case(const GroupOptions& options, Results& results) {
     results.add({"leader killed to next leader, p99", "ms", row.subject.p99(), 1100, 800});
 }
 
-void silent_case(const GroupOptions& options, Results& results) {
+void silent_case(const CaseOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
     Cluster cluster{"silent", with_large_blocks()};
     cluster.sequence();
@@ -83,7 +83,7 @@ void silent_case(const GroupOptions& options, Results& results) {
     int stale_leaders = 0;
     for (int i = 0; i < repetitions; ++i) {
         const auto old = cluster.leader();
-        std::this_thread::sleep_for(some_time(300, 1300));
+        std::this_thread::sleep_for(random_delay(300, 1300));
         const auto start = Clock::now();
         cluster.daemon(old).process().signal(SIGSTOP);
         (void)cluster.leader(old);
@@ -107,7 +107,7 @@ double wall_ms() {
 }
 
 /// The value of the last such member of a list, or of the first; nothing: the list is empty.
-std::optional<double> member_of(const std::string& list, const std::string& key, bool last) {
+std::optional<double> json_number(const std::string& list, const std::string& key, bool last) {
     const auto at = last ? list.rfind(key) : list.find(key);
     if (at == std::string::npos) return std::nullopt;
     return std::strtod(list.c_str() + at + key.size(), nullptr);
@@ -119,16 +119,16 @@ public:
     explicit Production(Cluster& cluster) : cluster_{cluster} {
         for (std::size_t i = 0; i < cluster.size(); ++i) {
             const auto list = cluster.node(i).sim("sim_produced", "[0]");
-            last_.push_back(static_cast<std::uint64_t>(member_of(list, "\"seq\":", true).value_or(0)));
+            last_.push_back(static_cast<std::uint64_t>(json_number(list, "\"seq\":", true).value_or(0)));
         }
     }
     /// Milliseconds from `start` until another node than `old` has its first acknowledged block.
-    double elsewhere(std::size_t old, double start) {
+    double time_to_other_block(std::size_t old, double start) {
         for (const auto until = Clock::now() + 30s; Clock::now() < until; std::this_thread::sleep_for(5ms))
             for (std::size_t i = 0; i < cluster_.size(); ++i) {
                 if (i == old) continue;
                 const auto list = cluster_.node(i).sim("sim_produced", "[" + std::to_string(last_[i]) + "]");
-                if (const auto made = member_of(list, "\"unix_ms\":", false)) return *made - start;
+                if (const auto made = json_number(list, "\"unix_ms\":", false)) return *made - start;
             }
         fail("no node produces");
     }
@@ -138,18 +138,18 @@ private:
     std::vector<std::uint64_t> last_;
 };
 
-void rest(Cluster& cluster, std::size_t dead = ~std::size_t{0}) {
-    const auto leads = cluster.leader(dead);
+void await_production(Cluster& cluster, std::size_t dead = ~std::size_t{0}) {
+    const auto leader = cluster.leader(dead);
     const bool produces = eventually(time_limit, [&] {
-        const auto head = cluster.node(leads).head_number();
-        return cluster.node(leads).flag("active") && head > 0;
+        const auto head = cluster.node(leader).head_number();
+        return cluster.node(leader).flag("active") && head > 0;
     });
     if (!produces) fail("the leader does not produce");
 }
 
 }  // namespace
 
-void production_case(const GroupOptions& options, Results& results) {
+void production_case(const CaseOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 60;
     ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=50"};
@@ -157,13 +157,13 @@ void production_case(const GroupOptions& options, Results& results) {
     cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
-        rest(cluster);
+        await_production(cluster);
         const auto old = cluster.leader();
-        std::this_thread::sleep_for(some_time(300, 800));
+        std::this_thread::sleep_for(random_delay(300, 800));
         Production production{cluster};
         const auto start = wall_ms();
         cluster.kill(old);
-        took.push_back(production.elsewhere(old, start));
+        took.push_back(production.time_to_other_block(old, start));
         cluster.start(old);
         if (!cluster.ready(old)) fail("the member does not become ready");
         show_progress(i + 1, repetitions);
@@ -173,7 +173,7 @@ void production_case(const GroupOptions& options, Results& results) {
     results.add({"leader killed to a block elsewhere, p99", "ms", row.subject.p99(), 1200, 860});
 }
 
-void frozen_case(const GroupOptions& options, Results& results) {
+void frozen_case(const CaseOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 40;
     ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=50"};
@@ -181,13 +181,13 @@ void frozen_case(const GroupOptions& options, Results& results) {
     cluster.sequence();
     std::vector<double> took;
     for (int i = 0; i < repetitions; ++i) {
-        rest(cluster);
-        std::this_thread::sleep_for(some_time(1200, 1700));  // longer than peers.poll-interval
+        await_production(cluster);
+        std::this_thread::sleep_for(random_delay(1200, 1700));  // longer than peers.poll-interval
         const auto old = cluster.leader();
         Production production{cluster};
         const auto start = wall_ms();
         cluster.daemon(old).process().signal(SIGSTOP);
-        took.push_back(production.elsewhere(old, start));
+        took.push_back(production.time_to_other_block(old, start));
         cluster.daemon(old).process().signal(SIGCONT);
         if (!cluster.ready(old)) fail("the member does not become ready");
         show_progress(i + 1, repetitions);
@@ -200,10 +200,10 @@ namespace {
 
 /// Milliseconds from the request until the first block of the successor, whose node may be `behind`.
 double transfer_ms(Cluster& cluster, bool behind) {
-    rest(cluster);
+    await_production(cluster);
     const auto old = cluster.leader();
     const auto successor = (old + 1) % cluster.size();
-    std::this_thread::sleep_for(some_time(100, 300));
+    std::this_thread::sleep_for(random_delay(100, 300));
     if (behind) cluster.node(successor).sim("sim_lag", "[true]");
     if (behind) std::this_thread::sleep_for(20ms);
     const auto params =
@@ -212,14 +212,14 @@ double transfer_ms(Cluster& cluster, bool behind) {
     const auto start = wall_ms();
     const auto answer = cluster.call(old, "conductor_transferLeaderToServer", params);
     if (answer.find("\"result\":null") == std::string::npos) fail("no transfer: " + answer);
-    const auto took = production.elsewhere(old, start);
+    const auto took = production.time_to_other_block(old, start);
     if (behind) cluster.node(successor).sim("sim_lag", "[false]");
     return took;
 }
 
 }  // namespace
 
-void transfer_case(const GroupOptions& options, Results& results) {
+void transfer_case(const CaseOptions& options, Results& results) {
     const int repetitions = options.repetitions > 0 ? options.repetitions : 100;
     ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=20"};

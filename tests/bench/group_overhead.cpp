@@ -25,7 +25,7 @@ std::vector<double> per_member(std::deque<Cluster>& clusters, Measure measure) {
     return means;
 }
 
-void compare_idle(const GroupOptions& options, Results& results) {
+void compare_idle(const CaseOptions& options, Results& results) {
     ClusterPlan plan;
     plan.node_flags = {"--block-time-ms=1000"};
     auto clusters = one_per_build("idle", plan, options.against);
@@ -51,7 +51,7 @@ double start_ms(ConductorDaemon& daemon) {
     return std::chrono::duration<double, std::milli>(std::chrono::steady_clock::now() - began).count();
 }
 
-void compare_start(int megabytes, const GroupOptions& options, Results& results) {
+void compare_start(int megabytes, const CaseOptions& options, Results& results) {
     ClusterPlan plan;
     plan.size = 1;
     auto clusters = one_per_build("start", plan, options.against);
@@ -69,7 +69,7 @@ void compare_start(int megabytes, const GroupOptions& options, Results& results)
 
 }  // namespace
 
-void overhead_case(const GroupOptions& options, Results& results) {
+void overhead_case(const CaseOptions& options, Results& results) {
     compare_idle(options, results);
     compare_start(0, options, results);
     compare_start(1000, options, results);

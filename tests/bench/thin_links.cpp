@@ -101,7 +101,7 @@ void pump(int from, int to, Meter& meter) {
 
 }  // namespace
 
-ThinLink::ThinLink(const std::string& target, double bytes_per_second) {
+RateLimitedLink::RateLimitedLink(const std::string& target, double bytes_per_second) {
     const int listener = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in to{};
     to.sin_family = AF_INET;
@@ -123,7 +123,7 @@ ThinLink::ThinLink(const std::string& target, double bytes_per_second) {
     ::close(listener);
 }
 
-ThinLink::~ThinLink() {
+RateLimitedLink::~RateLimitedLink() {
     ::kill(pid_, SIGKILL);
     ::waitpid(pid_, nullptr, 0);
 }

@@ -10,13 +10,13 @@
 
 namespace conductor::bench {
 
-class ThinLink {
+class RateLimitedLink {
 public:
     /// Passes on to `target` (host:port on loopback), both ways, at most `bytes_per_second` each.
-    ThinLink(const std::string& target, double bytes_per_second);
-    ~ThinLink();
-    ThinLink(const ThinLink&) = delete;
-    ThinLink& operator=(const ThinLink&) = delete;
+    RateLimitedLink(const std::string& target, double bytes_per_second);
+    ~RateLimitedLink();
+    RateLimitedLink(const RateLimitedLink&) = delete;
+    RateLimitedLink& operator=(const RateLimitedLink&) = delete;
     [[nodiscard]] std::string address() const { return "127.0.0.1:" + std::to_string(port_); }
 
 private:

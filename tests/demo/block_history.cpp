@@ -108,8 +108,8 @@ void BlockHistory::check_engines() {
         return true;
     });
     collect();
-    std::set<std::string> with_raft, unasked;
-    for (const auto& block : published_) (block.without_raft ? unasked : with_raft).insert(block.hash);
+    std::set<std::string> with_raft, bypassed_raft;
+    for (const auto& block : published_) (block.without_raft ? bypassed_raft : with_raft).insert(block.hash);
 
     BlockHash parent;
     for (std::uint64_t number = 1; number <= head; ++number) {
@@ -127,11 +127,11 @@ void BlockHistory::check_engines() {
             throw Failed{which + " is not a child of the previous block"};
         parent = block->hash;
         chain_.emplace(block->hash, block->ssz);
-        if (!unasked.contains(to_hex(block->hash))) through_raft_.emplace(block->hash, block->ssz);
+        if (!bypassed_raft.contains(to_hex(block->hash))) through_raft_.emplace(block->hash, block->ssz);
         with_raft.erase(to_hex(block->hash));
-        unasked.erase(to_hex(block->hash));
+        bypassed_raft.erase(to_hex(block->hash));
     }
-    for (const auto& lost : {with_raft, unasked})
+    for (const auto& lost : {with_raft, bypassed_raft})
         if (!lost.empty()) throw Failed{"published, and not on the chain any more: " + *lost.begin()};
     step("all three engines have the same blocks 1 to %llu without a gap, including all %zu published blocks",
          printable(head), published_.size());

@@ -81,13 +81,13 @@ public:
              id(successor), printable(head + 1), since.seconds(), what);
         watch(successor);
     }
-    void await_follower(std::size_t which, std::size_t leads) {
+    void await_follower(std::size_t which, std::size_t leader) {
         await("a follower", [&] {
             return !sites.leads(which) && !node(which).flag("active") &&
-                   ask(which, "conductor_leaderWithID").find(sites.at(leads).id) != std::string::npos;
+                   ask(which, "conductor_leaderWithID").find(sites.at(leader).id) != std::string::npos;
         });
         await("its engine to follow",
-              [&] { return node(which).head_number() + 2 >= node(leads).head_number(); });
+              [&] { return node(which).head_number() + 2 >= node(leader).head_number(); });
     }
     /// Waits until every member knows the health of all others.
     void await_peer_status() {
@@ -227,9 +227,9 @@ void undo(DemoCluster& cluster, std::size_t last) {
     }
     for (std::size_t i = 0; i < cluster.sites.size(); ++i)
         if (i != last) cluster.start(i);
-    const auto leads = cluster.leader_seen_by(lost);
+    const auto leader = cluster.leader_seen_by(lost);
     step("the other two hosts are back, and %s is elected. The Raft logs lack the blocks of the override",
-         cluster.id(leads));
+         cluster.id(leader));
     std::this_thread::sleep_for(2s);
     for (std::size_t i = 0; i < cluster.sites.size(); ++i)
         if (i != last && cluster.node(i).flag("active")) throw Failed{"a second sequencer beside the override"};
@@ -280,7 +280,7 @@ void cluster_part(const std::filesystem::path& conductord, const std::filesystem
     SitesSetup setup{conductord, simnode, "conductord-demo"};
     setup.networked = true;
     setup.node_flags = {"--block-time-ms=200", "--payload-bytes=20000"};
-    setup.more = {{"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "20"}};
+    setup.environment = {{"OP_CONDUCTOR_HEALTHCHECK_UNSAFE_INTERVAL", "20"}};
     DemoCluster cluster{setup};
     cluster.history.phase("three voters, no fault");
     form(cluster);

@@ -78,9 +78,9 @@ void flashblocks_part(const std::filesystem::path& conductord, const std::filesy
         "them.");
     test::SitesSetup setup{conductord, simnode, "conductord-demo"};
     setup.node_flags = {"--block-time-ms=600", "--flashblocks-port=0"};
-    setup.more = {{"OP_CONDUCTOR_WEBSOCKET_ADDR", "127.0.0.1"},
-                  {"OP_CONDUCTOR_WEBSOCKET_LEADER_ONLY", "true"},
-                  {"OP_CONDUCTOR_WEBSOCKET_REPLAY_BLOCK", "true"}};
+    setup.environment = {{"OP_CONDUCTOR_WEBSOCKET_ADDR", "127.0.0.1"},
+                         {"OP_CONDUCTOR_WEBSOCKET_LEADER_ONLY", "true"},
+                         {"OP_CONDUCTOR_WEBSOCKET_REPLAY_BLOCK", "true"}};
     const std::array<test::HeldPort, 3> ports;
     test::Sites sites{setup};
     for (std::size_t i = 0; i < sites.size(); ++i) {
@@ -88,7 +88,7 @@ void flashblocks_part(const std::filesystem::path& conductord, const std::filesy
         sites.at(i).daemon.set("OP_CONDUCTOR_ROLLUPBOOST_WS_URL", line.substr(line.rfind('=') + 1));
         sites.at(i).daemon.set("OP_CONDUCTOR_WEBSOCKET_SERVER_PORT", std::to_string(ports[i].number()));
     }
-    sites.introduce();
+    sites.configure_peers();
     if (const auto error = sites.form(); !error.empty()) throw Failed{error};
     if (!sites.sequence()) throw Failed{"the cluster produces no blocks"};
     step(

@@ -17,11 +17,11 @@ namespace {
 
 using Blocks = std::vector<RecordedBlock>;
 
-bool commit(HttpClient& client, const RecordedBlock& block, Account& account) {
+bool commit(HttpClient& client, const RecordedBlock& block, CommitAccount& account) {
     return account.commit(client, block).empty();
 }
 
-void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, Account& account) {
+void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, CommitAccount& account) {
     const auto client = daemon.client();
     for (const bool json : {true, false}) {
         std::size_t count = 0;
@@ -48,7 +48,7 @@ void commit_recorded(ConductorDaemon& daemon, const Blocks& blocks, Account& acc
 }
 
 /// The largest recorded block came as SSZ; as JSON it has 4 MB.
-void commit_largest_as_json(ConductorDaemon& daemon, const Blocks& blocks, Account& account) {
+void commit_largest_as_json(ConductorDaemon& daemon, const Blocks& blocks, CommitAccount& account) {
     const auto& largest =
         *std::ranges::max_element(blocks, {}, [](const auto& b) { return b.envelope.ssz.size(); });
     auto block = largest;
@@ -62,7 +62,7 @@ void commit_largest_as_json(ConductorDaemon& daemon, const Blocks& blocks, Accou
 }
 
 /// Commits ever higher blocks until the daemon stops answering; another thread kills it meanwhile.
-std::uint64_t load_until_killed(ConductorDaemon& daemon, const Blocks& blocks, Account& account) {
+std::uint64_t load_until_killed(ConductorDaemon& daemon, const Blocks& blocks, CommitAccount& account) {
     std::atomic<std::uint64_t> committed{0};
     std::thread killer{[&] {
         const Stopwatch watch;
@@ -98,7 +98,7 @@ RecordedBlock sibling_of(const RecordedBlock& block) {
 /// Shows that the head was recovered: its sibling is refused. The head is the newest acknowledged block, or the
 /// next one if it reached the disk.
 void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, const RecordedBlock& in_flight,
-                Account& account) {
+                CommitAccount& account) {
     const auto client = daemon.client();
     for (const auto* head : {&newest, &in_flight}) {
         const auto why = account.commit(*client, sibling_of(*head));
@@ -111,7 +111,7 @@ void check_head(ConductorDaemon& daemon, const RecordedBlock& newest, const Reco
     throw Failed{"neither the newest acknowledged block nor the one on its way is the head"};
 }
 
-void audit(const ConductorDaemon& daemon, const Account& account) {
+void audit(const ConductorDaemon& daemon, const CommitAccount& account) {
     const auto stored = blocks_in_log(daemon.store());
     if (!stored) throw Failed{stored.error()};
     if (const auto wrong = compare(*stored, account); !wrong.empty()) throw Failed{wrong};
@@ -128,7 +128,7 @@ void recorded_part(const std::filesystem::path& conductord, const std::filesyste
     title("Part 2: no acknowledged block is lost. This program acts as op-node and sends recorded blocks.");
     const TempDir work{"conductord-demo"};
     const auto blocks = recorded_blocks(data);
-    Account account;
+    CommitAccount account;
     ConductorDaemon daemon{{conductord, work.path(), "seq-1", {}, {}}};
 
     start(daemon, "conductord starts on an empty directory");

@@ -84,11 +84,11 @@ void kill_and_restart(ConductorDaemon& daemon, SimnodeProcess& node) {
 void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std::uint16_t metrics) {
     node.sim("sim_listener", R"(["el",false])");
     node.sim("sim_stall", "[true]");
-    const Stopwatch ill;
+    const Stopwatch since_fault;
     step("the node's execution engine stops: no block is sealed any more");
     await("the health check to fail", [&] { return ask(daemon, "conductor_sequencerHealthy") == "false"; });
     step("conductor_sequencerHealthy: false, %.1f s later (newest block older than 2 s, asked every second):",
-         ill.seconds());
+         since_fault.seconds());
     quote_log(daemon, "Sequencer is unhealthy", 5s);
     await("the node to be stopped", [&] { return !node.flag("active"); });
     step(
@@ -99,17 +99,17 @@ void engine_stops_and_returns(ConductorDaemon& daemon, SimnodeProcess& node, std
 
     node.sim("sim_listener", R"(["el",true])");
     node.sim("sim_stall", "[false]");
-    const Stopwatch well;
+    const Stopwatch since_recovery;
     const auto head = node.head_number();
     await("health again",
           [&] { return node.head_number() > head && ask(daemon, "conductor_sequencerHealthy") == "true"; });
     step("the engine is back: %.1f s later conductord has restarted the sequencer and reports it healthy",
-         well.seconds());
+         since_recovery.seconds());
 }
 
 /// The node's chain, which consists of exactly the acknowledged blocks.
-Account account_of(const SimnodeProcess& node) {
-    Account account;
+CommitAccount account_of(const SimnodeProcess& node) {
+    CommitAccount account;
     BlockHash parent;
     const auto head = node.head_number();
     for (std::uint64_t number = 1; number <= head; ++number) {

@@ -6,14 +6,15 @@
 
 namespace conductor::test {
 
-[[nodiscard]] inline SitesSetup three(const std::string& name, std::map<std::string, std::string> more = {}) {
+[[nodiscard]] inline SitesSetup three_hosts(const std::string& name,
+                                            std::map<std::string, std::string> more = {}) {
     return {conductord_program(), conductord_program().parent_path() / "simnode", name, std::move(more)};
 }
 
 /// The hosts communicate through a network that can inject faults.
-[[nodiscard]] inline SitesSetup networked(const std::string& name,
-                                          std::map<std::string, std::string> more = {}) {
-    auto setup = three(name, std::move(more));
+[[nodiscard]] inline SitesSetup networked_hosts(const std::string& name,
+                                                std::map<std::string, std::string> more = {}) {
+    auto setup = three_hosts(name, std::move(more));
     setup.networked = true;
     return setup;
 }

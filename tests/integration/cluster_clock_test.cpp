@@ -10,17 +10,17 @@ using namespace std::chrono_literals;
 
 TEST_CASE("a cluster keeps its leader and its blocks when wall clocks jump by an hour or by decades",
           "[cluster][clock]") {
-    CommittingCluster cluster{three("cluster-clocks")};
-    const auto error_of = [&](std::size_t which) {
+    CommittingCluster cluster{three_hosts("cluster-clocks")};
+    const auto offset_file = [&](std::size_t which) {
         return cluster.sites.work() / cluster.sites.at(which).id / "clock";
     };
     for (std::size_t i = 0; i < 3; ++i) {
         cluster.sites.at(i).daemon.set("LD_PRELOAD", CONDUCTOR_WALL_CLOCK_LIBRARY);
-        cluster.sites.at(i).daemon.set("CONDUCTOR_WALL_CLOCK", error_of(i).string());
+        cluster.sites.at(i).daemon.set("CONDUCTOR_WALL_CLOCK", offset_file(i).string());
     }
     cluster.begin(5);
     const auto term = [&] {
-        return cluster.sites.figure(cluster.leader, "op_conductor_raft_term").value_or(-1);
+        return cluster.sites.metric(cluster.leader, "op_conductor_raft_term").value_or(-1);
     };
     REQUIRE(eventually(time_limit, [&] { return term() > 0; }));
     const auto before = term();
@@ -29,7 +29,7 @@ TEST_CASE("a cluster keeps its leader and its blocks when wall clocks jump by an
     for (const std::int64_t seconds : {std::int64_t{3600}, std::int64_t{-3600}, 10 * year, -50 * year})
         for (std::size_t i = 0; i < 3; ++i) {
             INFO(cluster.sites.at(i).id << " is wrong by " << seconds << " s");
-            std::ofstream{error_of(i)} << seconds;
+            std::ofstream{offset_file(i)} << seconds;
             const auto until = std::chrono::steady_clock::now() + 500ms;
             while (std::chrono::steady_clock::now() < until) {
                 cluster.commit(1);
@@ -47,5 +47,5 @@ TEST_CASE("a cluster keeps its leader and its blocks when wall clocks jump by an
     REQUIRE(cluster.sites.start(follower));
     cluster.commit(3);
     CHECK(cluster.sites.leads(cluster.leader));
-    cluster.account_for_all();
+    cluster.verify_logs();
 }

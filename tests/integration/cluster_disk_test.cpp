@@ -15,8 +15,8 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A cluster with injectable disk faults.
-struct OnFaultyDisks : CommittingCluster {
-    explicit OnFaultyDisks(const std::string& name) : CommittingCluster{three(name)} {
+struct FaultyDiskCluster : CommittingCluster {
+    explicit FaultyDiskCluster(const std::string& name) : CommittingCluster{three_hosts(name)} {
         for (std::size_t i = 0; i < sites.size(); ++i) {
             sites.at(i).daemon.set("LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY);
             sites.at(i).daemon.set("CONDUCTOR_DISK_FAULTS", fault_file(i).string());
@@ -36,7 +36,7 @@ TEST_CASE("a full disk ends its own member with 74, and the other two go on with
           "[cluster][disk]") {
     const bool of_leader = GENERATE(true, false);
     INFO((of_leader ? "the leader's" : "a follower's"));
-    OnFaultyDisks cluster{of_leader ? "cluster-full-leader" : "cluster-full-follower"};
+    FaultyDiskCluster cluster{of_leader ? "cluster-full-leader" : "cluster-full-follower"};
     const auto victim = of_leader ? cluster.leader : (cluster.leader + 1) % 3;
     cluster.sites.at(victim).runs = false;
     cluster.fault(victim, "full");
@@ -53,7 +53,7 @@ TEST_CASE("a full disk ends its own member with 74, and the other two go on with
     cluster.heal(victim);
     REQUIRE(cluster.sites.start(victim));
     cluster.commit(5);
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 namespace {
@@ -98,7 +98,7 @@ bool corrupt(const std::filesystem::path& store, const RecordedBlock& block, std
 
 TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snapshot",
           "[cluster][disk][corrupt]") {
-    CommittingCluster cluster{three("cluster-rot")};
+    CommittingCluster cluster{three_hosts("cluster-rot")};
     cluster.begin(3);
     const auto commit_large = [&](int count) {
         for (int i = 0; i < count; ++i)
@@ -125,15 +125,15 @@ TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snap
     cluster.commit(1);
     REQUIRE(cluster.sites.all_reach(cluster.number));
 
-    const auto away = 3 - cluster.leader - follower;
+    const auto lagging = 3 - cluster.leader - follower;
     const auto leader = static_cast<std::size_t>(cluster.sites.leader());
-    REQUIRE(leader != away);
-    cluster.sites.kill(away);
-    const auto lacks = cluster.number + 1;
+    REQUIRE(leader != lagging);
+    cluster.sites.kill(lagging);
+    const auto first_missing = cluster.number + 1;
     commit_large(16);  // more than the leader keeps in memory
     REQUIRE(cluster.sites.leads(leader));
-    REQUIRE(corrupt(cluster.sites.at(leader).daemon.store(), large_block(lacks), 200'000));
-    REQUIRE(cluster.sites.start(away));
+    REQUIRE(corrupt(cluster.sites.at(leader).daemon.store(), large_block(first_missing), 200'000));
+    REQUIRE(cluster.sites.start(lagging));
     REQUIRE(cluster.sites.all_reach(cluster.number));
     for (std::size_t i = 0; i < 3; ++i) CHECK(cluster.sites.at(i).daemon.process().running());
     CHECK(cluster.sites.leads(leader));
@@ -150,7 +150,7 @@ TEST_CASE(
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
     REQUIRE(daemon.leads());
-    Account account;
+    CommitAccount account;
     for (const std::uint64_t number : {1U, 2U, 3U})
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
     std::this_thread::sleep_for(2s);  // a later record calls it durable by then: it is not a torn write
@@ -183,7 +183,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster]
     daemon.set("OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD", "2");
     daemon.start();
     REQUIRE(daemon.leads());
-    Account account;
+    CommitAccount account;
     for (const std::uint64_t number : {1U, 2U, 3U, 4U, 5U}) {
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
         std::this_thread::sleep_for(50ms);
@@ -205,7 +205,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster]
 
 TEST_CASE("when all three disks hang for three seconds no member exits, and a leader returns",
           "[cluster][disk][S-68]") {
-    OnFaultyDisks cluster{"cluster-all-hang"};
+    FaultyDiskCluster cluster{"cluster-all-hang"};
     for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "hang 3");
     const auto since = std::chrono::steady_clock::now();
     const auto block = small_block(++cluster.number);
@@ -214,11 +214,11 @@ TEST_CASE("when all three disks hang for three seconds no member exits, and a le
     CHECK(std::chrono::steady_clock::now() - since < 9s);
     for (std::size_t i = 0; i < 3; ++i) CHECK(cluster.sites.at(i).daemon.process().running());
     cluster.commit(20);
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("when all three disks are slow blocks come slowly, and the leader stays", "[cluster][disk]") {
-    OnFaultyDisks cluster{"cluster-all-slow"};
+    FaultyDiskCluster cluster{"cluster-all-slow"};
     for (std::size_t i = 0; i < 3; ++i) cluster.fault(i, "slow 300");
     const auto client = cluster.sites.at(cluster.leader).daemon.client();
     for (int i = 0; i < 15; ++i) CHECK(cluster.account.commit(*client, small_block(++cluster.number)) == "");
@@ -226,5 +226,5 @@ TEST_CASE("when all three disks are slow blocks come slowly, and the leader stay
     for (std::size_t i = 0; i < 3; ++i) cluster.heal(i);
     cluster.commit(5);
     CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
-    cluster.account_for_all();
+    cluster.verify_logs();
 }

@@ -14,15 +14,15 @@ using namespace std::chrono_literals;
 
 namespace {
 
-constexpr Road cut{true, 0ms, 0, 0};
+constexpr LinkFaults cut{true, 0ms, 0, 0};
 
 /// A networked cluster that has committed something.
-struct Linked : CommittingCluster {
-    explicit Linked(const std::string& name) : CommittingCluster{networked(name)} {
+struct NetworkedCluster : CommittingCluster {
+    explicit NetworkedCluster(const std::string& name) : CommittingCluster{networked_hosts(name)} {
         begin(3);
         REQUIRE(eventually(time_limit, [&] { return term(leader) > 0; }));
     }
-    double term(std::size_t which) { return sites.figure(which, "op_conductor_raft_term").value_or(-1); }
+    double term(std::size_t which) { return sites.metric(which, "op_conductor_raft_term").value_or(-1); }
     [[nodiscard]] const std::string& id(std::size_t which) { return sites.at(which).id; }
     [[nodiscard]] std::size_t other(std::size_t which) const { return (leader + which) % 3; }
     /// Waits for a leader other than `old`; -1 after ten seconds.
@@ -41,7 +41,7 @@ struct Linked : CommittingCluster {
 
 TEST_CASE("a leader that is cut off in one or both directions steps down and is replaced",
           "[cluster][links][S-18][C-54]") {
-    Linked cluster{"cluster-cut-leader"};
+    NetworkedCluster cluster{"cluster-cut-leader"};
     for (const auto* way : {"both ways", "it hears nothing", "it is not heard"}) {
         INFO(way);
         const auto old = static_cast<std::size_t>(cluster.sites.leader());
@@ -63,18 +63,18 @@ TEST_CASE("a leader that is cut off in one or both directions steps down and is 
         cluster.commit(5);
         REQUIRE(cluster.sites.all_reach(cluster.number));
     }
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("a follower with a one-way link to the leader causes no election, and catches up",
           "[cluster][links][C-25][C-35]") {
-    Linked cluster{"cluster-cut-follower"};
+    NetworkedCluster cluster{"cluster-cut-follower"};
     const auto term = cluster.term(cluster.leader);
-    const auto away = cluster.other(1);
+    const auto follower = cluster.other(1);
     for (const bool deaf : {true, false}) {
         INFO((deaf ? "it hears no leader" : "no leader hears it"));
-        const auto from = deaf ? cluster.leader : away;
-        const auto to = deaf ? away : cluster.leader;
+        const auto from = deaf ? cluster.leader : follower;
+        const auto to = deaf ? follower : cluster.leader;
         cluster.sites.network().set(cluster.id(from), cluster.id(to), cut);
         const auto until = std::chrono::steady_clock::now() + 4s;
         while (std::chrono::steady_clock::now() < until) {
@@ -87,22 +87,22 @@ TEST_CASE("a follower with a one-way link to the leader causes no election, and 
     }
     CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
     CHECK(cluster.term(cluster.leader) == term);
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("half-open connections of any member are detected and replaced", "[cluster][links]") {
-    Linked cluster{"cluster-half-open"};
+    NetworkedCluster cluster{"cluster-half-open"};
     for (std::size_t host = 0; host < 3; ++host) {
         INFO("connections of " << cluster.id(host) << " are forgotten");
         cluster.sites.network().forget_connections_of(cluster.id(host));
         cluster.commit(5);
         REQUIRE(cluster.sites.all_reach(cluster.number));
     }
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("a leader whose large frames are lost is replaced within seconds", "[cluster][links][S-72][C-93]") {
-    Linked cluster{"cluster-mtu"};
+    NetworkedCluster cluster{"cluster-mtu"};
     const auto old = cluster.leader;
     for (std::size_t i = 0; i < 3; ++i)
         if (i != old) cluster.sites.network().set(cluster.id(old), cluster.id(i), {false, 0ms, 0, 1024});
@@ -112,10 +112,10 @@ TEST_CASE("a leader whose large frames are lost is replaced within seconds", "[c
     const auto since = std::chrono::steady_clock::now();
     std::atomic<bool> done{false};
     std::thread proposer{[&] {
-        Account unheard;  // not acknowledged, but perhaps stored
+        CommitAccount unacknowledged;  // not acknowledged, but perhaps stored
         while (!done.load()) {
             const auto client = cluster.sites.at(old).daemon.client(1s);
-            (void)unheard.commit(*client, at_height(large, 2'000'000));
+            (void)unacknowledged.commit(*client, at_height(large, 2'000'000));
             std::this_thread::sleep_for(20ms);
         }
     }};
@@ -136,11 +136,11 @@ TEST_CASE("a leader whose large frames are lost is replaced within seconds", "[c
     }
     cluster.sites.network().heal();
     cluster.commit(3);
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("slow and narrow links cause no election", "[cluster][links][C-10]") {
-    Linked cluster{"cluster-slow-links"};
+    NetworkedCluster cluster{"cluster-slow-links"};
     const auto term = cluster.term(cluster.leader);
     for (std::size_t i = 0; i < 3; ++i)
         for (std::size_t k = 0; k < 3; ++k)
@@ -154,15 +154,15 @@ TEST_CASE("slow and narrow links cause no election", "[cluster][links][C-10]") {
     CHECK(cluster.sites.leader() == static_cast<int>(cluster.leader));
     CHECK(cluster.term(cluster.leader) == term);
     cluster.sites.network().heal();
-    cluster.account_for_all();
+    cluster.verify_logs();
 }
 
 TEST_CASE("a leader that was frozen for ten seconds denies leadership from its first response",
           "[cluster][links][C-90]") {
-    Linked cluster{"cluster-asleep"};
+    NetworkedCluster cluster{"cluster-asleep"};
     const auto old = cluster.leader;
-    auto& sleeper = cluster.sites.at(old).daemon;
-    sleeper.process().signal(SIGSTOP);
+    auto& frozen = cluster.sites.at(old).daemon;
+    frozen.process().signal(SIGSTOP);
     cluster.sites.at(old).runs = false;  // it cannot respond
     const auto successor = cluster.successor_of(old);
     REQUIRE(successor >= 0);
@@ -170,17 +170,17 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
 
     // These requests wait in its sockets until it continues.
     std::vector<std::string> answers(20);
-    std::vector<std::thread> asking;
+    std::vector<std::thread> callers;
     for (std::size_t i = 0; i < answers.size(); ++i)
-        asking.emplace_back([&, i] {
-            const auto client = sleeper.client(20s);
-            Account unheard;
+        callers.emplace_back([&, i] {
+            const auto client = frozen.client(20s);
+            CommitAccount unacknowledged;
             answers[i] = i % 2 == 0 ? rpc_call(*client, "conductor_leader")
-                                    : unheard.commit(*client, small_block(3'000'000 + i));
+                                    : unacknowledged.commit(*client, small_block(3'000'000 + i));
         });
     std::this_thread::sleep_for(10s);
-    sleeper.process().signal(SIGCONT);
-    for (auto& thread : asking) thread.join();
+    frozen.process().signal(SIGCONT);
+    for (auto& thread : callers) thread.join();
     for (std::size_t i = 0; i < answers.size(); ++i) {
         INFO(answers[i]);
         if (i % 2 == 0)
@@ -193,5 +193,5 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
     cluster.sites.at(old).runs = true;
     CHECK(cluster.sites.leader() == successor);
     cluster.commit(3);
-    cluster.account_for_all();
+    cluster.verify_logs();
 }

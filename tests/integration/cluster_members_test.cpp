@@ -10,9 +10,9 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A conductor beside the cluster, with no node.
-class Newcomer {
+class ExtraConductor {
 public:
-    Newcomer(Sites& sites, const std::string& id, const std::string& folder, bool bootstrap)
+    ExtraConductor(Sites& sites, const std::string& id, const std::string& folder, bool bootstrap)
         : daemon_{{conductord_program(),
                    created(sites.work() / folder),
                    id,
@@ -41,11 +41,11 @@ private:
 };
 
 double head_of(ConductorDaemon& daemon) {
-    return figure_of(daemon, "op_conductor_unsafe_head_number{source=\"fsm\"}").value_or(0);
+    return metric_of(daemon, "op_conductor_unsafe_head_number{source=\"fsm\"}").value_or(0);
 }
 
-struct Settled {
-    explicit Settled(const std::string& name) : sites{three(name)} {
+struct FormedCluster {
+    explicit FormedCluster(const std::string& name) : sites{three_hosts(name)} {
         REQUIRE(sites.form() == "");
         commit(20);
     }
@@ -59,7 +59,7 @@ struct Settled {
     std::string members() { return sites.call(leader(), "conductor_clusterMembership"); }
 
     Sites sites;
-    Account account;
+    CommitAccount account;
     std::uint64_t number{1'000'000};
 };
 
@@ -67,39 +67,39 @@ struct Settled {
 
 TEST_CASE("an address that a member has is not given to another id, nor an id to two members",
           "[cluster][members]") {
-    Settled cluster{"cluster-duplicates"};
-    const auto leads = cluster.leader();
-    const auto away = (leads + 1) % 3;
-    const auto& id = cluster.sites.at(away).id;
-    const auto address = cluster.sites.at(away).daemon.raft_address();
+    FormedCluster cluster{"cluster-duplicates"};
+    const auto leader = cluster.leader();
+    const auto moved = (leader + 1) % 3;
+    const auto& id = cluster.sites.at(moved).id;
+    const auto address = cluster.sites.at(moved).daemon.raft_address();
     const auto before = cluster.members();
     CHECK(cluster.add("seq-9", address).find("found duplicate address in configuration") != std::string::npos);
     CHECK(cluster.members() == before);
 
     // Adding the same id at another address moves the member. Open connections stay with the old process. When
     // that stops, the empty new one must catch up before it counts.
-    Newcomer twin{cluster.sites, id, "twin", false};
+    ExtraConductor twin{cluster.sites, id, "twin", false};
     INFO(cluster.add(id, twin.address()));
     CHECK(eventually(time_limit, [&] { return cluster.members().find(twin.address()) != std::string::npos; }));
     CHECK(cluster.members().find(address) == std::string::npos);
-    const auto unshaken = [&](std::chrono::milliseconds span) {
+    const auto commit_under_same_leader = [&](std::chrono::milliseconds span) {
         const auto until = std::chrono::steady_clock::now() + span;
         while (std::chrono::steady_clock::now() < until) {
             cluster.commit(1);
-            CHECK(cluster.sites.leads(leads));
+            CHECK(cluster.sites.leads(leader));
         }
     };
-    unshaken(3s);
-    CHECK_FALSE(cluster.sites.leads(away));
-    CHECK(cluster.sites.stop(away) == 0);
-    unshaken(1s);
+    commit_under_same_leader(3s);
+    CHECK_FALSE(cluster.sites.leads(moved));
+    CHECK(cluster.sites.stop(moved) == 0);
+    commit_under_same_leader(1s);
     CHECK(eventually(time_limit, [&] {
         return head_of(twin.daemon()) == static_cast<double>(cluster.number) &&
                cluster.members().find("\"" + twin.address() + "\",\"suffrage\":0") != std::string::npos;
     }));
     // Without the third member, the majority depends on the new process.
-    cluster.sites.kill(3 - leads - away);
-    unshaken(1s);
+    cluster.sites.kill(3 - leader - moved);
+    commit_under_same_leader(1s);
     CHECK(twin.daemon().stop() == 0);
     CHECK(compare_log(twin.daemon().store(), cluster.account) == "");
 }
@@ -108,11 +108,11 @@ TEST_CASE("the leader of another cluster is not added, and neither cluster is di
           "[cluster][members]") {
     const int restarts = GENERATE(0, 4);  // each raises its term, above that of the cluster in the end
     INFO(restarts << " restarts");
-    Settled cluster{"cluster-foreign"};
-    const auto leads = cluster.leader();
+    FormedCluster cluster{"cluster-foreign"};
+    const auto leader = cluster.leader();
     const auto before = cluster.members();
-    Newcomer foreign{cluster.sites, "seq-4", "foreign", true};
-    Account elsewhere;
+    ExtraConductor foreign{cluster.sites, "seq-4", "foreign", true};
+    CommitAccount foreign_account;
     for (std::uint64_t i = 0; i < 50; ++i) {
         if (i == 0 || (i % 10 == 0 && static_cast<int>(i / 10) <= restarts)) {
             if (i != 0) {
@@ -121,7 +121,7 @@ TEST_CASE("the leader of another cluster is not added, and neither cluster is di
             }
             REQUIRE(foreign.daemon().leads());
         }
-        REQUIRE(elsewhere.commit(*foreign.daemon().client(), small_block(5'000'000 + i)) == "");
+        REQUIRE(foreign_account.commit(*foreign.daemon().client(), small_block(5'000'000 + i)) == "");
     }
 
     const auto answer = cluster.add("seq-4", foreign.address());
@@ -129,7 +129,7 @@ TEST_CASE("the leader of another cluster is not added, and neither cluster is di
                       "another cluster") != std::string::npos);
     CHECK(eventually(time_limit, [&] { return cluster.members().find("seq-4") == std::string::npos; }));
     cluster.commit(20);
-    CHECK(cluster.sites.leads(leads));
+    CHECK(cluster.sites.leads(leader));
     CHECK(foreign.daemon().leads());
     REQUIRE(cluster.sites.all_reach(cluster.number));
     for (std::size_t i = 0; i < 3; ++i) {
@@ -138,5 +138,5 @@ TEST_CASE("the leader of another cluster is not added, and neither cluster is di
         CHECK(compare_log(cluster.sites.at(i).daemon.store(), cluster.account) == "");
     }
     CHECK(foreign.daemon().stop() == 0);
-    CHECK(compare_log(foreign.daemon().store(), elsewhere) == "");
+    CHECK(compare_log(foreign.daemon().store(), foreign_account) == "");
 }

@@ -18,7 +18,7 @@ bool has(const std::string& text, std::string_view part) {
 
 /// A cluster of three hosts with `peers.rpc`, optionally sequencing.
 struct Hosts {
-    explicit Hosts(const std::string& name) : sites{networked(name)} { REQUIRE(sites.form() == ""); }
+    explicit Hosts(const std::string& name) : sites{networked_hosts(name)} { REQUIRE(sites.form() == ""); }
     void sequence() { REQUIRE(sites.sequence()); }
 
     std::size_t leader() {
@@ -68,21 +68,21 @@ struct Hosts {
         return eventually(time_limit, [&] { return node(which).count("sealed") >= from + more; });
     }
     /// Waits until all other members report this about `which` in conductor_peers.
-    bool known(std::size_t which, const std::string& member) {
+    bool peers_report(std::size_t which, const std::string& field) {
         return eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3; ++i) {
                 if (i == which || !sites.at(i).runs) continue;
                 const auto table = sites.call(i, "conductor_peers");
                 const auto row = table.find("{\"id\":\"" + id(which) + '"');
                 if (row == std::string::npos) return false;
-                if (!has(table.substr(row, table.find("\"guessed\"", row) - row), member)) return false;
+                if (!has(table.substr(row, table.find("\"guessed\"", row) - row), field)) return false;
             }
             return true;
         });
     }
     bool all_healthy() {
         for (std::size_t i = 0; i < 3; ++i)
-            if (!known(i, "\"health\":\"healthy\"")) return false;
+            if (!peers_report(i, "\"health\":\"healthy\"")) return false;
         return true;
     }
 
@@ -116,12 +116,12 @@ std::vector<Published> published(Hosts& hosts) {
 }
 
 /// The blocks whose number was published twice; empty if there are none.
-std::string twice(const std::vector<Published>& all) {
+std::string conflicting_block(const std::vector<Published>& all) {
     std::map<std::uint64_t, std::string> seen;
     for (const auto& block : all) {
-        const auto [place, fresh] = seen.emplace(block.number, block.hash);
-        if (!fresh && place->second != block.hash)
-            return std::to_string(block.number) + ": " + place->second + " and " + block.hash;
+        const auto [first, fresh] = seen.emplace(block.number, block.hash);
+        if (!fresh && first->second != block.hash)
+            return std::to_string(block.number) + ": " + first->second + " and " + block.hash;
     }
     return {};
 }
@@ -135,18 +135,18 @@ std::uint64_t longest_pause_ms(const std::vector<Published>& all, std::uint64_t 
 }
 
 /// Two members become unhealthy. The third must lead after at most two transfers, and stay leader for `span`.
-void one_is_well(std::chrono::seconds span) {
+void check_only_healthy_member_leads(std::chrono::seconds span) {
     Hosts hosts{"scenario-one-well"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
-    const auto ill = hosts.leader();
-    const auto ill_too = (ill + 1) % 3;
-    const auto well = 3 - ill - ill_too;
-    for (const auto i : {ill_too, ill}) (void)hosts.node(i).sim("sim_peerCount", "[0]");
-    REQUIRE(hosts.takes_over(well, 20s));
+    const auto unhealthy_leader = hosts.leader();
+    const auto unhealthy_follower = (unhealthy_leader + 1) % 3;
+    const auto healthy = 3 - unhealthy_leader - unhealthy_follower;
+    for (const auto i : {unhealthy_follower, unhealthy_leader}) (void)hosts.node(i).sim("sim_peerCount", "[0]");
+    REQUIRE(hosts.takes_over(healthy, 20s));
     const auto until = std::chrono::steady_clock::now() + span;
     while (std::chrono::steady_clock::now() < until) {
-        REQUIRE(hosts.sites.leads(well));
+        REQUIRE(hosts.sites.leads(healthy));
         std::this_thread::sleep_for(100ms);
     }
     std::size_t transfers = 0;
@@ -157,7 +157,7 @@ void one_is_well(std::chrono::seconds span) {
             ++transfers;
     }
     CHECK(transfers <= 2);
-    CHECK(twice(published(hosts)) == "");
+    CHECK(conflicting_block(published(hosts)) == "");
 }
 
 }  // namespace
@@ -165,13 +165,13 @@ void one_is_well(std::chrono::seconds span) {
 TEST_CASE("a membership change succeeds only at the leader and with the current version",
           "[cluster][scenario][S-6][S-7][S-8][S-11]") {
     Hosts hosts{"scenario-members"};
-    const auto leads = hosts.leader();
-    const auto follows = (leads + 1) % 3;
+    const auto leader = hosts.leader();
+    const auto follower = (leader + 1) % 3;
     REQUIRE(eventually(time_limit, [&] {
         return hosts.version(0) != 0 && hosts.version(0) == hosts.version(1) &&
                hosts.version(1) == hosts.version(2);
     }));
-    const auto version = hosts.version(leads);
+    const auto version = hosts.version(leader);
     ConductorDaemon fourth{{conductord_program(),
                             hosts.sites.work(),
                             "seq-4",
@@ -179,47 +179,48 @@ TEST_CASE("a membership change succeeds only at the leader and with the current 
                             {}}};
     fourth.start();
     REQUIRE(fourth.serves());
-    const auto place = "[\"seq-4\",\"" + fourth.raft_address() + "\",";
+    const auto params = "[\"seq-4\",\"" + fourth.raft_address() + "\",";
 
-    const auto stale = hosts.at_leader("conductor_addServerAsNonvoter", place + "18446744073709551615]");
+    const auto stale = hosts.at_leader("conductor_addServerAsNonvoter", params + "18446744073709551615]");
     CHECK(has(stale, "configuration changed since"));
-    CHECK(hosts.version(leads) == version);
-    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", place + "0]"), "\"result\":null"));
+    CHECK(hosts.version(leader) == version);
+    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", params + "0]"), "\"result\":null"));
     CHECK(hosts.has_member("seq-4", 1));
-    const auto with_four = hosts.version(leads);
+    const auto with_four = hosts.version(leader);
     CHECK(with_four > version);
 
-    CHECK(has(hosts.sites.call(follows, "conductor_removeServer", "[\"seq-4\",0]"), "node is not the leader"));
+    CHECK(has(hosts.sites.call(follower, "conductor_removeServer", "[\"seq-4\",0]"), "node is not the leader"));
     CHECK(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(version) + "]"),
               "configuration changed since"));
     CHECK(hosts.has_member("seq-4", 1));
     CHECK(has(hosts.at_leader("conductor_removeServer", "[\"seq-4\"," + std::to_string(with_four) + "]"),
               "\"result\":null"));
-    CHECK_FALSE(has(hosts.members(leads), "seq-4"));
+    CHECK_FALSE(has(hosts.members(leader), "seq-4"));
 
     // Of two requests with the same version, one succeeds.
-    const auto now = std::to_string(hosts.version(leads));
-    const auto first = hosts.at_leader("conductor_addServerAsNonvoter", place + now + "]");
-    const auto second = hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(follows) + "\"," + now + "]");
+    const auto now = std::to_string(hosts.version(leader));
+    const auto first = hosts.at_leader("conductor_addServerAsNonvoter", params + now + "]");
+    const auto second =
+        hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(follower) + "\"," + now + "]");
     CHECK(has(first, "\"result\":null"));
     CHECK(has(second, "configuration changed since"));
 
-    const auto before = hosts.members(leads);
+    const auto before = hosts.members(leader);
     const auto closed = free_port();
     const auto since = std::chrono::steady_clock::now();
     const auto refused = hosts.at_leader("conductor_addServerAsVoter",
                                          "[\"seq-5\",\"127.0.0.1:" + std::to_string(closed) + "\",0]");
     CHECK(std::chrono::steady_clock::now() - since < 6s);
     CHECK(has(refused, "connection refused"));
-    CHECK(hosts.members(leads) == before);
-    CHECK(hosts.sites.leads(leads));
+    CHECK(hosts.members(leader) == before);
+    CHECK(hosts.sites.leads(leader));
 }
 
 TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario][S-6]") {
     Hosts hosts{"scenario-nonvoter"};
-    const auto leads = hosts.leader();
-    const auto demoted = (leads + 1) % 3;
-    const auto successor = 3 - leads - demoted;
+    const auto leader = hosts.leader();
+    const auto demoted = (leader + 1) % 3;
+    const auto successor = 3 - leader - demoted;
     ConductorDaemon fourth{{conductord_program(),
                             hosts.sites.work(),
                             "seq-4",
@@ -232,7 +233,7 @@ TEST_CASE("a nonvoter never becomes leader when voters die", "[cluster][scenario
             "\"result\":null"));
     REQUIRE(
         has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(demoted) + "\",0]"), "\"result\":null"));
-    hosts.sites.kill(leads);
+    hosts.sites.kill(leader);
     CHECK(eventually(time_limit, [&] {
         return hosts.sites.leads(successor) ||
                has(rpc_call(*fourth.client(), "conductor_leader"), "\"result\":true");
@@ -244,18 +245,18 @@ TEST_CASE("a voter that is demoted and promoted misses no block and causes no el
           "[cluster][scenario][S-9]") {
     Hosts hosts{"scenario-demote"};
     hosts.sequence();
-    const auto leads = hosts.leader();
-    const auto other = (leads + 1) % 3;
-    const auto from = hosts.node(leads).head_number();
+    const auto leader = hosts.leader();
+    const auto other = (leader + 1) % 3;
+    const auto from = hosts.node(leader).head_number();
     CHECK(has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(other) + "\",0]"), "\"result\":null"));
     CHECK(hosts.has_member(hosts.id(other), 1));
-    CHECK(hosts.produces(leads));
-    CHECK(hosts.sites.add_voter(leads, other) == "");
+    CHECK(hosts.produces(leader));
+    CHECK(hosts.sites.add_voter(leader, other) == "");
     CHECK(hosts.has_member(hosts.id(other), 0));
-    CHECK(hosts.produces(leads));
-    CHECK(hosts.sites.leads(leads));
+    CHECK(hosts.produces(leader));
+    CHECK(hosts.sites.leads(leader));
     const auto all = published(hosts);
-    CHECK(twice(all) == "");
+    CHECK(conflicting_block(all) == "");
     CHECK(longest_pause_ms(all, from) < 1000);
 }
 
@@ -274,7 +275,7 @@ TEST_CASE("a leader that removes itself gets a successor, keeps running, and can
     CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     CHECK(hosts.sites.add_voter(static_cast<std::size_t>(successor), old) == "");
     CHECK(hosts.has_member(hosts.id(old), 0));
-    CHECK(twice(published(hosts)) == "");
+    CHECK(conflicting_block(published(hosts)) == "");
 }
 
 TEST_CASE("sequencing follows leadership transfers by RPC, with and without a target",
@@ -282,12 +283,12 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
     Hosts hosts{"scenario-transfer"};
     hosts.sequence();
     const auto first = hosts.leader();
-    const auto follows = (first + 1) % 3;
-    CHECK(has(hosts.sites.call(follows, "conductor_transferLeader"), "node is not the leader"));
+    const auto follower = (first + 1) % 3;
+    CHECK(has(hosts.sites.call(follower, "conductor_transferLeader"), "node is not the leader"));
     const auto to = [&](std::size_t which) {
         return "[\"" + hosts.id(which) + "\",\"" + hosts.address(which) + "\"]";
     };
-    CHECK(has(hosts.sites.call(follows, "conductor_transferLeaderToServer", to(first)),
+    CHECK(has(hosts.sites.call(follower, "conductor_transferLeaderToServer", to(first)),
               "node is not the leader"));
     CHECK(has(hosts.sites.call(first, "conductor_transferLeaderToServer", to(first)),
               "cannot transfer leadership to itself"));
@@ -301,21 +302,21 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
     const auto successor = hosts.successor_of(first, 5s);
     REQUIRE(successor >= 0);
     CHECK(eventually(3s, [&] { return !hosts.node(first).flag("active"); }));
-    auto leads = static_cast<std::size_t>(successor);
+    auto leader = static_cast<std::size_t>(successor);
     for (std::size_t turn = 0; turn < 3; ++turn) {
-        const auto next = (leads + 1) % 3;
-        INFO(hosts.id(leads) << " to " << hosts.id(next));
+        const auto next = (leader + 1) % 3;
+        INFO(hosts.id(leader) << " to " << hosts.id(next));
         REQUIRE(eventually(time_limit, [&] {
-            return has(hosts.sites.call(leads, "conductor_transferLeaderToServer", to(next)),
+            return has(hosts.sites.call(leader, "conductor_transferLeaderToServer", to(next)),
                        "\"result\":null");
         }));
         REQUIRE(hosts.takes_over(next, 5s));
-        CHECK_FALSE(hosts.sites.leads(leads));
-        CHECK(eventually(3s, [&] { return !hosts.node(leads).flag("active"); }));
-        leads = next;
+        CHECK_FALSE(hosts.sites.leads(leader));
+        CHECK(eventually(3s, [&] { return !hosts.node(leader).flag("active"); }));
+        leader = next;
     }
     const auto all = published(hosts);
-    CHECK(twice(all) == "");
+    CHECK(conflicting_block(all) == "");
     CHECK(longest_pause_ms(all, from) < 4000);  // at most one slot of 2 s is missed
 }
 
@@ -331,7 +332,7 @@ TEST_CASE("when the leader's node dies another host sequences, and no number is 
     REQUIRE(successor >= 0);
     const auto after = published(hosts);
     before.insert(before.end(), after.begin(), after.end());
-    CHECK(twice(before) == "");
+    CHECK(conflicting_block(before) == "");
 }
 
 TEST_CASE("a leader cut off publishes nothing once its lease has ended, and follows when it is back",
@@ -357,7 +358,7 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
         return hosts.node(old).head_number() + 3 >=
                hosts.node(static_cast<std::size_t>(successor)).head_number();
     }));
-    CHECK(twice(published(hosts)) == "");
+    CHECK(conflicting_block(published(hosts)) == "");
 }
 
 TEST_CASE(
@@ -380,7 +381,7 @@ TEST_CASE(
     CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     CHECK(hosts.sites.leads(static_cast<std::size_t>(successor)));
     const auto all = published(hosts);
-    CHECK(twice(all) == "");
+    CHECK(conflicting_block(all) == "");
     CHECK(longest_pause_ms(all) < 6000);
 }
 
@@ -407,7 +408,7 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
             if (hosts.node(i).flag("active") && hosts.node(i).head_number() > head + 5) return true;
         return false;
     }));
-    CHECK(twice(published(hosts)) == "");
+    CHECK(conflicting_block(published(hosts)) == "");
 }
 
 TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries no transfer",
@@ -415,24 +416,24 @@ TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries
     Hosts hosts{"scenario-standbys-ill"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
-    const auto leads = hosts.leader();
+    const auto leader = hosts.leader();
     for (std::size_t i = 0; i < 3; ++i)
-        if (i != leads) (void)hosts.node(i).sim("sim_peerCount", "[0]");
+        if (i != leader) (void)hosts.node(i).sim("sim_peerCount", "[0]");
     for (std::size_t i = 0; i < 3; ++i)
-        if (i != leads) REQUIRE(hosts.known(i, "\"health\":\"unhealthy\""));
+        if (i != leader) REQUIRE(hosts.peers_report(i, "\"health\":\"unhealthy\""));
     std::this_thread::sleep_for(2s);
-    CHECK(hosts.sites.leads(leads));
-    CHECK(hosts.produces(leads));
-    CHECK_FALSE(has(hosts.sites.at(leads).daemon.process().output(), "transferring leadership"));
+    CHECK(hosts.sites.leads(leader));
+    CHECK(hosts.produces(leader));
+    CHECK_FALSE(has(hosts.sites.at(leader).daemon.process().output(), "transferring leadership"));
 }
 
 TEST_CASE("the only healthy member leads after at most two transfers, and stays leader",
           "[cluster][scenario][S-22]") {
-    one_is_well(8s);
+    check_only_healthy_member_leads(8s);
 }
 
 TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][cluster][scenario][S-22]") {
-    one_is_well(300s);
+    check_only_healthy_member_leads(300s);
 }
 
 TEST_CASE(
@@ -446,16 +447,16 @@ TEST_CASE(
         INFO(hosts.id(i));
         CHECK(hosts.sites.stop(i) == 0);
         REQUIRE(hosts.sites.start(i));
-        const auto leads = hosts.leader();
+        const auto leader = hosts.leader();
         REQUIRE(eventually(time_limit,
-                           [&] { return hosts.node(leads).flag("active") && hosts.produces(leads, 1); }));
-        REQUIRE(eventually(time_limit,
-                           [&] { return hosts.node(i).head_number() + 3 >= hosts.node(leads).head_number(); }));
+                           [&] { return hosts.node(leader).flag("active") && hosts.produces(leader, 1); }));
+        REQUIRE(eventually(
+            time_limit, [&] { return hosts.node(i).head_number() + 3 >= hosts.node(leader).head_number(); }));
         CHECK(has(hosts.sites.call(i, "conductor_resume"), "\"result\":null"));
         REQUIRE(hosts.all_healthy());
     }
     const auto all = published(hosts);
-    CHECK(twice(all) == "");
+    CHECK(conflicting_block(all) == "");
     std::uint64_t missed_ms = 0;
     for (std::size_t i = 1; i < all.size(); ++i)
         if (all[i].number > from && all[i].unix_ms - all[i - 1].unix_ms > 1000)
@@ -466,12 +467,12 @@ TEST_CASE(
 TEST_CASE("a follower is replaced with no change of leader and never fewer than two voters",
           "[cluster][scenario][S-29]") {
     Hosts hosts{"scenario-replace"};
-    const auto leads = hosts.leader();
-    const auto old = (leads + 1) % 3;
-    Account account;
+    const auto leader = hosts.leader();
+    const auto old = (leader + 1) % 3;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     const auto commit = [&](int count) {
-        const auto client = hosts.sites.at(leads).daemon.client();
+        const auto client = hosts.sites.at(leader).daemon.client();
         for (int i = 0; i < count; ++i) REQUIRE(account.commit(*client, small_block(++number)) == "");
     };
     commit(50);
@@ -482,17 +483,17 @@ TEST_CASE("a follower is replaced with no change of leader and never fewer than 
                            {}}};
     fresh.start();
     REQUIRE(fresh.serves());
-    const auto place = "[\"seq-4\",\"" + fresh.raft_address() + "\",0]";
-    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", place), "\"result\":null"));
+    const auto params = "[\"seq-4\",\"" + fresh.raft_address() + "\",0]";
+    CHECK(has(hosts.at_leader("conductor_addServerAsNonvoter", params), "\"result\":null"));
     commit(5);
-    CHECK(has(hosts.at_leader("conductor_addServerAsVoter", place), "\"result\":null"));
+    CHECK(has(hosts.at_leader("conductor_addServerAsVoter", params), "\"result\":null"));
     commit(5);
     CHECK(has(hosts.at_leader("conductor_removeServer", "[\"" + hosts.id(old) + "\",0]"), "\"result\":null"));
     hosts.sites.kill(old);
     commit(5);
-    hosts.sites.kill(3 - leads - old);  // the quorum now needs the new member
+    hosts.sites.kill(3 - leader - old);  // the quorum now needs the new member
     commit(5);
-    CHECK(hosts.sites.leads(leads));
+    CHECK(hosts.sites.leads(leader));
     CHECK(fresh.stop() == 0);
     CHECK(compare_log(fresh.store(), account) == "");
 }
@@ -538,7 +539,7 @@ TEST_CASE("after an override the cluster continues on the overridden node's chai
             if (hosts.node(i).flag("active") && hosts.node(i).head_number() > head + 5) return true;
         return false;
     }));
-    CHECK(twice(published(hosts)) == "");
+    CHECK(conflicting_block(published(hosts)) == "");
     for (std::size_t i = 0; i < 3; ++i) {
         INFO(hosts.id(i));
         CHECK(has(hosts.node(i).sim("sim_payload", "[" + std::to_string(head) + "]"), hash));

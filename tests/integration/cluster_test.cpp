@@ -39,10 +39,10 @@ std::string row_of(Sites& sites, std::size_t site, std::size_t other) {
 }
 
 /// Waits until all other members report this about `other`.
-bool all_know(Sites& sites, std::size_t other, const std::string& member) {
+bool peers_report(Sites& sites, std::size_t other, const std::string& field) {
     return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < sites.size(); ++i)
-            if (i != other && row_of(sites, i, other).find(member) == std::string::npos) return false;
+            if (i != other && row_of(sites, i, other).find(field) == std::string::npos) return false;
         return true;
     });
 }
@@ -51,7 +51,7 @@ bool all_know(Sites& sites, std::size_t other, const std::string& member) {
 
 TEST_CASE("a cluster of three loses no acknowledged block when its leader is killed",
           "[integration][cluster][S-3]") {
-    Sites sites{three("conductord-cluster")};
+    Sites sites{three_hosts("conductord-cluster")};
     REQUIRE(sites.form().empty());
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
@@ -65,7 +65,7 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
         CHECK(sites.call(i, "conductor_leaderWithID").find("\"id\":\"seq-1\"") != std::string::npos);
     }
 
-    Account account;
+    CommitAccount account;
     for (const auto& block : blocks()) REQUIRE(sites.commit(account, block).empty());
     std::uint64_t number = 1'000'000;
     for (int i = 0; i < 50; ++i, ++number) REQUIRE(sites.commit(account, small_block(number)).empty());
@@ -79,8 +79,8 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
                                "raft_peer_next_index{peer=\"seq-"}) {
         INFO(series);
         CHECK(eventually(time_limit, [&] {  // gauges are updated once a second
-            const auto figures = sites.metrics(static_cast<std::size_t>(successor));
-            return figures.find("\nop_conductor_" + std::string{series}) != std::string::npos;
+            const auto scrape = sites.metrics(static_cast<std::size_t>(successor));
+            return scrape.find("\nop_conductor_" + std::string{series}) != std::string::npos;
         }));
     }
 
@@ -96,7 +96,7 @@ TEST_CASE("a cluster of three loses no acknowledged block when its leader is kil
 
 TEST_CASE("when leader and node are killed, another member sequences on top of every committed block",
           "[integration][cluster][S-17]") {
-    Sites sites{three("conductord-failover")};
+    Sites sites{three_hosts("conductord-failover")};
     REQUIRE(sites.form().empty());
     // The operator starts the first block of a network by hand.
     auto& first = sites.at(0).node;
@@ -109,9 +109,9 @@ TEST_CASE("when leader and node are killed, another member sequences on top of e
     const auto before = produced_by(sites.at(dead).node);
     sites.kill_with_node(dead);
 
-    const auto leads = sites.leader();
-    REQUIRE(leads >= 0);
-    auto& next = sites.at(static_cast<std::size_t>(leads)).node;
+    const auto leader = sites.leader();
+    REQUIRE(leader >= 0);
+    auto& next = sites.at(static_cast<std::size_t>(leader)).node;
     // A moving head would prove nothing: the conductor may still post a block of the old leader.
     REQUIRE(eventually(time_limit, [&] { return next.flag("active") && produced_by(next).size() >= 20; }));
     const auto after = produced_by(next);
@@ -126,58 +126,59 @@ TEST_CASE("when leader and node are killed, another member sequences on top of e
         const auto stored = blocks_in(sites.at(i).daemon.store());
         CHECK(std::ranges::includes(stored, before));
     }
-    CHECK(std::ranges::includes(blocks_in(sites.at(static_cast<std::size_t>(leads)).daemon.store()), after));
+    CHECK(std::ranges::includes(blocks_in(sites.at(static_cast<std::size_t>(leader)).daemon.store()), after));
 }
 
 TEST_CASE("members know each other's status, and an unhealthy leader transfers leadership to a healthy member",
           "[integration][cluster]") {
-    Sites sites{three("conductord-peers")};
-    sites.introduce();
+    Sites sites{three_hosts("conductord-peers")};
+    sites.configure_peers();
     REQUIRE(sites.form().empty());
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
-        CHECK(all_know(sites, i, "\"paused\":true"));
-        CHECK(all_know(sites, i, "\"health\":\"healthy\""));
-        CHECK(all_know(sites, i, "\"ready\":true"));
+        CHECK(peers_report(sites, i, "\"paused\":true"));
+        CHECK(peers_report(sites, i, "\"health\":\"healthy\""));
+        CHECK(peers_report(sites, i, "\"ready\":true"));
     }
     auto& first = sites.at(0).node;
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
     for (std::size_t i = 0; i < sites.size(); ++i)
         REQUIRE(sites.call(i, "conductor_resume").find("\"result\":null") != std::string::npos);
     REQUIRE(eventually(time_limit, [&] { return first.head_number() >= 10; }));
-    CHECK(all_know(sites, 0, "\"paused\":false"));
-    CHECK(all_know(sites, 0, "\"active\":true"));
-    CHECK(all_know(sites, 1, "\"active\":false"));
+    CHECK(peers_report(sites, 0, "\"paused\":false"));
+    CHECK(peers_report(sites, 0, "\"active\":true"));
+    CHECK(peers_report(sites, 1, "\"active\":false"));
     CHECK(eventually(time_limit, [&] {
         return sites.metrics(0).find(R"(op_conductor_peer_rpc_known{guessed="false",peer="seq-2"} 1)") !=
                std::string::npos;
     }));
 
-    const auto ill = static_cast<std::size_t>(sites.leader());
-    (void)sites.at(ill).node.sim("sim_peerCount", "[0]");
-    CHECK(all_know(sites, ill, "\"health\":\"unhealthy\""));
-    const auto report = sites.call(ill, "conductor_healthReport");
+    const auto unhealthy = static_cast<std::size_t>(sites.leader());
+    (void)sites.at(unhealthy).node.sim("sim_peerCount", "[0]");
+    CHECK(peers_report(sites, unhealthy, "\"health\":\"unhealthy\""));
+    const auto report = sites.call(unhealthy, "conductor_healthReport");
     CHECK(report.find("{\"verdict\":\"unhealthy\"") != std::string::npos);
     CHECK(report.find("\"instance\":\"op-node-peers\"") != std::string::npos);
-    REQUIRE(eventually(time_limit, [&] { return sites.leader() != static_cast<int>(ill); }));
+    REQUIRE(eventually(time_limit, [&] { return sites.leader() != static_cast<int>(unhealthy); }));
     const auto successor = static_cast<std::size_t>(sites.leader());
     auto& next = sites.at(successor).node;
     const auto head = next.head_number();
     CHECK(eventually(time_limit, [&] { return next.flag("active") && next.head_number() >= head + 10; }));
-    CHECK_FALSE(sites.at(ill).node.flag("active"));
-    CHECK(all_know(sites, successor, "\"active\":true"));
+    CHECK_FALSE(sites.at(unhealthy).node.flag("active"));
+    CHECK(peers_report(sites, successor, "\"active\":true"));
 
-    const auto other = 3 - ill - successor;
-    sites.kill_with_node(ill);
-    CHECK(eventually(time_limit,
-                     [&] { return row_of(sites, other, ill).find("\"health\":null") != std::string::npos; }));
+    const auto other = 3 - unhealthy - successor;
+    sites.kill_with_node(unhealthy);
+    CHECK(eventually(time_limit, [&] {
+        return row_of(sites, other, unhealthy).find("\"health\":null") != std::string::npos;
+    }));
     CHECK(sites.at(other).daemon.process().line_with("another conductor does not answer", time_limit));
     for (const auto i : {successor, other}) CHECK(sites.at(i).daemon.stop() == 0);
 }
 
 TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one", "[integration][cluster]") {
-    Sites sites{three("conductord-successor")};
-    sites.introduce();
+    Sites sites{three_hosts("conductord-successor")};
+    sites.configure_peers();
     REQUIRE(sites.form().empty());
     auto& first = sites.at(0).node;
     REQUIRE(result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) == "null");
@@ -187,19 +188,19 @@ TEST_CASE("leadership goes to the healthy follower, never to the unhealthy one",
 
     // Each follower is unhealthy once, so Raft's own choice would be wrong once.
     for (const std::size_t shift : {1U, 2U}) {
-        const auto leads = static_cast<std::size_t>(sites.leader());
-        const auto unhealthy = (leads + shift) % 3;
-        const auto successor = 3 - leads - unhealthy;
+        const auto leader = static_cast<std::size_t>(sites.leader());
+        const auto unhealthy = (leader + shift) % 3;
+        const auto successor = 3 - leader - unhealthy;
         (void)sites.at(unhealthy).node.sim("sim_peerCount", "[0]");
-        REQUIRE(all_know(sites, unhealthy, "\"health\":\"unhealthy\""));
-        REQUIRE(all_know(sites, successor, "\"health\":\"healthy\""));
-        (void)sites.at(leads).node.sim("sim_peerCount", "[0]");
+        REQUIRE(peers_report(sites, unhealthy, "\"health\":\"unhealthy\""));
+        REQUIRE(peers_report(sites, successor, "\"health\":\"healthy\""));
+        (void)sites.at(leader).node.sim("sim_peerCount", "[0]");
         CHECK(eventually(time_limit, [&] { return sites.leader() == static_cast<int>(successor); }));
-        CHECK(sites.at(leads).daemon.process().line_with(
+        CHECK(sites.at(leader).daemon.process().line_with(
             "\"transferring leadership to target\" target=" + sites.at(successor).id, 5s));
-        for (const auto i : {leads, unhealthy}) {
+        for (const auto i : {leader, unhealthy}) {
             (void)sites.at(i).node.sim("sim_peerCount", "[1]");
-            REQUIRE(all_know(sites, i, "\"health\":\"healthy\""));
+            REQUIRE(peers_report(sites, i, "\"health\":\"healthy\""));
         }
         REQUIRE(eventually(time_limit, [&] { return sites.at(successor).node.flag("active"); }));
     }

@@ -71,7 +71,8 @@ std::vector<std::pair<std::string, std::string>> bad_messages(const consensus::S
 }
 
 /// Commits `count` blocks one after the other, each through `leader` at the first try.
-void commit_through(Sites& sites, std::size_t leader, Account& account, std::uint64_t& number, int count) {
+void commit_through(Sites& sites, std::size_t leader, CommitAccount& account, std::uint64_t& number,
+                    int count) {
     const auto client = sites.at(leader).daemon.client();
     for (int i = 0; i < count; ++i) {
         const auto error = account.commit(*client, small_block(++number));
@@ -80,16 +81,16 @@ void commit_through(Sites& sites, std::size_t leader, Account& account, std::uin
 }
 
 double term_of(Sites& sites, std::size_t which) {
-    return sites.figure(which, "op_conductor_raft_term").value_or(-1);
+    return sites.metric(which, "op_conductor_raft_term").value_or(-1);
 }
 
 }  // namespace
 
 TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[cluster][wire][C-2][C-9]") {
-    Sites sites{three("cluster-bad-messages")};
+    Sites sites{three_hosts("cluster-bad-messages")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, leader, account, number, 3);
     REQUIRE(eventually(time_limit, [&] { return term_of(sites, leader) > 0; }));
@@ -143,10 +144,10 @@ TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[
 
 TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and cause no election",
           "[cluster][wire][C-95]") {
-    Sites sites{three("cluster-strangers")};
+    Sites sites{three_hosts("cluster-strangers")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, leader, account, number, 5);
     const auto pid = sites.at(leader).daemon.process().pid();
@@ -195,32 +196,33 @@ TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and ca
 
 TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order costs the other two nothing",
           "[cluster][wire][C-5]") {
-    FaultyMember odd{"odd-3"};
-    Sites sites{three("cluster-odd-voter")};
+    FaultyMember faulty{"odd-3"};
+    Sites sites{three_hosts("cluster-odd-voter")};
     REQUIRE(sites.start(0));
     REQUIRE(sites.start(1));
     REQUIRE(sites.leader() == 0);
     REQUIRE(sites.add_voter(0, 1) == "");
-    const auto added = sites.call(0, "conductor_addServerAsVoter", "[\"odd-3\",\"" + odd.address() + "\",0]");
+    const auto added =
+        sites.call(0, "conductor_addServerAsVoter", "[\"odd-3\",\"" + faulty.address() + "\",0]");
     REQUIRE(added.find("\"result\":null") != std::string::npos);
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, 0, account, number, 5);
     REQUIRE(eventually(time_limit, [&] { return term_of(sites, 0) > 0; }));
     const auto term = term_of(sites, 0);
 
-    const std::pair<Behavior, const char*> manners[]{
+    const std::pair<Behavior, const char*> behaviors[]{
         {Behavior::silent, "silent"},         {Behavior::truncated, "truncated"},
         {Behavior::wrong_type, "wrong type"}, {Behavior::nested, "nested"},
         {Behavior::garbage, "garbage"},       {Behavior::slow, "slow"},
         {Behavior::swapped, "swapped"},       {Behavior::endless, "endless"}};
-    for (const auto& [behavior, name] : manners) {
+    for (const auto& [behavior, name] : behaviors) {
         INFO(name);
-        odd.behave(behavior);
-        const auto asked = odd.asked();
+        faulty.set_behavior(behavior);
+        const auto before = faulty.requests();
         CHECK(eventually(time_limit, [&] {
             commit_through(sites, 0, account, number, 1);
-            return odd.asked() > asked + 1;
+            return faulty.requests() > before + 1;
         }));
         const auto until = std::chrono::steady_clock::now() + 1s;
         while (std::chrono::steady_clock::now() < until) {
@@ -230,9 +232,9 @@ TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order co
         CHECK(resident_mb(sites.at(0).daemon.process().pid()) < 400);
         CHECK(sites.leads(0));
     }
-    odd.behave(Behavior::sane);
-    const auto asked = odd.asked();
-    CHECK(eventually(time_limit, [&] { return odd.asked() > asked + 5; }));
+    faulty.set_behavior(Behavior::correct);
+    const auto before = faulty.requests();
+    CHECK(eventually(time_limit, [&] { return faulty.requests() > before + 5; }));
     CHECK(term_of(sites, 0) == term);
     REQUIRE(sites.all_reach(number));
     for (const std::size_t i : {0U, 1U}) {

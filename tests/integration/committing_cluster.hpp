@@ -22,7 +22,7 @@ struct CommittingCluster {
         for (int i = 0; i < count; ++i) REQUIRE(sites.commit(account, small_block(++number)) == "");
     }
     /// Checks that every log contains all acknowledged blocks.
-    void account_for_all() {
+    void verify_logs() {
         REQUIRE(sites.all_reach(number));
         for (std::size_t i = 0; i < sites.size(); ++i) {
             INFO(sites.at(i).id);
@@ -32,7 +32,7 @@ struct CommittingCluster {
     }
 
     Sites sites;
-    Account account;
+    CommitAccount account;
     std::uint64_t number{1'000'000};
     std::size_t leader{0};
 };

@@ -15,7 +15,7 @@ namespace {
 
 // Addresses, pointers, ids and the index of the latest configuration vary between runs.
 std::string plain(std::string text) {
-    static const std::vector<std::pair<std::string, std::string>> own{
+    static const std::vector<std::pair<std::string, std::string>> variable_parts{
         {R"(127\.0\.0\.1:[0-9]{4,5})", "127.0.0.1:#"},
         {R"(for 0x[0-9a-f]{8,})", "for #"},
         {R"(seq-[0-9])", "seq-#"},
@@ -24,11 +24,11 @@ std::string plain(std::string text) {
         {R"((\{Voter seq-# 127\.0\.0\.1:#\} ?)+)", "{Voter seq-# 127.0.0.1:#} "},
         {R"((\{Nonvoter seq-# 127\.0\.0\.1:#\} ?)+)", ""},
     };
-    for (const auto& [what, instead] : own) text = pattern::replaced(text, what, instead);
+    for (const auto& [what, instead] : variable_parts) text = pattern::replaced(text, what, instead);
     return text;
 }
 
-std::string form(const json::RawValue& value) {
+std::string shape_of(const json::RawValue& value) {
     switch (value.kind) {
         case json::Kind::null:
         case json::Kind::boolean:
@@ -40,11 +40,11 @@ std::string form(const json::RawValue& value) {
             return text.starts_with("0x") ? "hex" : "'" + plain(text) + "'";
         }
         case json::Kind::array: {
-            std::set<std::string> forms;
+            std::set<std::string> shapes;
             json::ElementCursor elements{value};
-            while (const auto element = elements.next()) forms.insert(form(*element));
+            while (const auto element = elements.next()) shapes.insert(shape_of(*element));
             std::string out;
-            for (const auto& alternative : forms) out += (out.empty() ? "" : " or ") + alternative;
+            for (const auto& alternative : shapes) out += (out.empty() ? "" : " or ") + alternative;
             return "[" + out + "]";
         }
         case json::Kind::object:
@@ -55,7 +55,7 @@ std::string form(const json::RawValue& value) {
     while (const auto member = cursor.next()) {
         const auto name = json::unescape(member->key);
         // The transactions depend on the chain.
-        members.insert(name + ":" + (name == "transactions" ? "list" : form(member->value)));
+        members.insert(name + ":" + (name == "transactions" ? "list" : shape_of(member->value)));
     }
     std::string out;
     for (const auto& member : members) out += (out.empty() ? "" : ",") + member;
@@ -63,13 +63,13 @@ std::string form(const json::RawValue& value) {
 }
 
 // One response, with the result replaced by its shape.
-std::string with_form(std::string_view text, const json::RawValue& call) {
+std::string with_shape(std::string_view text, const json::RawValue& call) {
     if (call.kind != json::Kind::object) return std::string{text};
     json::MemberCursor members{call};
     while (const auto member = members.next()) {
         if (member->key != "\"result\"") continue;
         const auto at = static_cast<std::size_t>(member->value.raw.data() - text.data());
-        return std::string{text.substr(0, at)} + form(member->value) +
+        return std::string{text.substr(0, at)} + shape_of(member->value) +
                std::string{text.substr(at + member->value.raw.size())};
     }
     return std::string{text};
@@ -78,17 +78,17 @@ std::string with_form(std::string_view text, const json::RawValue& call) {
 std::string comparable_body(std::string_view body) {
     const auto value = json::first_value(body);
     if (!value) return std::string{body};
-    if (value->kind != json::Kind::array) return with_form(body, *value);
+    if (value->kind != json::Kind::array) return with_shape(body, *value);
     std::string out{"["};
     json::ElementCursor calls{*value};
-    while (const auto call = calls.next()) out += (out.size() > 1 ? "," : "") + with_form(call->raw, *call);
+    while (const auto call = calls.next()) out += (out.size() > 1 ? "," : "") + with_shape(call->raw, *call);
     return out + "]" +
            std::string{
                body.substr(static_cast<std::size_t>(value->raw.data() - body.data()) + value->raw.size())};
 }
 
-Answer comparable(int status, std::vector<std::pair<std::string, std::string>> fields, std::string body,
-                  const std::string& version) {
+NormalizedResponse comparable(int status, std::vector<std::pair<std::string, std::string>> fields,
+                              std::string body, const std::string& version) {
     for (auto& [name, value] : fields) {
         if (name == "Transfer-Encoding") name = "Content-Length";  // long results are chunked, and lengths vary
         if (name == "Date" || name == "Content-Length") value.clear();
@@ -100,24 +100,24 @@ Answer comparable(int status, std::vector<std::pair<std::string, std::string>> f
 
 }  // namespace
 
-std::ostream& operator<<(std::ostream& out, const Answer& answer) {
+std::ostream& operator<<(std::ostream& out, const NormalizedResponse& answer) {
     out << answer.status;
     for (const auto& [name, value] : answer.fields) out << " [" << name << ": " << value << "]";
     return out << " " << answer.body.substr(0, 1200);
 }
 
-Answer comparable(const rpc::test::RawAnswer& answer, const std::string& version) {
+NormalizedResponse comparable(const rpc::test::RawAnswer& answer, const std::string& version) {
     auto body = answer.body;
     if (answer.field("Content-Encoding") && !body.empty()) body = rpc::test::gunzip(body);
     return comparable(answer.status, answer.fields, body, version);
 }
 
-Answer comparable(const rpc::test::Line& recorded, const std::string& version) {
+NormalizedResponse comparable(const rpc::test::Line& recorded, const std::string& version) {
     return comparable(static_cast<int>(recorded.number("status")), recorded.headers(), recorded.bytes("body"),
                       version);
 }
 
-std::string summary(const Answer& answer) {
+std::string summary(const NormalizedResponse& answer) {
     auto text = std::to_string(answer.status);
     const auto value = json::first_value(answer.body);
     if (value && value->kind == json::Kind::object) {
@@ -132,7 +132,7 @@ std::string summary(const Answer& answer) {
     return text;
 }
 
-AdmittedTable::AdmittedTable(std::string_view heading) {
+DivergenceTable::DivergenceTable(std::string_view heading) {
     std::ifstream in{checkout::sources() + "/docs/divergence.md"};
     REQUIRE(in.good());
     bool inside = false;
@@ -153,7 +153,7 @@ AdmittedTable::AdmittedTable(std::string_view heading) {
     REQUIRE_FALSE(rows_.empty());
 }
 
-AdmittedTable::Row* AdmittedTable::covering(const RecordedCase& recorded) {
+DivergenceTable::Row* DivergenceTable::covering(const RecordedCase& recorded) {
     const auto names = {recorded.name, recorded.flavour + "/" + recorded.name,
                         recorded.flavour + "/" + recorded.state + "/" + recorded.name};
     const auto covers = [&](const Row& row) {
@@ -166,17 +166,18 @@ AdmittedTable::Row* AdmittedTable::covering(const RecordedCase& recorded) {
     return found == rows_.end() ? nullptr : &*found;
 }
 
-std::string AdmittedTable::check_case(const RecordedCase& recorded, std::size_t column,
-                                      const std::string& actual, bool differs) {
+std::string DivergenceTable::check_case(const RecordedCase& recorded, std::size_t column,
+                                        const std::string& actual, bool differs) {
     auto* row = covering(recorded);
-    const std::string admitted{row == nullptr ? "as recorded" : row->actual.at(column)};
-    if (row != nullptr && admitted != "as recorded") row->used = true;
-    if (!differs) return admitted == "as recorded" ? "" : "as recorded, although the page says: " + admitted;
-    if (admitted == "as recorded") return "no row for: " + actual;
-    return actual == admitted ? "" : "the page says: " + admitted + "\nnot: " + actual;
+    const std::string documented{row == nullptr ? "as recorded" : row->actual.at(column)};
+    if (row != nullptr && documented != "as recorded") row->used = true;
+    if (!differs)
+        return documented == "as recorded" ? "" : "as recorded, although the page says: " + documented;
+    if (documented == "as recorded") return "no row for: " + actual;
+    return actual == documented ? "" : "the page says: " + documented + "\nnot: " + actual;
 }
 
-std::vector<std::string> AdmittedTable::unused() const {
+std::vector<std::string> DivergenceTable::unused() const {
     std::vector<std::string> out;
     for (const auto& row : rows_)
         if (!row.used) out.push_back(row.cases);

@@ -14,21 +14,21 @@
 namespace conductor::test {
 
 /// A normalized response. A result keeps its keys and value types. Texts lose only addresses and pointers.
-struct Answer {
+struct NormalizedResponse {
     int status{0};
     std::vector<std::pair<std::string, std::string>>
         fields;  ///< in wire order; Date and lengths without values
     std::string body;
 
-    friend bool operator==(const Answer&, const Answer&) = default;
+    friend bool operator==(const NormalizedResponse&, const NormalizedResponse&) = default;
 };
-std::ostream& operator<<(std::ostream& out, const Answer& answer);
+std::ostream& operator<<(std::ostream& out, const NormalizedResponse& answer);
 
 /// `version` is the version that the program reports.
-[[nodiscard]] Answer comparable(const rpc::test::RawAnswer& answer, const std::string& version);
-[[nodiscard]] Answer comparable(const rpc::test::Line& recorded, const std::string& version);
+[[nodiscard]] NormalizedResponse comparable(const rpc::test::RawAnswer& answer, const std::string& version);
+[[nodiscard]] NormalizedResponse comparable(const rpc::test::Line& recorded, const std::string& version);
 /// The notation of docs/divergence.md: the status, then code and text of an error or the shape of a result.
-[[nodiscard]] std::string summary(const Answer& answer);
+[[nodiscard]] std::string summary(const NormalizedResponse& answer);
 
 struct RecordedCase {
     std::string flavour, state, name;
@@ -37,9 +37,9 @@ struct RecordedCase {
 /// A table of docs/divergence.md with the columns: case, one per mode of the daemon, reason. A case is `name`,
 /// `flavour/name` or `flavour/state/name`; a final `*` makes it a prefix. The first matching row counts. The
 /// cell `as recorded` allows no difference.
-class AdmittedTable {
+class DivergenceTable {
 public:
-    explicit AdmittedTable(std::string_view heading);
+    explicit DivergenceTable(std::string_view heading);
     /// Returns an error for a difference without a row or a row without a difference; otherwise an empty text.
     [[nodiscard]] std::string check_case(const RecordedCase& recorded, std::size_t column,
                                          const std::string& actual, bool differs);

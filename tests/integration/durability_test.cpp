@@ -26,7 +26,7 @@ void kill_at_random(int kills) {
 
     const TempDir work{"conductord-kill"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     for (int kill = 0; kill < kills; ++kill) {
         daemon.start();
@@ -50,8 +50,8 @@ void kill_at_random(int kills) {
     CHECK(compare_log(daemon.store(), account).empty());
 }
 
-struct Faulty {
-    explicit Faulty(const std::string& compat = "none") {
+struct FaultyDiskDaemon {
+    explicit FaultyDiskDaemon(const std::string& compat = "none") {
         daemon.set("OP_CONDUCTOR_COMPAT", compat);
         daemon.start();
         REQUIRE(daemon.leads());
@@ -68,7 +68,7 @@ struct Faulty {
                              {"CONDUCTOR_DISK_FAULTS", (work.path() / "fault").string()}},
                             {}}};
     std::unique_ptr<HttpClient> client;
-    Account account;
+    CommitAccount account;
 };
 
 }  // namespace
@@ -87,7 +87,7 @@ TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head 
     const auto& large =
         *std::ranges::max_element(blocks(), {}, [](const auto& block) { return block.envelope.ssz.size(); });
     const auto client = daemon.client();
-    Account account;
+    CommitAccount account;
     std::uintmax_t most = 0;
     std::uint64_t number = 1'000'000;
     for (int i = 0; i < 300; ++i) {  // 600 MB
@@ -127,7 +127,7 @@ TEST_CASE("SIGTERM during a commit answers it and ends with code 0", "[integrati
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
     REQUIRE(daemon.leads());
-    Account account;
+    CommitAccount account;
     const auto client = daemon.client(10s);
     const auto& large = blocks().back();
     std::thread terminator{[&] {
@@ -164,7 +164,7 @@ TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0
 
 TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing acknowledged is lost",
           "[integration][durability][S-68][S-74]") {
-    Faulty node{GENERATE("none", "go")};
+    FaultyDiskDaemon node{GENERATE("none", "go")};
     const auto raft = node.daemon.raft_address();
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
     node.fault("fail");
@@ -185,7 +185,7 @@ TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing ac
 }
 
 TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[integration][durability][S-68]") {
-    Faulty node;
+    FaultyDiskDaemon node;
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
     node.fault("hang 3");
     std::string answer;

@@ -30,14 +30,14 @@ std::string readiness(Site& site) {
 /// A member other than `than` reports that it leads.
 bool another_leads(Sites& sites, std::size_t than) {
     return eventually(time_limit, [&] {
-        const auto leads = sites.leader();
-        return leads >= 0 && static_cast<std::size_t>(leads) != than;
+        const auto leader = sites.leader();
+        return leader >= 0 && static_cast<std::size_t>(leader) != than;
     });
 }
 
 /// seq-1 and seq-3 acknowledge blocks that seq-2 lacks. Then both are killed, and seq-3 loses its disk.
-void lose_a_disk(Sites& sites, Account& account, std::uint64_t& number) {
-    sites.introduce();
+void lose_a_disk(Sites& sites, CommitAccount& account, std::uint64_t& number) {
+    sites.configure_peers();
     REQUIRE(sites.form() == "");
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
@@ -65,9 +65,9 @@ int leaders_seen(Sites& sites, const std::vector<std::size_t>& members) {
 
 TEST_CASE("followers detect a killed leader by refused connections, but not a frozen one",
           "[integration][failover][C-91]") {
-    Sites sites{three("failover-gone")};
+    Sites sites{three_hosts("failover-gone")};
     REQUIRE(sites.form() == "");
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     REQUIRE(sites.commit(account, small_block(number++)).empty());
 
@@ -105,7 +105,7 @@ TEST_CASE("followers detect a killed leader by refused connections, but not a fr
 
 TEST_CASE("with raft.fast-failover off a killed leader is replaced after the usual timeout",
           "[integration][failover]") {
-    Sites sites{three("failover-off")};
+    Sites sites{three_hosts("failover-off")};
     for (std::size_t i = 0; i < sites.size(); ++i)
         sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_FAST_FAILOVER", "false");
     REQUIRE(sites.form() == "");
@@ -115,8 +115,8 @@ TEST_CASE("with raft.fast-failover off a killed leader is replaced after the usu
 }
 
 TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[integration][failover][S-71]") {
-    Sites sites{three("failover-wiped")};
-    Account account;
+    Sites sites{three_hosts("failover-wiped")};
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     lose_a_disk(sites, account, number);
 
@@ -137,10 +137,10 @@ TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[
     CHECK(readiness(sites.at(2)).find("200") == 0);
 
     // It votes again: without the leader, the other two continue.
-    const auto leads = static_cast<std::size_t>(sites.leader());
-    sites.kill(leads);
+    const auto leader = static_cast<std::size_t>(sites.leader());
+    sites.kill(leader);
     CHECK(sites.commit(account, small_block(number++)).empty());
-    REQUIRE(sites.start(leads));
+    REQUIRE(sites.start(leader));
     REQUIRE(sites.all_reach(number - 1));
     for (std::size_t i = 0; i < sites.size(); ++i) {
         INFO(sites.at(i).id);
@@ -150,8 +150,8 @@ TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[
 }
 
 TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][failover][S-71]") {
-    Sites sites{three("failover-new")};
-    Account account;
+    Sites sites{three_hosts("failover-new")};
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     lose_a_disk(sites, account, number);
     sites.at(2).daemon.set("OP_CONDUCTOR_RAFT_JOIN", "new");
@@ -162,10 +162,10 @@ TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][f
 
 TEST_CASE("a wiped member with the bootstrap flag rejoins its cluster and creates no second one",
           "[integration][failover]") {
-    Sites sites{three("failover-bootstrap")};
-    sites.introduce();
+    Sites sites{three_hosts("failover-bootstrap")};
+    sites.configure_peers();
     REQUIRE(sites.form() == "");
-    Account account;
+    CommitAccount account;
     std::uint64_t number = 1'000'000;
     for (int i = 0; i < 10; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     sites.kill(0);  // the one that bootstrapped, and still has the flag

@@ -14,7 +14,7 @@ std::string bytes_of(const wire::Reply& reply) {
     return std::string{as_text(wire::encode(reply).span())};
 }
 
-wire::Reply sane_reply(const wire::Request& request, const consensus::Sender& self) {
+wire::Reply correct_reply(const wire::Request& request, const consensus::Sender& self) {
     const auto rpc = wire::rpc_of(request);
     if (const auto* append = std::get_if<wire::AppendEntries>(&request)) {
         consensus::AppendReply reply;
@@ -59,8 +59,8 @@ FaultyMember::~FaultyMember() {
 
 void FaultyMember::accept() {
     while (!ending_.load()) {
-        pollfd look{listener_, POLLIN, 0};
-        if (::poll(&look, 1, 50) <= 0) continue;
+        pollfd readable{listener_, POLLIN, 0};
+        if (::poll(&readable, 1, 50) <= 0) continue;
         const int socket = ::accept4(listener_, nullptr, nullptr, SOCK_CLOEXEC);
         if (socket >= 0) serving_.emplace_back([this, socket] { serve(socket); });
     }
@@ -70,11 +70,11 @@ void FaultyMember::serve(int socket) {
     wire::RequestDecoder decoder;
     std::vector<std::uint8_t> received;
     std::string held;
-    const auto life = life_.load();
-    while (!ending_.load() && life == life_.load()) {
-        pollfd look{socket, POLLIN, 0};
-        const int ready = ::poll(&look, 1, 100);
-        if (ready == 0 && !held.empty()) send_reply(socket, std::exchange(held, {}), Behavior::sane);
+    const auto generation = generation_.load();
+    while (!ending_.load() && generation == generation_.load()) {
+        pollfd readable{socket, POLLIN, 0};
+        const int ready = ::poll(&readable, 1, 100);
+        if (ready == 0 && !held.empty()) send_reply(socket, std::exchange(held, {}), Behavior::correct);
         if (ready <= 0) continue;
         std::uint8_t bytes[65536];
         const auto got = ::recv(socket, bytes, sizeof bytes, 0);
@@ -85,10 +85,10 @@ void FaultyMember::serve(int socket) {
             if (!framed || !*framed) break;
             received.erase(received.begin(),
                            received.begin() + static_cast<std::ptrdiff_t>((*framed)->consumed));
-            ++asked_;
+            ++requests_;
             const auto behavior = behavior_.load();
-            const auto words = answer((*framed)->message, behavior, held);
-            if (!words.empty()) send_reply(socket, words, behavior);
+            const auto response = answer((*framed)->message, behavior, held);
+            if (!response.empty()) send_reply(socket, response, behavior);
             if (behavior == Behavior::truncated) ::shutdown(socket, SHUT_RDWR);
         }
     }
@@ -96,12 +96,12 @@ void FaultyMember::serve(int socket) {
 }
 
 std::string FaultyMember::answer(const wire::Request& request, Behavior behavior, std::string& held) {
-    const auto sane = bytes_of(sane_reply(request, {ServerId{id_}, address_}));
+    const auto correct = bytes_of(correct_reply(request, {ServerId{id_}, address_}));
     switch (behavior) {
         case Behavior::silent:
             return {};
         case Behavior::truncated:
-            return sane.substr(0, sane.size() / 2);
+            return correct.substr(0, correct.size() / 2);
         case Behavior::wrong_type:
             return "\xa0\x81\xa4"
                    "Term"
@@ -112,15 +112,15 @@ std::string FaultyMember::answer(const wire::Request& request, Behavior behavior
         case Behavior::garbage:
             return "\xc1\xff\x00\x13 HTTP/1.1 400 Bad Request\r\n\r\n";
         case Behavior::swapped:
-            if (!held.empty()) return sane + std::exchange(held, {});
-            held = sane;
+            if (!held.empty()) return correct + std::exchange(held, {});
+            held = correct;
             return {};
-        case Behavior::sane:
+        case Behavior::correct:
         case Behavior::endless:
         case Behavior::slow:
             break;
     }
-    return std::exchange(held, {}) + sane;
+    return std::exchange(held, {}) + correct;
 }
 
 void FaultyMember::send_reply(int socket, const std::string& bytes, Behavior behavior) {

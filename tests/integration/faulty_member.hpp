@@ -14,7 +14,7 @@
 namespace conductor::test {
 
 enum class Behavior : std::uint8_t {
-    sane,
+    correct,
     silent,      ///< reads, and answers nothing
     truncated,   ///< half an answer, then the end
     wrong_type,  ///< numbers are texts
@@ -34,12 +34,12 @@ public:
 
     [[nodiscard]] std::string address() const { return address_; }
     /// Ends its connections, so that it is asked again at once.
-    void behave(Behavior behavior) {
+    void set_behavior(Behavior behavior) {
         behavior_.store(behavior);
-        ++life_;
+        ++generation_;
     }
     /// Requests that it has read.
-    [[nodiscard]] std::uint64_t asked() const { return asked_.load(); }
+    [[nodiscard]] std::uint64_t requests() const { return requests_.load(); }
 
 private:
     void accept();
@@ -50,9 +50,9 @@ private:
 
     std::string id_;
     std::string address_;
-    std::atomic<Behavior> behavior_{Behavior::sane};
-    std::atomic<std::uint64_t> life_{0};
-    std::atomic<std::uint64_t> asked_{0};
+    std::atomic<Behavior> behavior_{Behavior::correct};
+    std::atomic<std::uint64_t> generation_{0};
+    std::atomic<std::uint64_t> requests_{0};
     std::atomic<bool> ending_{false};
     int listener_{-1};
     std::vector<std::thread> serving_;

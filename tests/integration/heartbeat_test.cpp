@@ -20,7 +20,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const consensus::Sender leader{ServerId{"seq-2"}, "127.0.0.1:9"};
+const consensus::Sender fake_leader{ServerId{"seq-2"}, "127.0.0.1:9"};
 
 /// Entry 1 is the configuration. The others are invalid payloads, which are stored anyway.
 consensus::AppendRequest entry_of(std::uint64_t index, std::size_t bytes) {
@@ -47,7 +47,7 @@ double longest_answer(const std::string& address, const std::atomic<bool>& over)
     consensus::AppendRequest beat;
     beat.term = Term{2};
     beat.heartbeat = true;
-    const auto bytes = bytes_of(leader, beat);
+    const auto bytes = bytes_of(fake_leader, beat);
     const int socket = dial(address);
     double longest = 0;
     while (!over.load()) {
@@ -69,13 +69,13 @@ double longest_answer(const std::string& address, const std::atomic<bool>& over)
 TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, and while the disk hangs",
           "[cluster][wire][C-10]") {
     const TempDir work{"heartbeats"};
-    const auto order = work.path() / "fault";
+    const auto fault_file = work.path() / "fault";
     ConductorDaemon daemon{{conductord_program(),
                             work.path(),
                             "seq-1",
                             {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"},
                              {"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
-                             {"CONDUCTOR_DISK_FAULTS", order.string()}},
+                             {"CONDUCTOR_DISK_FAULTS", fault_file.string()}},
                             {}}};
     daemon.start();
     REQUIRE(daemon.serves());
@@ -84,7 +84,7 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
     const auto stored = [&](const consensus::Message& message, wire::Rpc rpc) {
         const timeval unhurried{30, 0};
         ::setsockopt(bulk, SOL_SOCKET, SO_SNDTIMEO, &unhurried, sizeof unhurried);
-        return send_all(bulk, bytes_of(leader, message)) && answer_on(bulk, rpc, 30s).has_value();
+        return send_all(bulk, bytes_of(fake_leader, message)) && answer_on(bulk, rpc, 30s).has_value();
     };
     // Before its log is open it hangs up.
     REQUIRE(eventually(time_limit, [&] {
@@ -98,7 +98,7 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
     SECTION("an append of 100 MB") {}
     SECTION("a disk that hangs for three seconds") {
         busy = entry_of(2, 100);
-        std::ofstream{order} << "hang 3";
+        std::ofstream{fault_file} << "hang 3";
     }
     SECTION("a snapshot") {
         consensus::SnapshotRequest snapshot;

@@ -47,8 +47,8 @@ bool seals(const SimnodeProcess& node, std::uint64_t count) {
 }  // namespace
 
 TEST_CASE("conductor_status reports members, heads and the reasons for changes of leadership", "[operating]") {
-    Sites sites{three("status", frequent_checks)};
-    sites.introduce();
+    Sites sites{three_hosts("status", frequent_checks)};
+    sites.configure_peers();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
     auto& first = sites.at(0).daemon;
@@ -62,7 +62,7 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
     CHECK(report.address == first.raft_address());
     REQUIRE(report.servers.size() == 3);
     CHECK(report.servers[1].rpc == "http://127.0.0.1:" + std::to_string(sites.at(1).daemon.port()));
-    CHECK(eventually(time_limit, [&] { return sites.figure(0, "op_conductor_active") == 1; }));
+    CHECK(eventually(time_limit, [&] { return sites.metric(0, "op_conductor_active") == 1; }));
 
     sites.at(0).node.kill();
     REQUIRE(eventually(time_limit, [&] { return history_of(first).find("new_leader") != std::string::npos; }));
@@ -71,7 +71,7 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
                                       Contains("stepped_down seq-1"));
     CHECK_FALSE(report_of(first).health_reason.empty());
     // The stop cannot be confirmed, but a dead node must not count as a second sequencer.
-    CHECK(eventually(time_limit, [&] { return sites.figure(0, "op_conductor_active") == 0; }));
+    CHECK(eventually(time_limit, [&] { return sites.metric(0, "op_conductor_active") == 0; }));
     CHECK_FALSE(report_of(first).sequencing.has_value());
 
     const auto leader = static_cast<std::size_t>(sites.leader());
@@ -81,8 +81,8 @@ TEST_CASE("conductor_status reports members, heads and the reasons for changes o
 }
 
 TEST_CASE("a rolling restart that leaves all members paused is warned about before and after", "[operating]") {
-    Sites sites{three("rolling", frequent_checks)};
-    sites.introduce();
+    Sites sites{three_hosts("rolling", frequent_checks)};
+    sites.configure_peers();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
     for (const std::size_t i : {1U, 2U}) {
@@ -104,7 +104,7 @@ TEST_CASE("a rolling restart that leaves all members paused is warned about befo
 
 TEST_CASE("a sequencer started by hand on the only survivor keeps running, also across a restart",
           "[operating]") {
-    Sites sites{three("survivor", frequent_checks)};
+    Sites sites{three_hosts("survivor", frequent_checks)};
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
     auto& survivor = sites.at(2);
@@ -127,7 +127,7 @@ TEST_CASE("a sequencer started by hand on the only survivor keeps running, also 
 }
 
 TEST_CASE("a follower stops a sequencer that is started by hand while the leader is alive", "[operating]") {
-    Sites sites{three("second-sequencer", frequent_checks)};
+    Sites sites{three_hosts("second-sequencer", frequent_checks)};
     REQUIRE(sites.form() == "");
     REQUIRE(sites.call(2, "conductor_resume").find("error") == std::string::npos);
     REQUIRE(start_by_hand(sites.at(2).node));
@@ -136,7 +136,7 @@ TEST_CASE("a follower stops a sequencer that is started by hand while the leader
 
 TEST_CASE("a restarted member that finds its node sequencing and no leader stops it after the grace period",
           "[operating][S-38]") {
-    Sites sites{three("grace", frequent_checks)};
+    Sites sites{three_hosts("grace", frequent_checks)};
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
     for (std::size_t i = 0; i < sites.size(); ++i) sites.kill(i);
@@ -190,8 +190,8 @@ TEST_CASE(
 }
 
 TEST_CASE("conductor_bootstrap is refused while a listed conductor is silent or in a cluster", "[operating]") {
-    Sites sites{three("bootstrap", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}})};
-    sites.introduce();
+    Sites sites{three_hosts("bootstrap", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}})};
+    sites.configure_peers();
     const auto start = [&](std::size_t i) {
         return sites.start(i) && sites.at(i).daemon.process().line_with("OpConductor started", time_limit);
     };
@@ -205,7 +205,7 @@ TEST_CASE("conductor_bootstrap is refused while a listed conductor is silent or 
 }
 
 TEST_CASE("members that all return under new addresses are not ready and name both addresses", "[operating]") {
-    Sites sites{three("moved")};
+    Sites sites{three_hosts("moved")};
     REQUIRE(sites.form() == "");
     auto& first = sites.at(0).daemon;
     const auto listed = first.raft_address();
@@ -222,7 +222,7 @@ TEST_CASE("members that all return under new addresses are not ready and name bo
 }
 
 TEST_CASE("a member that is listed under another name for its address is ready", "[operating]") {
-    Sites sites{three("alias")};
+    Sites sites{three_hosts("alias")};
     REQUIRE((sites.start(0) && sites.start(1)));
     REQUIRE(sites.leader() == 0);
     const auto port = std::to_string(sites.at(1).daemon.raft_port());
@@ -236,8 +236,8 @@ TEST_CASE("a member that is listed under another name for its address is ready",
 
 TEST_CASE("the Raft port of a new member is open when its RPC responds, although a listed conductor hangs",
           "[operating]") {
-    Sites sites{three("add-at-once")};
-    sites.introduce();
+    Sites sites{three_hosts("add-at-once")};
+    sites.configure_peers();
     REQUIRE((sites.start(0) && sites.start(2)));
     REQUIRE(sites.leader() == 0);
     sites.at(2).daemon.process().signal(SIGSTOP);

@@ -14,7 +14,7 @@ namespace {
 using rpc::test::Line;
 
 /// Above every recorded block, so that a commit of one changes nothing.
-constexpr std::uint64_t high{1'000'000};
+constexpr std::uint64_t high_block_number{1'000'000};
 
 Variables variables(const std::string& id, const std::string& compat, bool bootstrap) {
     return {{"OP_CONDUCTOR_RAFT_SERVER_ID", id},
@@ -26,7 +26,7 @@ bool contains(const std::string& text, std::string_view part) {
     return text.find(part) != std::string::npos;
 }
 
-void put(SequencingHost& host, bool paused, bool overridden) {
+void set_state(SequencingHost& host, bool paused, bool overridden) {
     const auto word = [](bool on) { return on ? "true" : "false"; };
     if (host.ask("conductor_paused") != word(paused))
         (void)host.ask(paused ? "conductor_pause" : "conductor_resume");
@@ -71,7 +71,7 @@ RecordedHosts::RecordedHosts(const std::string& flavour, const std::string& comp
     committer_ = std::make_unique<SequencingHost>(name + "-taker", variables(leader_id, compat, true));
 }
 
-std::string RecordedHosts::set() {
+std::string RecordedHosts::start() {
     if (auto wrong = leader_->sequence_by_hand(); !wrong.empty()) return "leader: " + wrong;
     if (!follower_->start_daemon()) return "the follower does not serve";
     const auto address = follower_->daemon().raft_address(time_limit);
@@ -83,7 +83,7 @@ std::string RecordedHosts::set() {
     if (!committer_->start_daemon() || !committer_->returns("conductor_leader", "true") ||
         !committer_->returns("conductor_paused", "true"))
         return "the daemon for commits is not a paused leader";
-    const auto block = small_block(high);
+    const auto block = small_block(high_block_number);
     const auto answer = committer_->daemon().client()->post(block.path(), block.content_type(), block.body);
     return answer && answer->status == 200 && !contains(answer->body, "error") ? "" : "no high head";
 }
@@ -105,7 +105,7 @@ void RecordedHosts::change_to(int phase) {
         unhealthy_ = false;
         leader_->daemon().process().kill_hard();
     }
-    if (phase == 3) put(*follower_, false, false);
+    if (phase == 3) set_state(*follower_, false, false);
 }
 
 SequencingHost& RecordedHosts::host_for(const Line& recorded) {
@@ -115,7 +115,8 @@ SequencingHost& RecordedHosts::host_for(const Line& recorded) {
     if (commits && state.starts_with("leader")) return *committer_;
     auto& host = state.starts_with("leader") ? *leader_ : *follower_;
     if (phase(recorded) > 2) return host;
-    put(host, contains(state, "paused") || state.starts_with("quorum lost"), contains(state, "overridden"));
+    set_state(host, contains(state, "paused") || state.starts_with("quorum lost"),
+              contains(state, "overridden"));
     if (const auto healthy = recorded_health(recorded)) {
         if (phase(recorded) != 1 && unhealthy_ == *healthy) host.make_head_stale(!*healthy);
         unhealthy_ = !*healthy;

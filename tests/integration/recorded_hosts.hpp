@@ -31,7 +31,7 @@ public:
     RecordedHosts(const std::string& flavour, const std::string& compat);
 
     /// Starts the three daemons and waits for their roles. Returns an error, or an empty text.
-    [[nodiscard]] std::string set();
+    [[nodiscard]] std::string start();
     /// The daemon for this case, in the state that was recorded.
     [[nodiscard]] SequencingHost& host_for(const rpc::test::Line& recorded);
     /// The request's bytes, with the recorded member addresses replaced by local ones.

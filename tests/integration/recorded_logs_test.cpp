@@ -15,12 +15,12 @@ using namespace std::chrono_literals;
 namespace {
 
 /// Keys whose values differ between runs.
-const std::set<std::string> own_values{"addr", "conn",        "consensus",  "duration",     "endpoint",
-                                       "hash", "latestHead",  "listenAddr", "node",         "number",
-                                       "port", "remote_addr", "reqid",      "response_len", "version"};
+const std::set<std::string> variable_keys{"addr", "conn",        "consensus",  "duration",     "endpoint",
+                                          "hash", "latestHead",  "listenAddr", "node",         "number",
+                                          "port", "remote_addr", "reqid",      "response_len", "version"};
 
 std::string plain_value(const std::string& key, const std::string& value) {
-    if (own_values.contains(key)) return "#";
+    if (variable_keys.contains(key)) return "#";
     if (value.starts_with("seq-")) return "seq-#";
     return value.substr(0, value.find('\n'));  // Base's fork appends a Go stack trace
 }
@@ -45,8 +45,8 @@ std::string nearest(const LogLine& recorded, const std::vector<LogLine>& actual)
     return best;
 }
 
-int compare(AdmittedTable& admitted, std::size_t column, const std::string& story, const std::string& file,
-            const std::string& output) {
+int compare(DivergenceTable& divergences, std::size_t column, const std::string& scenario,
+            const std::string& file, const std::string& output) {
     const auto actual = log_lines(output);
     std::set<std::string> seen;
     int compared = 0;
@@ -56,15 +56,15 @@ int compare(AdmittedTable& admitted, std::size_t column, const std::string& stor
         if (!seen.insert(line.level + " " + summary).second) continue;
         ++compared;
         const auto differs = nearest(line, actual);
-        const RecordedCase recorded{file.substr(0, file.find('.')), story, summary};
+        const RecordedCase recorded{file.substr(0, file.find('.')), scenario, summary};
         INFO(file << ": " << line.level << " " << summary);
-        const auto wrong = admitted.check_case(recorded, column, differs, !differs.empty());
+        const auto wrong = divergences.check_case(recorded, column, differs, !differs.empty());
         CHECK(wrong == "");
     }
     return compared;
 }
 
-Variables spoken(const std::string& format, const std::string& level, const std::string& compat) {
+Variables log_variables(const std::string& format, const std::string& level, const std::string& compat) {
     return {{"OP_CONDUCTOR_LOG_FORMAT", format},      {"OP_CONDUCTOR_LOG_LEVEL", level},
             {"OP_CONDUCTOR_LOG_COLOR", "false"},      {"OP_CONDUCTOR_COMPAT", compat},
             {"OP_CONDUCTOR_METRICS_ENABLED", "true"}, {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
@@ -72,8 +72,8 @@ Variables spoken(const std::string& format, const std::string& level, const std:
 }
 
 /// Bootstrap, election, resume, pause, an invalid request, shutdown.
-std::string bootstrap_story(const std::string& format, const std::string& compat) {
-    SequencingHost host{"bootstrap-" + format + "-" + compat, spoken(format, "debug", compat)};
+std::string log_of_bootstrap(const std::string& format, const std::string& compat) {
+    SequencingHost host{"bootstrap-" + format + "-" + compat, log_variables(format, "debug", compat)};
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_leader", "true"));
     CHECK(host.ask("conductor_paused") == "true");
@@ -88,8 +88,8 @@ std::string bootstrap_story(const std::string& format, const std::string& compat
 }
 
 /// Restart with an existing chain, election, sequencing, pause, resume, shutdown.
-std::string member_story(const std::string& format, const std::string& level, const std::string& compat) {
-    SequencingHost host{"member-" + format + "-" + compat, spoken(format, level, compat)};
+std::string log_of_member(const std::string& format, const std::string& level, const std::string& compat) {
+    SequencingHost host{"member-" + format + "-" + compat, log_variables(format, level, compat)};
     REQUIRE(host.sequence_by_hand() == "");
     REQUIRE(host.rest());
     REQUIRE(host.daemon().stop() == 0);
@@ -110,21 +110,21 @@ std::string member_story(const std::string& format, const std::string& level, co
 
 TEST_CASE("the daemon logs the recorded lines of op-conductor, except for the documented differences",
           "[corpus][logs][S-57]") {
-    AdmittedTable admitted{"daemon: recorded lines that it says differently"};
+    DivergenceTable divergences{"daemon: recorded lines that it says differently"};
     const std::vector<std::string> modes{"none", "go"};
     int compared = 0;
     for (std::size_t column = 0; column < modes.size(); ++column) {
         for (const std::string format : {"text", "logfmtms", "json", "jsonms"}) {
-            const auto output = bootstrap_story(format, modes[column]);
+            const auto output = log_of_bootstrap(format, modes[column]);
             for (const std::string flavour : {"okx", "base"})
-                compared += compare(admitted, column, "bootstrap", flavour + "-bootstrap-" + format + ".stdout",
-                                    output);
+                compared += compare(divergences, column, "bootstrap",
+                                    flavour + "-bootstrap-" + format + ".stdout", output);
         }
-        compared += compare(admitted, column, "member", "okx-member-logfmt-debug.stdout.gz",
-                            member_story("logfmt", "debug", modes[column]));
-        compared += compare(admitted, column, "member", "okx-member-logfmtms-info.stdout",
-                            member_story("logfmtms", "info", modes[column]));
+        compared += compare(divergences, column, "member", "okx-member-logfmt-debug.stdout.gz",
+                            log_of_member("logfmt", "debug", modes[column]));
+        compared += compare(divergences, column, "member", "okx-member-logfmtms-info.stdout",
+                            log_of_member("logfmtms", "info", modes[column]));
     }
     CHECK(compared > 400);
-    CHECK(admitted.unused() == std::vector<std::string>{});
+    CHECK(divergences.unused() == std::vector<std::string>{});
 }

@@ -39,13 +39,14 @@ std::vector<Line> one_or_several(const Line& line, const std::string& one, const
 }
 
 struct Replay {
-    AdmittedTable& admitted;
+    DivergenceTable& divergences;
     std::size_t column;
     int compared{0};
 
-    void check_case(const RecordedCase& recorded, const Answer& actual, const Answer& expected) {
+    void check_case(const RecordedCase& recorded, const NormalizedResponse& actual,
+                    const NormalizedResponse& expected) {
         ++compared;
-        const auto wrong = admitted.check_case(recorded, column, summary(actual), !(actual == expected));
+        const auto wrong = divergences.check_case(recorded, column, summary(actual), !(actual == expected));
         INFO("ours   " << actual << "\n theirs " << expected);
         CHECK(wrong == "");
     }
@@ -86,12 +87,12 @@ struct Replay {
     }
 };
 
-int replay(AdmittedTable& admitted, std::size_t column, const std::string& compat) {
-    Replay replay{admitted, column};
+int replay(DivergenceTable& divergences, std::size_t column, const std::string& compat) {
+    Replay replay{divergences, column};
     std::set<std::string> left_out;
     for (const std::string flavour : {"okx", "base"}) {
         RecordedHosts hosts{flavour, compat};
-        REQUIRE(hosts.set() == "");
+        REQUIRE(hosts.start() == "");
         auto lines = rpc::test::recorded_lines("rpc/" + flavour + ".jsonl.gz");
         std::ranges::stable_sort(lines, {}, RecordedHosts::phase);
         int phase = 0;
@@ -109,8 +110,8 @@ int replay(AdmittedTable& admitted, std::size_t column, const std::string& compa
 
 TEST_CASE("the daemon's responses match the recordings, except for the documented differences",
           "[corpus][rpc][S-50][S-74]") {
-    AdmittedTable admitted{"daemon: recorded requests that are answered differently"};
-    CHECK(replay(admitted, 0, "none") > 820);
-    CHECK(replay(admitted, 1, "go") > 820);
-    CHECK(admitted.unused() == std::vector<std::string>{});
+    DivergenceTable divergences{"daemon: recorded requests that are answered differently"};
+    CHECK(replay(divergences, 0, "none") > 820);
+    CHECK(replay(divergences, 1, "go") > 820);
+    CHECK(divergences.unused() == std::vector<std::string>{});
 }

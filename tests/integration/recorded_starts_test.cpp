@@ -22,9 +22,9 @@ namespace fs = std::filesystem;
 
 /// The environment of the recordings: a node, a rollup configuration, a file in place of a directory, and an
 /// occupied port.
-class Place {
+class StartFixture {
 public:
-    Place()
+    StartFixture()
         : work_{"recorded-starts"},
           node_{{conductord_program().parent_path() / "simnode", work_.path(), "node-1", {}}} {
         node_.start();
@@ -35,7 +35,7 @@ public:
     }
 
     /// Maps a recorded path or port to the one of this test. `number` gives each start its own directory.
-    [[nodiscard]] std::string here(const std::string& name, const std::string& value, int number) const {
+    [[nodiscard]] std::string localized(const std::string& name, const std::string& value, int number) const {
         const auto port = pattern::matches(value, R"(127\.0\.0\.1:2[12]0([0-9][0-9]))");
         if (!port.empty())
             return port[0].group == "20" || port[0].group == "40" ? node_.el_url() : node_.cl_url();
@@ -67,7 +67,7 @@ private:
 };
 
 /// The result in the notation of docs/divergence.md, and the first line of a usage error.
-struct End {
+struct StartOutcome {
     std::string text;
     std::string usage;
 };
@@ -83,19 +83,20 @@ std::string usage_line(const std::string& output) {
     return output.starts_with("Incorrect Usage: ") ? output.substr(0, output.find('\n')) : std::string{};
 }
 
-End recorded_end(const Place& place, const Line& line) {
+StartOutcome recorded_outcome(const StartFixture& fixture, const Line& line) {
     const auto code = std::to_string(line.number("exit"));
     const auto output = line.bytes("stdout");
     if (line.raw("had_to_be_stopped")->raw == "true") return {"runs, exit " + code, ""};
-    return {"exit " + code + ": " + place.plain(crit_text(output)), usage_line(output)};
+    return {"exit " + code + ": " + fixture.plain(crit_text(output)), usage_line(output)};
 }
 
-End our_end(const Place& place, const Line& line, const std::string& compat, int number) {
+StartOutcome actual_outcome(const StartFixture& fixture, const Line& line, const std::string& compat,
+                            int number) {
     std::map<std::string, std::string> environment{{"OP_CONDUCTOR_COMPAT", compat}};
     json::MemberCursor variables{*line.raw("env")};
     while (const auto variable = variables.next()) {
         const auto name = json::unescape(variable->key);
-        environment[name] = place.here(name, json::unescape(variable->value.raw), number);
+        environment[name] = fixture.localized(name, json::unescape(variable->value.raw), number);
     }
     // Another process may use the default port, so listen on a loopback address that is unique to this test.
     const auto port = environment.find("OP_CONDUCTOR_CONSENSUS_PORT");
@@ -108,18 +109,18 @@ End our_end(const Place& place, const Line& line, const std::string& compat, int
     json::ElementCursor items{*line.raw("args")};
     while (const auto item = items.next()) words.push_back(json::unescape(item->raw));
 
-    DaemonProcess process{
-        {conductord_program(), words, environment, place.work() / ("out-" + std::to_string(number) + ".log")}};
+    DaemonProcess process{{conductord_program(), words, environment,
+                           fixture.work() / ("out-" + std::to_string(number) + ".log")}};
     const bool runs = process.line_with("OpConductor started", time_limit).has_value();
     if (runs) process.signal(SIGTERM);
     const auto code = process.wait(10s);
     const auto output = process.output();
     const auto end = code ? "exit " + std::to_string(*code) : std::string{"no end"};
-    return {runs ? "runs, " + end : end + ": " + place.plain(crit_text(output)), usage_line(output)};
+    return {runs ? "runs, " + end : end + ": " + fixture.plain(crit_text(output)), usage_line(output)};
 }
 
 /// Our message may add further problems, the name of the flag, or similar names.
-bool covers(const End& actual, const End& expected) {
+bool covers(const StartOutcome& actual, const StartOutcome& expected) {
     const auto colon = expected.text.find(": ");
     const bool same = colon == std::string::npos
                           ? actual.text == expected.text
@@ -132,24 +133,24 @@ bool covers(const End& actual, const End& expected) {
 
 TEST_CASE("a real daemon ends the recorded starts as op-conductor did, but for the admitted differences",
           "[corpus][starts]") {
-    AdmittedTable admitted{"daemon: recorded starts that end differently"};
-    Place place;
+    DivergenceTable divergences{"daemon: recorded starts that end differently"};
+    StartFixture fixture;
     int compared = 0;
     for (const std::string flavour : {"okx", "base"}) {
         for (const auto& line : rpc::test::recorded_lines("config/bad-starts-" + flavour + ".jsonl.gz")) {
-            const auto expected = recorded_end(place, line);
+            const auto expected = recorded_outcome(fixture, line);
             for (std::size_t column = 0; column < 2; ++column) {
                 const RecordedCase recorded{flavour, column == 0 ? "none" : "go", line.need("name")};
-                const auto actual = our_end(place, line, recorded.state, ++compared);
+                const auto actual = actual_outcome(fixture, line, recorded.state, ++compared);
                 INFO(flavour << "/" << recorded.name << ", compat=" << recorded.state);
                 INFO("ours   " << actual.text << actual.usage << "\n theirs " << expected.text
                                << expected.usage);
                 const auto wrong =
-                    admitted.check_case(recorded, column, actual.text, !covers(actual, expected));
+                    divergences.check_case(recorded, column, actual.text, !covers(actual, expected));
                 CHECK(wrong == "");
             }
         }
     }
     CHECK(compared > 200);
-    CHECK(admitted.unused() == std::vector<std::string>{});
+    CHECK(divergences.unused() == std::vector<std::string>{});
 }

@@ -13,8 +13,8 @@ using namespace std::chrono_literals;
 namespace {
 
 /// A host whose disk can be made to hang or fail, with timeouts long enough for a hang.
-struct OnSlowDisk {
-    explicit OnSlowDisk(const std::string& name)
+struct FaultyDiskHost {
+    explicit FaultyDiskHost(const std::string& name)
         : host{name, measured({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
                                {"CONDUCTOR_DISK_FAULTS", (faults.path() / "order").string()},
                                {"OP_CONDUCTOR_STORAGE_STALL_TIMEOUT", "60s"}})} {}
@@ -38,7 +38,7 @@ TEST_CASE("the sequencer restarts on a block whose commit was late, and its repl
           "[sequencing][S-67]") {
     const bool in_flight = GENERATE(true, false);
     CAPTURE(in_flight);
-    OnSlowDisk slow{in_flight ? "late-in-flight" : "late-applied"};
+    FaultyDiskHost slow{in_flight ? "late-in-flight" : "late-applied"};
     auto& node = slow.host.node();
     REQUIRE(slow.host.sequence());
     const auto failed = node.count("commits_failed");
@@ -63,7 +63,7 @@ TEST_CASE("the sequencer restarts on a block whose commit was late, and its repl
 }
 
 TEST_CASE("a leader whose disk fails stops its node before it ends", "[sequencing]") {
-    const OnSlowDisk bad{"disk-fails"};
+    const FaultyDiskHost bad{"disk-fails"};
     REQUIRE(bad.host.sequence());
     bad.fail();
     CHECK(bad.host.daemon().process().wait(15s) == 74);

@@ -15,22 +15,22 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const Variables impatient{{"OP_CONDUCTOR_NODE_RPC_TIMEOUT", "300ms"},
-                          {"OP_CONDUCTOR_EXECUTION_RPC_TIMEOUT", "300ms"},
-                          {"OP_CONDUCTOR_HEALTHCHECK_TIMEOUT", "300ms"}};
+const Variables short_timeouts{{"OP_CONDUCTOR_NODE_RPC_TIMEOUT", "300ms"},
+                               {"OP_CONDUCTOR_EXECUTION_RPC_TIMEOUT", "300ms"},
+                               {"OP_CONDUCTOR_HEALTHCHECK_TIMEOUT", "300ms"}};
 
-struct Asked {
+struct NodeCall {
     const char* surface;
     const char* method;
 };
 
 /// Each call of a leader that finds its node stopped and one block behind.
-const std::vector<Asked> of_a_start{{"cl", "admin_sequencerActive"},   {"el", "eth_getBlockByNumber"},
-                                    {"cl", "admin_postUnsafePayload"}, {"cl", "admin_startSequencer"},
-                                    {"cl", "optimism_syncStatus"},     {"cl", "opp2p_peerStats"}};
+const std::vector<NodeCall> calls_of_start{{"cl", "admin_sequencerActive"},   {"el", "eth_getBlockByNumber"},
+                                           {"cl", "admin_postUnsafePayload"}, {"cl", "admin_startSequencer"},
+                                           {"cl", "optimism_syncStatus"},     {"cl", "opp2p_peerStats"}};
 
-void spoil(SequencingHost& host, const Asked& asked, const std::string& how) {
-    host.fault(asked.surface, "{\"method\":\"" + std::string{asked.method} + "\"," + how + "}");
+void inject_fault(SequencingHost& host, const NodeCall& call, const std::string& how) {
+    host.fault(call.surface, "{\"method\":\"" + std::string{call.method} + "\"," + how + "}");
 }
 
 void stop_one_behind(SequencingHost& host) {
@@ -39,8 +39,8 @@ void stop_one_behind(SequencingHost& host) {
 }
 
 /// A failed stop is retried until it succeeds.
-void stops_in_the_end(SequencingHost& host, const std::string& how) {
-    spoil(host, {"cl", "admin_stopSequencer"}, how);
+void check_stop_is_retried(SequencingHost& host, const std::string& how) {
+    inject_fault(host, {"cl", "admin_stopSequencer"}, how);
     host.make_head_stale(true);
     CHECK(eventually(time_limit, [&] { return host.calls("admin_stopSequencer") > 0; }));
     CHECK(host.ask("conductor_leader") == "true");
@@ -50,8 +50,8 @@ void stops_in_the_end(SequencingHost& host, const std::string& how) {
 }
 
 /// The duration and the response of one call to the daemon.
-struct Timed {
-    Timed(HttpClient& client, std::string_view method) {
+struct TimedCall {
+    TimedCall(HttpClient& client, std::string_view method) {
         const auto since = std::chrono::steady_clock::now();
         result = result_of(rpc_call(client, method));
         took = std::chrono::steady_clock::now() - since;
@@ -64,9 +64,9 @@ struct Timed {
 void survives_all_calls(SequencingHost& host, const std::string& how) {
     REQUIRE(host.sequence());
     std::map<std::string, std::uint64_t> before;
-    for (const auto& asked : of_a_start) {
-        before[asked.method] = host.calls(asked.method);
-        spoil(host, asked, how + ",\"times\":1");
+    for (const auto& call : calls_of_start) {
+        before[call.method] = host.calls(call.method);
+        inject_fault(host, call, how + ",\"times\":1");
     }
     stop_one_behind(host);
     CHECK(host.produces(1, 15s));
@@ -74,7 +74,7 @@ void survives_all_calls(SequencingHost& host, const std::string& how) {
         INFO(method);
         CHECK(host.calls(method) > calls + 1);
     }
-    stops_in_the_end(host, how);
+    check_stop_is_retried(host, how);
 }
 
 }  // namespace
@@ -118,31 +118,31 @@ TEST_CASE("a node without admin_conductorEnabled is accepted with a warning", "[
 }
 
 TEST_CASE("a node that refuses each call once is started in the end", "[sequencing][faults]") {
-    SequencingHost host{"refuses", impatient};
+    SequencingHost host{"refuses", short_timeouts};
     survives_all_calls(host, R"("kind":"error","text":"refused for a test")");
 }
 
 TEST_CASE("a node that answers nonsense to each call once is started in the end", "[sequencing][faults]") {
-    SequencingHost host{"nonsense", impatient};
+    SequencingHost host{"nonsense", short_timeouts};
     survives_all_calls(host, R"("kind":"nonsense","status":200,"text":"<html>Bad Gateway</html>")");
 }
 
 TEST_CASE("the daemon keeps working while any call to the node hangs", "[sequencing][faults]") {
-    SequencingHost host{"hangs", impatient};
+    SequencingHost host{"hangs", short_timeouts};
     const std::string how{R"("kind":"hang","ms":2000)"};
     REQUIRE(host.sequence());
-    for (const auto& asked : of_a_start) {
-        INFO(asked.method);
-        const auto before = host.calls(asked.method);
-        spoil(host, asked, how);
+    for (const auto& call : calls_of_start) {
+        INFO(call.method);
+        const auto before = host.calls(call.method);
+        inject_fault(host, call, how);
         stop_one_behind(host);
-        CHECK(eventually(time_limit, [&] { return host.calls(asked.method) > before; }));
+        CHECK(eventually(time_limit, [&] { return host.calls(call.method) > before; }));
         CHECK(host.ask("conductor_leader") == "true");
         CHECK(host.status("/livez") == 200);
         host.heal();
         REQUIRE(host.produces(1));
     }
-    stops_in_the_end(host, how);
+    check_stop_is_retried(host, how);
 }
 
 TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs",
@@ -153,25 +153,25 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
                          {"OP_CONDUCTOR_EXECUTION_RPC_TIMEOUT", "2s"},
                          {"OP_CONDUCTOR_HEALTHCHECK_TIMEOUT", "2s"}}};
     REQUIRE(host.sequence());
-    auto calls = of_a_start;
+    auto calls = calls_of_start;
     calls.push_back({"cl", "admin_stopSequencer"});
-    for (const auto& asked : calls) {
-        INFO(asked.method);
+    for (const auto& call : calls) {
+        INFO(call.method);
         // The time of a trivial call before and after is subtracted as the machine's overhead. The best of five
         // attempts counts, because the machine may be busy.
         std::chrono::nanoseconds best = 1h;
         for (int round = 0; round < 5 && best > 50ms; ++round) {
-            const auto before = host.calls(asked.method);
-            spoil(host, asked, R"("kind":"hang","ms":4000)");
-            if (asked.method == std::string{"admin_stopSequencer"})
+            const auto before = host.calls(call.method);
+            inject_fault(host, call, R"("kind":"hang","ms":4000)");
+            if (call.method == std::string{"admin_stopSequencer"})
                 host.make_head_stale(true);
             else
                 stop_one_behind(host);
-            REQUIRE(eventually(time_limit, [&] { return host.calls(asked.method) > before; }));
+            REQUIRE(eventually(time_limit, [&] { return host.calls(call.method) > before; }));
             const auto client = host.daemon().client();
-            const Timed earlier{*client, "conductor_paused"};
-            const Timed pause{*client, "conductor_pause"};
-            const Timed later{*client, "conductor_paused"};
+            const TimedCall earlier{*client, "conductor_paused"};
+            const TimedCall pause{*client, "conductor_pause"};
+            const TimedCall later{*client, "conductor_paused"};
             CHECK(pause.result == "null");
             CHECK(later.result == "true");
             best = std::min(best, pause.took - std::max(earlier.took, later.took));
@@ -186,7 +186,7 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
 }
 
 TEST_CASE("a resume fails with the reason while admin_sequencerActive fails", "[sequencing][faults]") {
-    SequencingHost host{"mute", impatient};
+    SequencingHost host{"mute", short_timeouts};
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_paused", "true"));
     host.fault("cl", R"({"method":"admin_sequencerActive","kind":"error","text":"mute for a test"})");

@@ -18,8 +18,9 @@ struct Fault {
     const char* detail;   ///< in the same report; empty: not checked
 };
 
-constexpr const char* cannot_look = "msg=\"health check gave no result\" check=extra err=";
-constexpr const char* holds = "msg=\"health check reports an unhealthy sequencer\" check=extra reason=";
+constexpr const char* no_result_line = "msg=\"health check gave no result\" check=extra err=";
+constexpr const char* unhealthy_line =
+    "msg=\"health check reports an unhealthy sequencer\" check=extra reason=";
 
 const std::vector<Fault> faults{
     {"throw", "err=\"judge threw\"", "null", ""},
@@ -66,11 +67,11 @@ TEST_CASE("a gate that keeps failing is unhealthy after hold_for", "[sequencing]
     PluginHost host{"fault-gate", "org.example.sample"};
     host.write("mode = \"throw\"", "hold_for = \"3s\"\ninterval = \"200ms\"\n");
     REQUIRE(host->start_daemon());
-    REQUIRE(host->logs(std::string{cannot_look} + "\"judge threw\""));
+    REQUIRE(host->logs(std::string{no_result_line} + "\"judge threw\""));
     CHECK(host->ask("conductor_sequencerHealthy") == "true");
     CHECK(host->returns("conductor_sequencerHealthy", "false"));
     CHECK(host->logs("err=\"sequencer is not healthy: other\""));
-    CHECK(host->logged(holds) == 0);
+    CHECK(host->logged(unhealthy_line) == 0);
 }
 
 TEST_CASE("a hanging check blocks neither sequencing nor shutdown", "[sequencing][plugins][faults]") {
@@ -119,20 +120,20 @@ TEST_CASE("SIGTERM while a plugin hangs in its start ends the daemon with code 0
 
 TEST_CASE("a plugin that ends the process is named in its last line and leaves a mark",
           "[sequencing][plugins][faults]") {
-    struct End {
+    struct FatalFault {
         const char* mode;
         int code;
-        const char* words;
+        const char* message;
     };
-    const auto end =
-        GENERATE(End{"exit", 1, "called exit in judge: exiting"},
-                 End{"close-descriptors", 128 + SIGABRT, "closed descriptors of the daemon in judge: exiting"},
-                 End{"segfault", 128 + SIGSEGV, "crashed in judge: segmentation fault"});
-    CAPTURE(end.mode);
-    PluginHost host{std::string{"fault-"} + end.mode, "org.example.sample",
-                    std::string{"mode = \""} + end.mode + "\""};
-    const auto logged = host.refusal(end.code);
-    CHECK(logged.find(std::string{") "} + end.words) != std::string::npos);
+    const auto fatal = GENERATE(
+        FatalFault{"exit", 1, "called exit in judge: exiting"},
+        FatalFault{"close-descriptors", 128 + SIGABRT, "closed descriptors of the daemon in judge: exiting"},
+        FatalFault{"segfault", 128 + SIGSEGV, "crashed in judge: segmentation fault"});
+    CAPTURE(fatal.mode);
+    PluginHost host{std::string{"fault-"} + fatal.mode, "org.example.sample",
+                    std::string{"mode = \""} + fatal.mode + "\""};
+    const auto logged = host.refusal(fatal.code);
+    CHECK(logged.find(std::string{") "} + fatal.message) != std::string::npos);
     CHECK(logged.find("conductord: plugin \"extra\" (org.example.sample, ") != std::string::npos);
     std::ifstream marks{host->work() / "data" / "plugin-crashes"};
     std::string mark;

@@ -226,24 +226,25 @@ TEST_CASE("a world-writable library is refused with the command that fixes it", 
 
 TEST_CASE("a library with another ABI, a false description or a link error is refused by id",
           "[sequencing][plugins]") {
-    struct Wrong {
+    struct BadLibrary {
         const char* variant;
-        const char* words;
+        const char* message;
     };
-    const auto wrong = GENERATE(Wrong{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.1"},
-                                Wrong{"unlike_note", "differs from its note"},
-                                Wrong{"throws_in_create", "an exception left the plugin"},
-                                Wrong{"short_entry", "its entry table has 8 bytes"},
-                                Wrong{"short_descriptor", "its descriptor has 16 bytes"},
-                                Wrong{"short_table", "is missing, too short or has empty members"},
-                                Wrong{"no_symbol", "has no symbol conductor_plugin_v1"},
-                                Wrong{"misses_symbol", "undefined symbol: conductor_test_no_such_function"},
-                                Wrong{"needs_absent", "libabsent.so: cannot open shared object file"});
-    PluginHost host{wrong.variant, std::string{"org.example.raw."} + wrong.variant};
+    const auto library =
+        GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.1"},
+                 BadLibrary{"unlike_note", "differs from its note"},
+                 BadLibrary{"throws_in_create", "an exception left the plugin"},
+                 BadLibrary{"short_entry", "its entry table has 8 bytes"},
+                 BadLibrary{"short_descriptor", "its descriptor has 16 bytes"},
+                 BadLibrary{"short_table", "is missing, too short or has empty members"},
+                 BadLibrary{"no_symbol", "has no symbol conductor_plugin_v1"},
+                 BadLibrary{"misses_symbol", "undefined symbol: conductor_test_no_such_function"},
+                 BadLibrary{"needs_absent", "libabsent.so: cannot open shared object file"});
+    PluginHost host{library.variant, std::string{"org.example.raw."} + library.variant};
     const auto logged = host.refusal(1);
     INFO(logged);
-    CHECK(logged.find(std::string{"org.example.raw."} + wrong.variant) != std::string::npos);
-    CHECK(logged.find(wrong.words) != std::string::npos);
+    CHECK(logged.find(std::string{"org.example.raw."} + library.variant) != std::string::npos);
+    CHECK(logged.find(library.message) != std::string::npos);
     CHECK(logged.find("failed to load plugins") != std::string::npos);
 }
 

@@ -20,14 +20,14 @@ using namespace std::chrono_literals;
 
 namespace {
 
-struct Ended {
+struct ExitResult {
     std::optional<int> code;
     std::string output;
 };
 
 /// Starts the daemon with further variables and arguments, and waits for its exit.
-Ended run_to_exit(const std::filesystem::path& work, const std::map<std::string, std::string>& environment,
-                  const std::vector<std::string>& arguments = {}) {
+ExitResult run_to_exit(const std::filesystem::path& work, const std::map<std::string, std::string>& environment,
+                       const std::vector<std::string>& arguments = {}) {
     ConductorDaemon daemon{{conductord_program(), work, "seq-1", environment, arguments}};
     daemon.start();
     const auto code = daemon.process().wait(10s);
@@ -44,7 +44,7 @@ std::map<std::string, std::string> contents(const std::filesystem::path& directo
     return all;
 }
 
-bool printed(const Ended& ended, const std::string& text) {
+bool printed(const ExitResult& ended, const std::string& text) {
     return ended.output.find(text) != std::string::npos;
 }
 
@@ -101,7 +101,7 @@ TEST_CASE("without bootstrap the daemon serves RPC and does not lead", "[integra
     daemon.start();
     REQUIRE(daemon.serves());
     const auto client = daemon.client();
-    Account account;
+    CommitAccount account;
     CHECK(rpc_call(*client, "conductor_leader").find("false") != std::string::npos);
     CHECK(account.commit(*client, small_block(1)).find("node is not the leader") != std::string::npos);
     CHECK(client->get("/leaderz")->status == 503);
@@ -113,7 +113,7 @@ TEST_CASE("recorded blocks are acknowledged as the real conductor acknowledged t
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
     REQUIRE(daemon.leads());
-    Account account;
+    CommitAccount account;
     const auto client = daemon.client();
     for (const auto& block : blocks()) {
         INFO(block.name);
@@ -182,10 +182,10 @@ TEST_CASE("--check-config finds the errors of a start and writes nothing", "[int
     CHECK(printed(tls, "the configuration is valid"));
     for (const auto* address : {"10.0.0.1", "0.0.0.0:50050", "[::]:50050"}) {
         INFO(address);
-        const auto placeless =
+        const auto unusable =
             run_to_exit(work.path(), {{"OP_CONDUCTOR_CONSENSUS_ADVERTISED", address}}, {"--check-config"});
-        CHECK(placeless.code == 1);
-        CHECK(printed(placeless, "consensus.advertised: "));
+        CHECK(unusable.code == 1);
+        CHECK(printed(unusable, "consensus.advertised: "));
     }
 
     const auto good = run_to_exit(work.path(), {}, {"--check-config"});

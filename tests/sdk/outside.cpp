@@ -22,7 +22,7 @@ std::string sanitizer_flags() {
     return sanitize.empty() ? "" : "-fsanitize=" + sanitize;
 }
 
-void demand(const Ran& ran, const std::string& what) {
+void demand(const ScriptResult& ran, const std::string& what) {
     if (ran.code != 0) throw std::runtime_error{what + ":\n" + ran.output};
 }
 
@@ -35,8 +35,8 @@ std::string path_variable() {
     return std::string{CONDUCTOR_BUILD} + "/bin:" + (path != nullptr ? path : "/usr/bin:/bin");
 }
 
-Ran run_in(const std::string& script, const fs::path& directory,
-           const std::map<std::string, std::string>& environment) {
+ScriptResult run_in(const std::string& script, const fs::path& directory,
+                    const std::map<std::string, std::string>& environment) {
     const auto file = directory / "script.sh";
     std::ofstream{file} << script;
     DaemonProcess process{{"/bin/sh", {"-eu", file.string()}, environment, directory / "script.log"}};
@@ -93,8 +93,8 @@ const fs::path& examples() {
     return examples(compilers().front());
 }
 
-Ran run_script(const std::string& script, const fs::path& directory,
-               const std::map<std::string, std::string>& more) {
+ScriptResult run_script(const std::string& script, const fs::path& directory,
+                        const std::map<std::string, std::string>& more) {
     std::map<std::string, std::string> environment{
         {"PATH", path_variable()},
         {"CMAKE_PREFIX_PATH", sdk_prefix().string()},

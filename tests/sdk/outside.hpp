@@ -25,13 +25,13 @@ struct Compilers {
 /// The same with the first pair.
 [[nodiscard]] const std::filesystem::path& examples();
 
-struct Ran {
+struct ScriptResult {
     int code{-1};  ///< exit code; -1 after a timeout
     std::string output;
 };
 /// Runs a script of `sh -eu` in `directory`, with the SDK's prefix in the places where CMake and pkg-config
 /// look and our programs in the path.
-[[nodiscard]] Ran run_script(const std::string& script, const std::filesystem::path& directory,
-                             const std::map<std::string, std::string>& more = {});
+[[nodiscard]] ScriptResult run_script(const std::string& script, const std::filesystem::path& directory,
+                                      const std::map<std::string, std::string>& more = {});
 
 }  // namespace conductor::test

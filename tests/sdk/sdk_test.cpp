@@ -25,7 +25,7 @@ const std::vector<std::string> example_files{"health-disk-space", "health-node-p
                                              "driver-memory",     "transfer-preferred", "profile-devnet"};
 
 /// The concatenated `sh` blocks of the README.
-std::string typed(const std::string& readme) {
+std::string shell_commands(const std::string& readme) {
     std::string script;
     const std::string begin{"\n```sh\n"};
     for (auto at = readme.find(begin); at != std::string::npos; at = readme.find(begin, at)) {
@@ -97,7 +97,7 @@ TEST_CASE("the commands of the README lead from an empty folder to a running che
     const auto readme = content(fs::path{checkout::sources()} / "sdk/README.md");
     // Another port, so that tests may run side by side.
     const auto port = std::to_string(20000 + ::getpid() % 20000);
-    const auto script = replaced(typed(readme), "18545", port);
+    const auto script = replaced(shell_commands(readme), "18545", port);
     REQUIRE(script.find("find_package(Conductor REQUIRED)") != std::string::npos);
     REQUIRE(script.find("conductor_healthReport") != std::string::npos);
     REQUIRE(script.find("plugin list") != std::string::npos);
@@ -122,7 +122,7 @@ TEST_CASE("the commands of the README lead from an empty folder to a running che
 }
 
 TEST_CASE("a check of the README has at most 30 lines", "[sdk]") {
-    const auto script = typed(content(fs::path{checkout::sources()} / "sdk/README.md"));
+    const auto script = shell_commands(content(fs::path{checkout::sources()} / "sdk/README.md"));
     const auto begin = script.find("<<'EOF'\n") + 8;
     const auto code = script.substr(begin, script.find("\nEOF", begin) - begin);
     CHECK(std::ranges::count(code, '\n') + 1 <= 30);
@@ -151,13 +151,15 @@ TEST_CASE("the example checks return the expected verdicts", "[sdk]") {
 }
 
 TEST_CASE("the example driver, strategy and provider do their work", "[sdk]") {
-    Example drives{"driver-memory", "org.example.memory", {}};
-    SequencerDriver driver{*drives.instance};
-    const auto head = drives.answer<Result<Block, CallError>>([&](auto done) { driver.unsafe_head(5s, done); });
+    Example driver_example{"driver-memory", "org.example.memory", {}};
+    SequencerDriver driver{*driver_example.instance};
+    const auto head =
+        driver_example.answer<Result<Block, CallError>>([&](auto done) { driver.unsafe_head(5s, done); });
     REQUIRE(head);
     CHECK(head->number == BlockNumber{0});
 
-    Example ranks{"transfer-preferred", "org.example.preferred", {raw_list<std::string>("order", {"c", "b"})}};
+    Example strategy{
+        "transfer-preferred", "org.example.preferred", {raw_list<std::string>("order", {"c", "b"})}};
     TransferRequest request{Cause::unhealthy, ServerId{"a"}, {}, {}};
     for (const auto* id : {"a", "b", "c", "d"}) {
         TransferMember member;
@@ -167,14 +169,14 @@ TEST_CASE("the example driver, strategy and provider do their work", "[sdk]") {
         member.paused = Tristate::no;
         request.members.push_back(member);
     }
-    const auto order = ranks.answer<Result<std::vector<ServerId>, CallError>>(
-        [&](auto done) { LeaderTransfer{*ranks.instance}.rank(request, 5s, done); });
+    const auto order = strategy.answer<Result<std::vector<ServerId>, CallError>>(
+        [&](auto done) { LeaderTransfer{*strategy.instance}.rank(request, 5s, done); });
     REQUIRE(order);
     CHECK(*order == std::vector{ServerId{"c"}, ServerId{"b"}});
 
-    Example knows{"profile-devnet", "org.example.devnet", {}};
-    const auto profile = knows.answer<Result<std::optional<std::string>, CallError>>(
-        [&](auto done) { NetworkProfile{*knows.instance}.resolve("example-devnet", 5s, done); });
+    Example provider{"profile-devnet", "org.example.devnet", {}};
+    const auto profile = provider.answer<Result<std::optional<std::string>, CallError>>(
+        [&](auto done) { NetworkProfile{*provider.instance}.resolve("example-devnet", 5s, done); });
     REQUIRE(profile);
     REQUIRE(*profile);
     CHECK((*profile)->find("chain_id = 424242") != std::string::npos);

@@ -32,7 +32,8 @@ struct L1Origin {
 
 /// The block in op-geth's JSON format.
 enum class Detail : std::uint8_t { hashes, transactions };
-enum class Truth : std::uint8_t { whole, false_state };  ///< false_state: with a wrong state root
-[[nodiscard]] std::string block_json(const Envelope& block, Detail detail, Truth truth = Truth::whole);
+enum class StateRoot : std::uint8_t { correct, wrong };
+[[nodiscard]] std::string block_json(const Envelope& block, Detail detail,
+                                     StateRoot state_root = StateRoot::correct);
 
 }  // namespace conductor::simnode

@@ -39,7 +39,7 @@ std::string block_ref(const Envelope& block) {
     return out.done();
 }
 
-std::string status(const Controlled& all) {
+std::string status(const ControlTargets& all) {
     const auto& node = all.node;
     JsonObject out;
     out.raw("head", block_ref(node.chain().head()));
@@ -80,12 +80,12 @@ std::string produced(const Node& node, std::uint64_t after) {
     return out + "]";
 }
 
-RpcPort* surface_of(Controlled& all, const std::string& name) {
+RpcPort* surface_of(ControlTargets& all, const std::string& name) {
     if (name == "cl") return &all.consensus;
     return name == "el" ? &all.execution : nullptr;
 }
 
-Answer set_fault(Controlled& all, const std::string& name, const json::RawValue& spec) {
+Answer set_fault(ControlTargets& all, const std::string& name, const json::RawValue& spec) {
     auto* const rpc_port = surface_of(all, name);
     if (rpc_port == nullptr) return bad("no surface: " + name);
     auto fault = read_fault(spec);
@@ -143,7 +143,7 @@ asio::awaitable<Answer> set_listener(RpcPort* rpc_port, bool listens) {
     co_return co_await open(*rpc_port);
 }
 
-asio::awaitable<Answer> restart(Controlled all, std::uint64_t down_ms) {
+asio::awaitable<Answer> restart(ControlTargets all, std::uint64_t down_ms) {
     if (down_ms > 25'000) co_return bad("longer than 25 s");
     co_await all.consensus.close();
     all.node.restarted();
@@ -178,7 +178,7 @@ http::HttpResponse gossip(Node& node, std::string_view body) {
                    : http::text_response(400, outcome.error().text);
 }
 
-void add_faults(rpc::MethodTable& table, Controlled& all, Access write) {
+void add_faults(rpc::MethodTable& table, ControlTargets& all, Access write) {
     table.add<std::string, json::RawValue>(
         "sim_fault", write,
         [&all](const std::string& name, const json::RawValue& spec) { return set_fault(all, name, spec); });
@@ -255,7 +255,7 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
 
 }  // namespace
 
-void add_control_methods(RpcPort& rpc_port, Controlled& all) {
+void add_control_methods(RpcPort& rpc_port, ControlTargets& all) {
     auto& table = rpc_port.methods;
     auto& node = all.node;
     add_faults(table, all, Access::write);

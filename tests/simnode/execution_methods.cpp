@@ -47,8 +47,8 @@ Found block_by_hash(const Node& node, const json::RawValue& which) {
 Answer block_answer(const Node& node, const Found& found, bool full) {
     if (!found) return found.error();
     if (*found == nullptr) return std::string{"null"};
-    const auto truth = node.misbehaviour.false_blocks ? Truth::false_state : Truth::whole;
-    return block_json(**found, full ? Detail::transactions : Detail::hashes, truth);
+    const auto state_root = node.misbehaviour.false_blocks ? StateRoot::wrong : StateRoot::correct;
+    return block_json(**found, full ? Detail::transactions : Detail::hashes, state_root);
 }
 
 Answer raw_transaction(const Found& found, const json::RawValue& which) {

@@ -137,10 +137,10 @@ int main(int argc, char** argv) {
     RpcPort consensus{context, flags.cl_port, as_op_node};
     RpcPort execution{context, flags.el_port, {}};
     RpcPort control{context, flags.control_port, control_traits};
-    Controlled controlled{node, consensus, execution};
+    ControlTargets targets{node, consensus, execution};
     add_consensus_methods(consensus, node);
     add_execution_methods(execution, node);
-    add_control_methods(control, controlled);
+    add_control_methods(control, targets);
 
     node.conductor.set_endpoint(flags.conductor);
     node.conductor.set_binary_commit(flags.binary_commit);

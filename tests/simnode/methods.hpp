@@ -11,11 +11,11 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node);
 void add_p2p_methods(RpcPort& rpc_port, Node& node);  ///< of the consensus node
 void add_execution_methods(RpcPort& rpc_port, Node& node);
 
-struct Controlled {
+struct ControlTargets {
     Node& node;
     RpcPort& consensus;
     RpcPort& execution;
 };
-void add_control_methods(RpcPort& rpc_port, Controlled& controlled);
+void add_control_methods(RpcPort& rpc_port, ControlTargets& targets);
 
 }  // namespace conductor::simnode

@@ -21,7 +21,7 @@ std::string peer_stats(const Node& node) {
 }
 
 // A libp2p peer in op-node's format. Only its existence is real; the details are invented.
-struct Described {
+struct PeerIdentity {
     std::string id;
     bool itself{false};
 };
@@ -32,7 +32,7 @@ std::string scores() {
            R"("behavioralPenalty":0},"reqResp":{"validResponses":0,"errorResponses":0,"rejectedPayloads":0}})";
 }
 
-std::string peer_info(const Described& peer) {
+std::string peer_info(const PeerIdentity& peer) {
     JsonObject out;
     out.text("peerID", peer.id);
     out.text("nodeID", "0000000000000000000000000000000000000000000000000000000000000000");

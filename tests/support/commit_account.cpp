@@ -5,7 +5,7 @@
 
 namespace conductor::test {
 
-std::string Account::commit(HttpClient& client, const RecordedBlock& block) {
+std::string CommitAccount::commit(HttpClient& client, const RecordedBlock& block) {
     sent.emplace(block.envelope.hash, block.envelope.ssz);
     const auto answer = client.post(block.path(), block.content_type(), block.body);
     if (!answer) return "no answer";
@@ -36,7 +36,7 @@ Result<BlocksByHash, std::string> blocks_in_log(const std::filesystem::path& dir
     return stored;
 }
 
-std::string compare(const BlocksByHash& stored, const Account& account) {
+std::string compare(const BlocksByHash& stored, const CommitAccount& account) {
     for (const auto& [hash, ssz] : account.acknowledged) {
         const auto found = stored.find(hash);
         if (found == stored.end()) return "acknowledged, but not in the log: " + to_hex(hash);
@@ -47,7 +47,7 @@ std::string compare(const BlocksByHash& stored, const Account& account) {
     return {};
 }
 
-std::string compare_log(const std::filesystem::path& store, const Account& account) {
+std::string compare_log(const std::filesystem::path& store, const CommitAccount& account) {
     const auto stored = blocks_in_log(store);
     return stored ? compare(*stored, account) : stored.error();
 }

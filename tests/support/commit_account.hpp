@@ -14,7 +14,7 @@ namespace conductor::test {
 
 using BlocksByHash = std::map<BlockHash, Bytes>;
 
-struct Account {
+struct CommitAccount {
     BlocksByHash sent;
     BlocksByHash acknowledged;
 
@@ -27,7 +27,7 @@ struct Account {
 
 /// Empty if every acknowledged block is stored byte for byte and every stored block was sent. Otherwise the
 /// difference.
-[[nodiscard]] std::string compare(const BlocksByHash& stored, const Account& account);
-[[nodiscard]] std::string compare_log(const std::filesystem::path& store, const Account& account);
+[[nodiscard]] std::string compare(const BlocksByHash& stored, const CommitAccount& account);
+[[nodiscard]] std::string compare_log(const std::filesystem::path& store, const CommitAccount& account);
 
 }  // namespace conductor::test

@@ -23,7 +23,7 @@ static long now(void) {
 }
 
 /* Reads the control file. Returns 0 if there is none. */
-static int ordered(char text[64]) {
+static int read_fault(char text[64]) {
     const char* path = getenv("CONDUCTOR_DISK_FAULTS");
     if (!path) return 0;
     int file = open(path, O_RDONLY | O_CLOEXEC);
@@ -36,10 +36,10 @@ static int ordered(char text[64]) {
 }
 
 /* 1: the flush is to fail. */
-static int suffer(void) {
+static int delay_or_fail(void) {
     char text[64];
     long amount = 0;
-    if (!ordered(text)) return 0;
+    if (!read_fault(text)) return 0;
     if (strncmp(text, "fail", 4) == 0) return 1;
     if (sscanf(text, "slow %ld", &amount) == 1) usleep((useconds_t)amount * 1000);
     if (sscanf(text, "hang %ld", &amount) != 1) return 0;
@@ -53,13 +53,13 @@ static int suffer(void) {
 /* 1: there is no room. */
 static int full(void) {
     char text[64];
-    if (!ordered(text) || strncmp(text, "full", 4) != 0) return 0;
+    if (!read_fault(text) || strncmp(text, "full", 4) != 0) return 0;
     errno = ENOSPC;
     return 1;
 }
 
 int fdatasync(int file) {
-    if (suffer()) {
+    if (delay_or_fail()) {
         errno = EIO;
         return -1;
     }

@@ -51,7 +51,7 @@ struct Network::Port {
     std::string to;
     std::uint16_t target{0};
     int listener{-1};
-    HeldPort place{};
+    HeldPort reserved{};
 };
 
 /// One direction of a connection.
@@ -65,7 +65,7 @@ struct Network::Pipe {
     std::string from, to;
     std::deque<Piece> pieces{};
     std::size_t queued{0};
-    Clock::time_point rests_until{};
+    Clock::time_point throttled_until{};
     bool ended{false};    ///< nothing more comes in
     bool shut{false};     ///< the end was passed on to the receiver
     bool stalled{false};  ///< nothing gets through any more
@@ -104,10 +104,10 @@ void Network::wake() {
 }
 
 std::uint16_t Network::add(Port port) {
-    port.listener = bound(port.place.number());
+    port.listener = bound(port.reserved.number());
     if (port.listener < 0 || ::listen(port.listener, 256) != 0)
         throw std::runtime_error("no port to listen on");
-    const auto number = port.place.number();
+    const auto number = port.reserved.number();
     {
         const std::lock_guard lock{mutex_};
         ports_.push_back(std::make_unique<Port>(std::move(port)));
@@ -116,18 +116,18 @@ std::uint16_t Network::add(Port port) {
     return number;
 }
 
-std::uint16_t Network::road(const std::string& from, const std::string& to, std::uint16_t target) {
+std::uint16_t Network::proxy_port(const std::string& from, const std::string& to, std::uint16_t target) {
     return add({from, to, target});
 }
 
-std::uint16_t Network::raft_road(const std::string& to, std::uint16_t target) {
+std::uint16_t Network::raft_proxy_port(const std::string& to, std::uint16_t target) {
     return add({{}, to, target});
 }
 
-void Network::set(const std::string& from, const std::string& to, const Road& road) {
+void Network::set(const std::string& from, const std::string& to, const LinkFaults& faults) {
     {
         const std::lock_guard lock{mutex_};
-        roads_[{from, to}] = road;
+        faults_[{from, to}] = faults;
     }
     wake();
 }
@@ -137,8 +137,8 @@ void Network::cut_off(const std::string& host) {
         const std::lock_guard lock{mutex_};
         for (const auto& port : ports_) {
             if (port->to == host) continue;
-            roads_[{host, port->to}].cut = true;
-            roads_[{port->to, host}].cut = true;
+            faults_[{host, port->to}].cut = true;
+            faults_[{port->to, host}].cut = true;
         }
     }
     wake();
@@ -147,7 +147,7 @@ void Network::cut_off(const std::string& host) {
 void Network::heal() {
     {
         const std::lock_guard lock{mutex_};
-        roads_.clear();
+        faults_.clear();
     }
     wake();
 }
@@ -161,7 +161,7 @@ void Network::open(const std::string& host, bool open) {
                 close_quietly(port->listener);
                 continue;
             }
-            port->listener = bound(port->place.number());
+            port->listener = bound(port->reserved.number());
             if (port->listener < 0 || ::listen(port->listener, 256) != 0)
                 throw std::runtime_error("another process has taken a proxy port");
         }
@@ -187,10 +187,10 @@ std::uint64_t Network::arrived(const std::string& from, const std::string& to) {
     return arrived_[{from, to}];
 }
 
-const Road& Network::road_of(const Pipe& pipe) const {
-    static const Road well;
-    const auto found = roads_.find({pipe.from, pipe.to});
-    return found == roads_.end() ? well : found->second;
+const LinkFaults& Network::faults_of(const Pipe& pipe) const {
+    static const LinkFaults no_faults;
+    const auto found = faults_.find({pipe.from, pipe.to});
+    return found == faults_.end() ? no_faults : found->second;
 }
 
 void Network::accept(Port& port) {
@@ -213,7 +213,7 @@ void Network::accept(Port& port) {
 
 // A Raft request begins with its type and a map whose first key is the sender's address: 00 89 a4 "Addr" ae
 // "127.0.0.1:4711".
-void Network::name_sender(Connection& connection, const std::string& first) {
+void Network::identify_sender(Connection& connection, const std::string& first) {
     constexpr std::size_t address_at = 8;
     const std::string key{
         "\xa4"
@@ -223,7 +223,7 @@ void Network::name_sender(Connection& connection, const std::string& first) {
     const auto address = first.substr(address_at, length);
     const auto number = std::strtoul(address.c_str() + address.rfind(':') + 1, nullptr, 10);
     for (const auto& port : ports_)
-        if (port->from.empty() && port->place.number() == number)
+        if (port->from.empty() && port->reserved.number() == number)
             connection.up.from = connection.down.to = port->to;
 }
 
@@ -236,17 +236,17 @@ void Network::receive(Connection& connection, Pipe& pipe) {
         return;
     }
     bytes.resize(static_cast<std::size_t>(got));
-    if (&pipe == &connection.up && pipe.from.empty()) name_sender(connection, bytes);
+    if (&pipe == &connection.up && pipe.from.empty()) identify_sender(connection, bytes);
     if (connection.forgotten) return;
-    const auto& road = road_of(pipe);
-    if (road.largest_piece != 0 && bytes.size() > road.largest_piece) pipe.stalled = true;
+    const auto& faults = faults_of(pipe);
+    if (faults.largest_piece != 0 && bytes.size() > faults.largest_piece) pipe.stalled = true;
     pipe.queued += bytes.size();
-    pipe.pieces.push_back({Clock::now() + road.delay, std::move(bytes)});
+    pipe.pieces.push_back({Clock::now() + faults.delay, std::move(bytes)});
 }
 
 std::optional<Network::Clock::time_point> Network::due(const Pipe& pipe) const {
-    if (pipe.stalled || pipe.pieces.empty() || *pipe.out < 0 || road_of(pipe).cut) return std::nullopt;
-    return std::max(pipe.pieces.front().due, pipe.rests_until);
+    if (pipe.stalled || pipe.pieces.empty() || *pipe.out < 0 || faults_of(pipe).cut) return std::nullopt;
+    return std::max(pipe.pieces.front().due, pipe.throttled_until);
 }
 
 void Network::deliver(Connection& connection, Pipe& pipe, Clock::time_point now) {
@@ -265,55 +265,55 @@ void Network::deliver(Connection& connection, Pipe& pipe, Clock::time_point now)
         const auto count = static_cast<std::size_t>(put);
         pipe.queued -= count;
         arrived_[{pipe.from, pipe.to}] += count;
-        if (const auto rate = road_of(pipe).bytes_per_second; rate != 0)
-            pipe.rests_until = now + std::chrono::microseconds{1'000'000 * count / rate};
+        if (const auto rate = faults_of(pipe).bytes_per_second; rate != 0)
+            pipe.throttled_until = now + std::chrono::microseconds{1'000'000 * count / rate};
         piece.erase(0, count);
         if (piece.empty()) pipe.pieces.pop_front();
     }
-    if (!pipe.ended || pipe.shut || !pipe.pieces.empty() || road_of(pipe).cut) return;
+    if (!pipe.ended || pipe.shut || !pipe.pieces.empty() || faults_of(pipe).cut) return;
     pipe.shut = true;
     if (*pipe.out >= 0) ::shutdown(*pipe.out, SHUT_WR);
 }
 
 void Network::run() {
-    std::vector<pollfd> looks;
+    std::vector<pollfd> polled;
     std::unique_lock lock{mutex_};
     while (!ending_) {
-        looks.assign(1, {wake_[0], POLLIN, 0});
+        polled.assign(1, {wake_[0], POLLIN, 0});
         auto until = Clock::now() + std::chrono::seconds{1};
-        for (const auto& port : ports_) looks.push_back({port->listener, POLLIN, 0});
-        const auto now_known = Clock::now();
+        for (const auto& port : ports_) polled.push_back({port->listener, POLLIN, 0});
+        const auto polled_at = Clock::now();
         for (const auto& connection : connections_) {
             for (auto* pipe : {&connection->up, &connection->down}) {
                 const bool reads = !pipe->ended && pipe->queued < most_queued;
-                looks.push_back({reads ? *pipe->in : -1, POLLIN, 0});
+                polled.push_back({reads ? *pipe->in : -1, POLLIN, 0});
                 const auto when = due(*pipe);
                 if (when) until = std::min(until, *when);
-                looks.push_back({when && *when <= now_known ? *pipe->out : -1, POLLOUT, 0});
+                polled.push_back({when && *when <= polled_at ? *pipe->out : -1, POLLOUT, 0});
             }
         }
         const auto listening = ports_.size();
         const auto connected = connections_.size();
         const auto wait =
             std::chrono::ceil<std::chrono::milliseconds>(std::max(until - Clock::now(), Clock::duration{0}));
-        const bool full = until <= now_known;  // some receiver is slow: its POLLOUT wakes us
+        const bool full = until <= polled_at;  // some receiver is slow: its POLLOUT wakes us
         lock.unlock();
-        ::poll(looks.data(), looks.size(), full ? 100 : static_cast<int>(wait.count()));
+        ::poll(polled.data(), polled.size(), full ? 100 : static_cast<int>(wait.count()));
         lock.lock();
 
         char bytes[64];
         while (::read(wake_[0], bytes, sizeof bytes) > 0) continue;
         for (std::size_t i = 0; i < listening; ++i)
-            if ((looks[1 + i].revents & POLLIN) != 0 && ports_[i]->listener >= 0) accept(*ports_[i]);
+            if ((polled[1 + i].revents & POLLIN) != 0 && ports_[i]->listener >= 0) accept(*ports_[i]);
         const auto now = Clock::now();
         for (std::size_t i = 0; i < connected; ++i) {
             auto& connection = *connections_[i];
-            auto* look = &looks[1 + listening + 4 * i];
+            auto* events = &polled[1 + listening + 4 * i];
             for (auto* pipe : {&connection.up, &connection.down}) {
-                if ((look->revents & (POLLIN | POLLHUP | POLLERR)) != 0 && *pipe->in >= 0)
+                if ((events->revents & (POLLIN | POLLHUP | POLLERR)) != 0 && *pipe->in >= 0)
                     receive(connection, *pipe);
                 deliver(connection, *pipe, now);
-                look += 2;
+                events += 2;
             }
         }
         std::erase_if(connections_, [](const auto& connection) {

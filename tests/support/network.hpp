@@ -17,7 +17,7 @@
 namespace conductor::test {
 
 /// The faults of one direction between two hosts.
-struct Road {
+struct LinkFaults {
     bool cut{false};  ///< silently holds all bytes and closes until the fault is removed
     std::chrono::milliseconds delay{0};
     std::size_t bytes_per_second{0};  ///< 0: no limit
@@ -33,13 +33,14 @@ public:
     Network& operator=(const Network&) = delete;
 
     /// Opens a proxy port through which `from` reaches the port `target` of `to`.
-    [[nodiscard]] std::uint16_t road(const std::string& from, const std::string& to, std::uint16_t target);
+    [[nodiscard]] std::uint16_t proxy_port(const std::string& from, const std::string& to,
+                                           std::uint16_t target);
     /// Opens a proxy port through which all hosts reach the Raft port of `to`. A sender is identified by its
     /// own such port, which it advertises.
-    [[nodiscard]] std::uint16_t raft_road(const std::string& to, std::uint16_t target);
+    [[nodiscard]] std::uint16_t raft_proxy_port(const std::string& to, std::uint16_t target);
 
     /// Also applies to existing connections.
-    void set(const std::string& from, const std::string& to, const Road& road);
+    void set(const std::string& from, const std::string& to, const LinkFaults& faults);
     /// Cuts both directions between this host and all others.
     void cut_off(const std::string& host);
     /// Removes all faults and delivers the held bytes.
@@ -65,14 +66,14 @@ private:
     void accept(Port& port);
     void receive(Connection& connection, Pipe& pipe);
     void deliver(Connection& connection, Pipe& pipe, Clock::time_point now);
-    void name_sender(Connection& connection, const std::string& first);
-    [[nodiscard]] const Road& road_of(const Pipe& pipe) const;
+    void identify_sender(Connection& connection, const std::string& first);
+    [[nodiscard]] const LinkFaults& faults_of(const Pipe& pipe) const;
     [[nodiscard]] std::optional<Clock::time_point> due(const Pipe& pipe) const;
 
     std::mutex mutex_;  ///< guards all members below
     std::vector<std::unique_ptr<Port>> ports_;
     std::vector<std::unique_ptr<Connection>> connections_;
-    std::map<std::pair<std::string, std::string>, Road> roads_;
+    std::map<std::pair<std::string, std::string>, LinkFaults> faults_;
     std::map<std::pair<std::string, std::string>, std::uint64_t> arrived_;
     bool ending_{false};
     int wake_[2]{-1, -1};

@@ -42,14 +42,14 @@ std::optional<std::string> NotifySocket::next(std::chrono::milliseconds limit) {
 }
 
 std::vector<std::string> NotifySocket::until(const std::string& text, std::chrono::milliseconds limit) {
-    std::vector<std::string> came;
+    std::vector<std::string> received;
     const auto end = Clock::now() + limit;
     while (Clock::now() < end) {
         const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(end - Clock::now()) + 1ms;
         const auto message = next(left);
         if (!message) break;
-        came.push_back(*message);
-        if (message->find(text) != std::string::npos) return came;
+        received.push_back(*message);
+        if (message->find(text) != std::string::npos) return received;
     }
     return {};
 }

@@ -13,7 +13,7 @@ std::string local(std::uint16_t port) {
     return "http://127.0.0.1:" + std::to_string(port);
 }
 
-bool good(const std::string& answer) {
+bool succeeded(const std::string& answer) {
     return answer.find("\"result\":null") != std::string::npos;
 }
 
@@ -28,12 +28,12 @@ std::string metrics_of(ConductorDaemon& daemon) {
     return answer ? answer->body : std::string{};
 }
 
-std::optional<double> figure_of(ConductorDaemon& daemon, const std::string& series) {
+std::optional<double> metric_of(ConductorDaemon& daemon, const std::string& series) {
     const auto text = metrics_of(daemon);
     const auto name = "\n" + series + " ";
-    const auto place = text.find(name);
-    if (place == std::string::npos) return std::nullopt;
-    return std::strtod(text.c_str() + place + name.size(), nullptr);
+    const auto position = text.find(name);
+    if (position == std::string::npos) return std::nullopt;
+    return std::strtod(text.c_str() + position + name.size(), nullptr);
 }
 
 Sites::Sites(const SitesSetup& setup) : work_{setup.name} {
@@ -54,7 +54,7 @@ Sites::Sites(const SitesSetup& setup) : work_{setup.name} {
             {"OP_CONDUCTOR_METRICS_ENABLED", "true"},
             {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
             {"OP_CONDUCTOR_METRICS_PORT", "0"}};
-        for (const auto& [name, value] : setup.more) environment[name] = value;
+        for (const auto& [name, value] : setup.environment) environment[name] = value;
         DaemonSetup daemon{setup.conductord, work, id, environment, {}};
         sites_.push_back(std::make_unique<Site>(Site{id, std::move(node), ConductorDaemon{std::move(daemon)}}));
     }
@@ -78,8 +78,8 @@ void Sites::join_directly() {
 
 void Sites::join_network() {
     for (const auto& site : sites_) {
-        const auto road = network_->raft_road(site->id, site->daemon.raft_port());
-        site->daemon.set("OP_CONDUCTOR_CONSENSUS_ADVERTISED", "127.0.0.1:" + std::to_string(road));
+        const auto advertised_port = network_->raft_proxy_port(site->id, site->daemon.raft_port());
+        site->daemon.set("OP_CONDUCTOR_CONSENSUS_ADVERTISED", "127.0.0.1:" + std::to_string(advertised_port));
     }
     for (const auto& site : sites_) {
         std::string nodes;
@@ -89,10 +89,10 @@ void Sites::join_network() {
             const auto control = other->node.control_url();
             const auto control_port =
                 static_cast<std::uint16_t>(std::strtoul(control.c_str() + control.rfind(':') + 1, nullptr, 10));
-            nodes += (nodes.empty() ? "\"" : ",\"") + local(network_->road(site->id, other->id, control_port)) +
-                     "\"";
+            nodes += (nodes.empty() ? "\"" : ",\"") +
+                     local(network_->proxy_port(site->id, other->id, control_port)) + "\"";
             conductors +=
-                "," + other->id + "=" + local(network_->road(site->id, other->id, other->daemon.port()));
+                "," + other->id + "=" + local(network_->proxy_port(site->id, other->id, other->daemon.port()));
         }
         site->node_peers = "[[" + nodes + "]]";
         site->node.sim("sim_peers", site->node_peers);
@@ -133,17 +133,17 @@ std::optional<int> Sites::stop(std::size_t which) {
     return at(which).daemon.stop();
 }
 
-void Sites::introduce() {
-    std::string everybody;
+void Sites::configure_peers() {
+    std::string addresses;
     for (const auto& site : sites_)
-        everybody += (everybody.empty() ? "" : ",") + site->id + "=" + local(site->daemon.port());
-    for (const auto& site : sites_) site->daemon.set("OP_CONDUCTOR_PEERS_RPC", everybody);
+        addresses += (addresses.empty() ? "" : ",") + site->id + "=" + local(site->daemon.port());
+    for (const auto& site : sites_) site->daemon.set("OP_CONDUCTOR_PEERS_RPC", addresses);
 }
 
 std::string Sites::add_voter(std::size_t leader, std::size_t which) {
     const auto answer = call(leader, "conductor_addServerAsVoter",
                              "[\"" + at(which).id + "\",\"" + at(which).daemon.raft_address() + "\",0]");
-    return good(answer) ? std::string{} : answer;
+    return succeeded(answer) ? std::string{} : answer;
 }
 
 std::string Sites::form() {
@@ -159,7 +159,7 @@ bool Sites::sequence() {
     auto& first = at(0).node;
     if (result_of(first.cl("admin_startSequencer", "[\"" + first.head_hash() + "\"]")) != "null") return false;
     for (std::size_t i = 0; i < size(); ++i)
-        if (!good(call(i, "conductor_resume"))) return false;
+        if (!succeeded(call(i, "conductor_resume"))) return false;
     return eventually(time_limit, [&] { return first.head_number() >= 5; });
 }
 
@@ -181,12 +181,12 @@ int Sites::leader() {
     return found;
 }
 
-std::string Sites::commit(Account& account, const RecordedBlock& block) {
+std::string Sites::commit(CommitAccount& account, const RecordedBlock& block) {
     std::string answer{"no leader"};
     (void)eventually(time_limit, [&] {
-        const auto leads = leader();
-        if (leads < 0) return false;
-        answer = account.commit(*at(static_cast<std::size_t>(leads)).daemon.client(), block);
+        const auto index = leader();
+        if (index < 0) return false;
+        answer = account.commit(*at(static_cast<std::size_t>(index)).daemon.client(), block);
         return answer.empty();
     });
     return answer;
@@ -195,7 +195,7 @@ std::string Sites::commit(Account& account, const RecordedBlock& block) {
 bool Sites::all_reach(std::uint64_t number) {
     return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < size(); ++i)
-            if (at(i).runs && figure(i, "op_conductor_unsafe_head_number{source=\"fsm\"}").value_or(0) <
+            if (at(i).runs && metric(i, "op_conductor_unsafe_head_number{source=\"fsm\"}").value_or(0) <
                                   static_cast<double>(number))
                 return false;
         return true;

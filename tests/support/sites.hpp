@@ -25,8 +25,8 @@ struct Site {
 struct SitesSetup {
     std::filesystem::path conductord;
     std::filesystem::path simnode;
-    std::string name;                           ///< of the temporary directory
-    std::map<std::string, std::string> more{};  ///< variables of every conductor
+    std::string name;                                  ///< of the temporary directory
+    std::map<std::string, std::string> environment{};  ///< variables of every conductor
     std::vector<std::string> node_flags{"--block-time-ms=100"};
     /// All traffic between hosts goes through network(), and `peers.rpc` is set.
     bool networked{false};
@@ -35,7 +35,7 @@ struct SitesSetup {
 /// The exposition of its metrics port; empty: no answer.
 [[nodiscard]] std::string metrics_of(ConductorDaemon& daemon);
 /// The value of a series, named as in the scrape. Empty if it is absent.
-[[nodiscard]] std::optional<double> figure_of(ConductorDaemon& daemon, const std::string& series);
+[[nodiscard]] std::optional<double> metric_of(ConductorDaemon& daemon, const std::string& series);
 
 class Sites {
 public:
@@ -52,7 +52,7 @@ public:
     /// SIGTERM; the exit code.
     [[nodiscard]] std::optional<int> stop(std::size_t which);
     /// Sets `peers.rpc` on all conductors. Call it before form(), and not with `networked`.
-    void introduce();
+    void configure_peers();
     /// Bootstraps the first member and adds the others as voters. Returns the error or an empty string.
     [[nodiscard]] std::string form();
     /// Adds a running conductor. Returns the error response or an empty string.
@@ -65,15 +65,15 @@ public:
     /// The result of `conductor_leader`.
     [[nodiscard]] bool leads(std::size_t which);
     /// Commits through the current leader, with retries. Returns the last error or an empty string.
-    [[nodiscard]] std::string commit(Account& account, const RecordedBlock& block);
+    [[nodiscard]] std::string commit(CommitAccount& account, const RecordedBlock& block);
     /// Waits until all running members have applied a head with this number or a higher one.
     [[nodiscard]] bool all_reach(std::uint64_t number);
     [[nodiscard]] std::string call(std::size_t which, const std::string& method,
                                    const std::string& params = "[]");
 
     [[nodiscard]] std::string metrics(std::size_t which) { return metrics_of(at(which).daemon); }
-    [[nodiscard]] std::optional<double> figure(std::size_t which, const std::string& series) {
-        return figure_of(at(which).daemon, series);
+    [[nodiscard]] std::optional<double> metric(std::size_t which, const std::string& series) {
+        return metric_of(at(which).daemon, series);
     }
 
     [[nodiscard]] Site& at(std::size_t which) { return *sites_.at(which); }

@@ -15,12 +15,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const Tuning beside_node{false, {}, {}, {}, true};
+const MemberOptions with_node{false, {}, {}, {}, true};
 
 /// Drops single appends of a busy Go leader. After each, all members must catch up within the limit. The limit
 /// is generous, because a stopped pipeline never recovers.
 void lose_appends(int rounds, std::chrono::seconds time_limit) {
-    MixedCluster cluster{{Kind::go, Kind::conductord}, beside_node};
+    MixedCluster cluster{{Kind::go, Kind::conductord}, with_node};
     REQUIRE(cluster.form() == "");
     auto& go = cluster.go(0);
     std::uint64_t height = 2'000'000;
@@ -31,7 +31,7 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
         REQUIRE(go.load(small_block(height), height, 40) == "");
         height += 40;
         REQUIRE(eventually(time_limit, [&] { return cluster.at(1).head_number() == height - 1; }));
-        REQUIRE(go.figure("drops-left") == 0);
+        REQUIRE(go.state_number("drops-left") == 0);
         REQUIRE(cluster.leader() == 0);
     }
     auto go_side = go.log();
@@ -46,8 +46,8 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
 }
 
 /// Repeatedly kills and restarts a conductord follower. The busy Go leader must keep replicating to it.
-void die_under_load(std::chrono::milliseconds span) {
-    MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, beside_node};
+void restart_under_load(std::chrono::milliseconds span) {
+    MixedCluster cluster{{Kind::go, Kind::conductord, Kind::conductord}, with_node};
     REQUIRE(cluster.form() == "");
     auto& go = cluster.go(0);
     std::uint64_t height = 2'000'000;
@@ -74,8 +74,8 @@ void die_under_load(std::chrono::milliseconds span) {
         const auto cpp_side = cluster.at(i).log();
         REQUIRE_FALSE(cpp_side.empty());
         const auto first = std::max(cpp_side.front().index, go_side.front().index);
-        const auto from_first = [first](std::vector<LogLine> log) {
-            std::erase_if(log, [first](const LogLine& line) { return line.index < first; });
+        const auto from_first = [first](std::vector<EntrySummary> log) {
+            std::erase_if(log, [first](const EntrySummary& line) { return line.index < first; });
             return log;
         };
         const auto shared = from_first(cpp_side);
@@ -91,7 +91,7 @@ void random_rounds(const std::vector<Kind>& kinds, int rounds) {
     const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device{}();
     INFO("CONDUCTOR_INTEROP_SEED=" << seed);
     std::mt19937_64 random{seed};
-    MixedCluster cluster{kinds, beside_node};
+    MixedCluster cluster{kinds, with_node};
     REQUIRE(cluster.form() == "");
     for (int round = 0; round < rounds; ++round) {
         const auto which = static_cast<std::size_t>(random() % cluster.size());
@@ -145,12 +145,12 @@ TEST_CASE("two thousand lost appends never wedge Go's pipeline", "[.][slow][inte
 TEST_CASE("Go keeps replicating to a conductord that restarts under load",
           "[integration][interop][fault][C-13]") {
     NEEDS_GO();
-    die_under_load(0s);
+    restart_under_load(0s);
 }
 
 TEST_CASE("Go keeps replicating through ten minutes of restarts", "[.][slow][interop][fault][C-13]") {
     NEEDS_GO();
-    die_under_load(10min);
+    restart_under_load(10min);
 }
 
 TEST_CASE("an idle conductord leader causes no election", "[integration][interop][fault][C-56]") {
@@ -247,6 +247,6 @@ TEST_CASE("ten thousand commands of a conductord leader arrive in order", "[.][s
     REQUIRE(cluster.form() == "");
     REQUIRE(cluster.commit_many(10'000) == "");
     REQUIRE(cluster.agree());
-    for (const std::size_t i : {1U, 2U}) CHECK(cluster.go(i).figure("applied") == 10'000);
+    for (const std::size_t i : {1U, 2U}) CHECK(cluster.go(i).state_number("applied") == 10'000);
     CHECK(cluster.compare() == "");
 }

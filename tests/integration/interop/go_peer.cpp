@@ -11,20 +11,21 @@ namespace {
 
 using namespace std::chrono_literals;
 
-struct Ran {
+struct CommandResult {
     int code{0};
     std::string output;
 };
 
-Ran run(const std::string& command) {
-    Ran ran;
+CommandResult run(const std::string& command) {
+    CommandResult result;
     FILE* pipe = ::popen((command + " 2>&1").c_str(), "r");
     if (pipe == nullptr) throw std::runtime_error("no shell");
     char piece[4096];
-    for (std::size_t got = 0; (got = ::fread(piece, 1, sizeof piece, pipe)) > 0;) ran.output.append(piece, got);
+    for (std::size_t got = 0; (got = ::fread(piece, 1, sizeof piece, pipe)) > 0;)
+        result.output.append(piece, got);
     const auto status = ::pclose(pipe);
-    ran.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
-    return ran;
+    result.code = WIFEXITED(status) ? WEXITSTATUS(status) : 128;
+    return result;
 }
 
 std::string build() {
@@ -52,19 +53,21 @@ const std::string& why_no_go_peer() {
     return reason;
 }
 
-GoPeer::GoPeer(std::string id, std::filesystem::path work, const Tuning& tuning, std::string address)
+GoPeer::GoPeer(std::string id, std::filesystem::path work, const MemberOptions& member_options,
+               std::string address)
     : Member{std::move(id)},
       work_{std::move(work)},
       address_{address.empty() ? "127.0.0.1:" + std::to_string(port_.number()) : std::move(address)} {
     std::filesystem::create_directories(work_);
     flags_ = {"-id", Member::id(), "-dir", (work_ / "raft").string()};
-    if (tuning.bootstrap) flags_.emplace_back("-bootstrap");
-    if (tuning.snapshot_interval)
-        flags_.insert(flags_.end(), {"-snapshot-interval", milliseconds(*tuning.snapshot_interval)});
-    if (tuning.snapshot_threshold)
-        flags_.insert(flags_.end(), {"-snapshot-threshold", std::to_string(*tuning.snapshot_threshold)});
-    if (tuning.trailing_logs)
-        flags_.insert(flags_.end(), {"-trailing-logs", std::to_string(*tuning.trailing_logs)});
+    if (member_options.bootstrap) flags_.emplace_back("-bootstrap");
+    if (member_options.snapshot_interval)
+        flags_.insert(flags_.end(), {"-snapshot-interval", milliseconds(*member_options.snapshot_interval)});
+    if (member_options.snapshot_threshold)
+        flags_.insert(flags_.end(),
+                      {"-snapshot-threshold", std::to_string(*member_options.snapshot_threshold)});
+    if (member_options.trailing_logs)
+        flags_.insert(flags_.end(), {"-trailing-logs", std::to_string(*member_options.trailing_logs)});
 }
 
 bool GoPeer::start() {
@@ -122,7 +125,7 @@ std::string GoPeer::state(const std::string& name) {
     return {};
 }
 
-std::uint64_t GoPeer::figure(const std::string& name) {
+std::uint64_t GoPeer::state_number(const std::string& name) {
     return std::strtoull(state(name).c_str(), nullptr, 10);
 }
 
@@ -136,18 +139,18 @@ std::string GoPeer::configuration() {
     return answer ? answer->body : std::string{};
 }
 
-std::vector<LogLine> GoPeer::log() {
+std::vector<EntrySummary> GoPeer::log() {
     const auto answer = ask("/log");
     if (!answer || answer->status != 200) throw std::runtime_error(id() + " shows no log");
-    std::vector<LogLine> lines;
+    std::vector<EntrySummary> lines;
     std::istringstream text{answer->body};
-    for (LogLine line;
+    for (EntrySummary line;
          text >> line.index >> line.term >> line.type >> line.unix_ns >> line.bytes >> line.sha256;)
         lines.push_back(line);
     return lines;
 }
 
-void GoPeer::plant(std::uint64_t term, std::uint64_t count) {
+void GoPeer::add_uncommitted_tail(std::uint64_t term, std::uint64_t count) {
     once_ = {"-plant-term", std::to_string(term), "-plant-count", std::to_string(count)};
 }
 

@@ -18,7 +18,8 @@ namespace conductor::test {
 class GoPeer final : public Member {
 public:
     /// `address` is where it listens for raft; empty: on a port of its own.
-    GoPeer(std::string id, std::filesystem::path work, const Tuning& tuning, std::string address = {});
+    GoPeer(std::string id, std::filesystem::path work, const MemberOptions& member_options,
+           std::string address = {});
 
     [[nodiscard]] bool is_go() const override { return true; }
     [[nodiscard]] bool start() override;
@@ -30,11 +31,11 @@ public:
     [[nodiscard]] std::string state_and_log() override { return process_->state_and_log(); }
 
     [[nodiscard]] bool leads() override { return state("role") == "Leader"; }
-    [[nodiscard]] std::uint64_t term() override { return figure("term"); }
-    [[nodiscard]] std::uint64_t head_number() override { return figure("head"); }
+    [[nodiscard]] std::uint64_t term() override { return state_number("term"); }
+    [[nodiscard]] std::uint64_t head_number() override { return state_number("head"); }
     [[nodiscard]] std::string leader_id() override { return state("leader"); }
     [[nodiscard]] std::string configuration() override;
-    [[nodiscard]] std::vector<LogLine> log() override;
+    [[nodiscard]] std::vector<EntrySummary> log() override;
 
     [[nodiscard]] std::string commit(const RecordedBlock& block) override;
     [[nodiscard]] std::string add_voter(const ServerAddress& server) override {
@@ -56,7 +57,7 @@ public:
 
     /// A field of its state (gopeer/control.go); empty without a response.
     [[nodiscard]] std::string state(const std::string& name);
-    [[nodiscard]] std::uint64_t figure(const std::string& name);
+    [[nodiscard]] std::uint64_t state_number(const std::string& name);
     /// Sends a command. Returns the error text, empty on success.
     [[nodiscard]] std::string command(const std::string& path, std::string_view body = {});
     /// `count` payloads from height `first` on, one behind the other, without waiting in between.
@@ -64,7 +65,7 @@ public:
     /// The SSZ bytes of its head.
     [[nodiscard]] std::string head();
     /// At its next start only: a tail that another leader left.
-    void plant(std::uint64_t term, std::uint64_t count);
+    void add_uncommitted_tail(std::uint64_t term, std::uint64_t count);
     /// At its next start only: how long it takes to restore a snapshot.
     void delay_restore(std::chrono::milliseconds delay);
 

@@ -19,21 +19,21 @@ struct ServerAddress {
 };
 
 /// One entry as both kinds describe it.
-struct LogLine {
+struct EntrySummary {
     std::uint64_t index{0}, term{0};
     int type{0};
     std::int64_t unix_ns{0};  ///< when a leader appended it; 0: Go's zero time
     std::uint64_t bytes{0};
     std::string sha256;
-    friend bool operator==(const LogLine&, const LogLine&) = default;
+    friend bool operator==(const EntrySummary&, const EntrySummary&) = default;
 };
 
-struct Tuning {
+struct MemberOptions {
     bool bootstrap{false};
     std::optional<std::chrono::milliseconds> snapshot_interval;
     std::optional<std::uint64_t> snapshot_threshold;
     std::optional<std::uint64_t> trailing_logs;
-    bool beside_node{false};  ///< gives conductord a simnode; without one it exits after five minutes
+    bool with_node{false};  ///< gives conductord a simnode; without one it exits after five minutes
 };
 
 class Member {
@@ -44,7 +44,7 @@ public:
     Member& operator=(const Member&) = delete;
 
     [[nodiscard]] const std::string& id() const noexcept { return id_; }
-    [[nodiscard]] ServerAddress place() const { return {id_, address()}; }
+    [[nodiscard]] ServerAddress server_address() const { return {id_, address()}; }
     [[nodiscard]] virtual bool is_go() const = 0;
 
     /// Starts it (again) where it was; false: it does not serve.
@@ -65,7 +65,7 @@ public:
     /// "Voter id address" a line, in order.
     [[nodiscard]] virtual std::string configuration() = 0;
     /// Reads the log. A conductord is killed first, because its log has one owner.
-    [[nodiscard]] virtual std::vector<LogLine> log() = 0;
+    [[nodiscard]] virtual std::vector<EntrySummary> log() = 0;
 
     [[nodiscard]] virtual std::string commit(const RecordedBlock& block) = 0;
     [[nodiscard]] virtual std::string add_voter(const ServerAddress& server) = 0;

@@ -25,7 +25,7 @@ bool all_have(const std::vector<Member*>& members, const std::string& configurat
 }
 
 /// `subject` is taken in, promoted, demoted, removed and taken in again by `leader`.
-void a_member_comes_and_goes(Member& leader, Member& subject) {
+void cycle_membership(Member& leader, Member& subject) {
     REQUIRE(leader.start());
     REQUIRE(subject.start());
     REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
@@ -33,17 +33,17 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     const auto commit = [&] { return leader.commit(small_block(++number)); };
     for (int i = 0; i < 100; ++i) REQUIRE(commit() == "");  // more than fit into one request
 
-    const auto first = row("Voter", leader.place());
-    REQUIRE(leader.add_nonvoter(subject.place()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.place())));
+    const auto first = row("Voter", leader.server_address());
+    REQUIRE(leader.add_nonvoter(subject.server_address()) == "");
+    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
     REQUIRE(eventually(time_limit, [&] { return subject.head_number() == number; }));
-    REQUIRE(leader.add_voter(subject.place()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
-    CHECK(leader.add_nonvoter(subject.place()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
+    REQUIRE(leader.add_voter(subject.server_address()) == "");
+    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
+    CHECK(leader.add_nonvoter(subject.server_address()) == "");
+    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
     REQUIRE(commit() == "");
     REQUIRE(leader.demote(subject.id()) == "");
-    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.place())));
+    CHECK(all_have({&leader, &subject}, first + row("Nonvoter", subject.server_address())));
     CHECK(leader.demote("nobody") == "");
     CHECK(leader.remove("nobody") == "");
     REQUIRE(leader.remove(subject.id()) == "");
@@ -56,9 +56,9 @@ void a_member_comes_and_goes(Member& leader, Member& subject) {
     CHECK(leader.leads());
     CHECK(leader.term() == term);
 
-    REQUIRE(leader.add_voter(subject.place()) == "");
+    REQUIRE(leader.add_voter(subject.server_address()) == "");
     REQUIRE(commit() == "");
-    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.place())));
+    CHECK(all_have({&leader, &subject}, first + row("Voter", subject.server_address())));
     CHECK(eventually(time_limit, [&] { return subject.head_number() == number; }));
 
     auto& go = leader.is_go() ? leader : subject;
@@ -77,7 +77,7 @@ TEST_CASE(
     GoPeer leader{"go-1", work.path() / "go", {true, {}, {}, {}}};
     ConductordPeer subject{"cpp-of-thirty-three-bytes-at-last", work.path() / "cpp", {}};
     REQUIRE(subject.id().size() == 33);
-    a_member_comes_and_goes(leader, subject);
+    cycle_membership(leader, subject);
 }
 
 TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and added again by conductord",
@@ -86,7 +86,7 @@ TEST_CASE("a member of hashicorp/raft is added, promoted, demoted, removed and a
     const TempDir work{"interop-membership"};
     ConductordPeer leader{"cpp-1", work.path() / "cpp", {true, {}, {}, {}}};
     GoPeer subject{"go-of-thirty-three-bytes-in-total", work.path() / "go", {}};
-    a_member_comes_and_goes(leader, subject);
+    cycle_membership(leader, subject);
 }
 
 TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][interop][membership][C-76]") {
@@ -94,11 +94,11 @@ TEST_CASE("a member of hashicorp/raft is known by a host name", "[integration][i
     MixedCluster cluster{{Kind::conductord, Kind::go}};
     for (const std::size_t i : {0U, 1U}) REQUIRE(cluster.at(i).start());
     REQUIRE(cluster.leader() == 0);
-    auto named = cluster.at(1).place();
+    auto named = cluster.at(1).server_address();
     named.address.replace(0, named.address.find(':'), "localhost");
     REQUIRE(cluster.at(0).add_voter(named) == "");
     REQUIRE(cluster.commit_many(3) == "");
-    CHECK(cluster.at(0).configuration() == row("Voter", cluster.at(0).place()) + row("Voter", named));
+    CHECK(cluster.at(0).configuration() == row("Voter", cluster.at(0).server_address()) + row("Voter", named));
     REQUIRE(cluster.at(0).transfer_to(named) == "");
     REQUIRE(eventually(time_limit, [&] { return cluster.at(1).leads(); }));
     REQUIRE(cluster.commit_many(3) == "");
@@ -113,7 +113,7 @@ TEST_CASE("a conductord leader refuses a change with the error text of hashicorp
     const auto refusals = [&](Member& leader) {
         const auto taken = cluster.at(1).address();
         return std::vector{leader.add_nonvoter({"C", taken}), leader.add_nonvoter({"", taken}),
-                           leader.transfer_to(leader.place())};
+                           leader.transfer_to(leader.server_address())};
     };
     auto go_side = refusals(cluster.at(0));
     go_side.push_back(cluster.go(0).command("/remove?id=nobody&prev=999"));
@@ -155,7 +155,7 @@ TEST_CASE("a conductord leader removes itself, answers afterwards, and is taken 
     const auto successor = cluster.leader();
     CHECK(successor != 0);
     REQUIRE(cluster.commit_many(3) == "");
-    REQUIRE(cluster.at(successor).add_voter(cluster.at(0).place()) == "");
+    REQUIRE(cluster.at(successor).add_voter(cluster.at(0).server_address()) == "");
     REQUIRE(cluster.commit_many(3) == "");
     CHECK(cluster.compare() == "");
 }
@@ -166,7 +166,7 @@ TEST_CASE("a member that is added under a busy hashicorp/raft leader votes when 
     MixedCluster cluster{{Kind::go, Kind::go, Kind::conductord}};
     for (std::size_t i = 0; i < cluster.size(); ++i) REQUIRE(cluster.at(i).start());
     REQUIRE(cluster.leader() == 0);
-    REQUIRE(cluster.at(0).add_voter(cluster.at(1).place()) == "");
+    REQUIRE(cluster.at(0).add_voter(cluster.at(1).server_address()) == "");
     REQUIRE(cluster.commit_many(3) == "");
     {
         // hashicorp/raft sends an empty append only after 50 ms without a new entry.
@@ -176,7 +176,7 @@ TEST_CASE("a member that is added under a busy hashicorp/raft leader votes when 
                 std::this_thread::sleep_for(5ms);
             }
         }};
-        REQUIRE(cluster.at(0).add_voter(cluster.at(2).place()) == "");
+        REQUIRE(cluster.at(0).add_voter(cluster.at(2).server_address()) == "");
         CHECK(cluster.conductord(2).daemon().process().line_with("event=vote_free", time_limit));
         cluster.at(0).kill();
     }

@@ -14,18 +14,20 @@ namespace {
 
 using namespace std::chrono_literals;
 
-std::map<std::string, std::string> environment_of(const Tuning& tuning,
+std::map<std::string, std::string> environment_of(const MemberOptions& member_options,
                                                   std::map<std::string, std::string> more) {
     more.insert({{"OP_CONDUCTOR_PAUSED", "true"},
-                 {"OP_CONDUCTOR_RAFT_BOOTSTRAP", tuning.bootstrap ? "true" : "false"},
+                 {"OP_CONDUCTOR_RAFT_BOOTSTRAP", member_options.bootstrap ? "true" : "false"},
                  {"OP_CONDUCTOR_METRICS_ENABLED", "true"},
                  {"OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1"},
                  {"OP_CONDUCTOR_METRICS_PORT", "0"}});
-    if (tuning.snapshot_interval)
-        more["OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL"] = std::to_string(tuning.snapshot_interval->count()) + "ms";
-    if (tuning.snapshot_threshold)
-        more["OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD"] = std::to_string(*tuning.snapshot_threshold);
-    if (tuning.trailing_logs) more["OP_CONDUCTOR_RAFT_TRAILING_LOGS"] = std::to_string(*tuning.trailing_logs);
+    if (member_options.snapshot_interval)
+        more["OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL"] =
+            std::to_string(member_options.snapshot_interval->count()) + "ms";
+    if (member_options.snapshot_threshold)
+        more["OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD"] = std::to_string(*member_options.snapshot_threshold);
+    if (member_options.trailing_logs)
+        more["OP_CONDUCTOR_RAFT_TRAILING_LOGS"] = std::to_string(*member_options.trailing_logs);
     return more;
 }
 
@@ -43,7 +45,7 @@ std::int64_t unix_ns(const consensus::Stamp& stamp) {
            static_cast<std::int64_t>(nanoseconds);
 }
 
-std::string in_brackets(const ServerAddress& server, const char* last) {
+std::string params_of(const ServerAddress& server, const char* last) {
     return "[\"" + server.id + "\",\"" + server.address + "\"" + last + "]";
 }
 
@@ -63,7 +65,7 @@ std::vector<std::string> values_of(const std::string& text, const std::string& k
     return found;
 }
 
-std::string describe(const LogLine& line) {
+std::string describe(const EntrySummary& line) {
     return std::to_string(line.index) + ": term " + std::to_string(line.term) + " type " +
            std::to_string(line.type) + " at " + std::to_string(line.unix_ns) + " of " +
            std::to_string(line.bytes) + " " + line.sha256;
@@ -95,10 +97,15 @@ RecordedBlock large_block(std::uint64_t number, std::size_t bytes) {
     return block;
 }
 
-ConductordPeer::ConductordPeer(std::string id, const std::filesystem::path& work, const Tuning& tuning,
+ConductordPeer::ConductordPeer(std::string id, const std::filesystem::path& work,
+                               const MemberOptions& member_options,
                                std::map<std::string, std::string> environment)
     : Member{std::move(id)},
-      daemon_{{conductord_program(), work, Member::id(), environment_of(tuning, std::move(environment)), {}}} {
+      daemon_{{conductord_program(),
+               work,
+               Member::id(),
+               environment_of(member_options, std::move(environment)),
+               {}}} {
     std::filesystem::create_directories(work);
 }
 
@@ -128,7 +135,7 @@ bool ConductordPeer::leads() {
 
 std::uint64_t ConductordPeer::term() {
     std::uint64_t term = 0;
-    (void)eventually(time_limit, [&] { return (term = figure("op_conductor_raft_term")) != 0; });
+    (void)eventually(time_limit, [&] { return (term = metric_value("op_conductor_raft_term")) != 0; });
     return term;
 }
 
@@ -148,23 +155,24 @@ std::string ConductordPeer::configuration() {
     return text;
 }
 
-std::uint64_t ConductordPeer::figure(const std::string& metric) {
+std::uint64_t ConductordPeer::metric_value(const std::string& metric) {
     HttpClient client{"127.0.0.1", metrics_, 10s};
     const auto answer = client.get("/metrics");
     if (!answer) return 0;
-    const auto place = answer->body.find("\n" + metric + " ");
-    if (place == std::string::npos) return 0;
-    return static_cast<std::uint64_t>(std::strtod(answer->body.c_str() + place + metric.size() + 2, nullptr));
+    const auto position = answer->body.find("\n" + metric + " ");
+    if (position == std::string::npos) return 0;
+    return static_cast<std::uint64_t>(
+        std::strtod(answer->body.c_str() + position + metric.size() + 2, nullptr));
 }
 
-std::vector<LogLine> ConductordPeer::log() {
+std::vector<EntrySummary> ConductordPeer::log() {
     if (runs_) kill();
     storage::PosixFiles files;
     storage::StoreOptions options;
     options.directory = daemon_.store().string();
     auto store = storage::LogStore::open(files, options);
     if (!store) throw std::runtime_error(id() + ": the log does not open: " + store.error().text);
-    std::vector<LogLine> lines;
+    std::vector<EntrySummary> lines;
     for (const auto& facts : (*store)->recovered().entries) {
         const auto entry = (*store)->read(facts.position.index);
         if (!entry) throw std::runtime_error(id() + ": an entry cannot be read: " + entry.error().text);
@@ -176,15 +184,15 @@ std::vector<LogLine> ConductordPeer::log() {
 }
 
 std::string ConductordPeer::commit(const RecordedBlock& block) {
-    Account account;
+    CommitAccount account;
     return account.commit(*daemon_.client(20s), block);
 }
 
 std::string ConductordPeer::add_voter(const ServerAddress& server) {
-    return unless_null(call("conductor_addServerAsVoter", in_brackets(server, ",0")));
+    return unless_null(call("conductor_addServerAsVoter", params_of(server, ",0")));
 }
 std::string ConductordPeer::add_nonvoter(const ServerAddress& server) {
-    return unless_null(call("conductor_addServerAsNonvoter", in_brackets(server, ",0")));
+    return unless_null(call("conductor_addServerAsNonvoter", params_of(server, ",0")));
 }
 std::string ConductordPeer::demote(const std::string& server) {
     return unless_null(call("conductor_demoteVoter", "[\"" + server + "\",0]"));
@@ -196,25 +204,27 @@ std::string ConductordPeer::transfer() {
     return unless_null(call("conductor_transferLeader"));
 }
 std::string ConductordPeer::transfer_to(const ServerAddress& server) {
-    return unless_null(call("conductor_transferLeaderToServer", in_brackets(server, "")));
+    return unless_null(call("conductor_transferLeaderToServer", params_of(server, "")));
 }
 
-MixedCluster::MixedCluster(const std::vector<Kind>& kinds, const Tuning& tuning) : work_{"interop"} {
-    std::map<std::string, std::string> beside;
-    if (tuning.beside_node) {
+MixedCluster::MixedCluster(const std::vector<Kind>& kinds, const MemberOptions& member_options)
+    : work_{"interop"} {
+    std::map<std::string, std::string> node_variables;
+    if (member_options.with_node) {
         node_.emplace(SimnodeSetup{conductord_program().parent_path() / "simnode", work_.path(), "node", {}});
         node_->start();
         if (!node_->serves()) throw std::runtime_error("simnode does not serve");
-        beside = {{"OP_CONDUCTOR_NODE_RPC", node_->cl_url()}, {"OP_CONDUCTOR_EXECUTION_RPC", node_->el_url()}};
+        node_variables = {{"OP_CONDUCTOR_NODE_RPC", node_->cl_url()},
+                          {"OP_CONDUCTOR_EXECUTION_RPC", node_->el_url()}};
     }
     for (std::size_t i = 0; i < kinds.size(); ++i) {
-        auto own = tuning;
+        auto own = member_options;
         own.bootstrap = i == 0;
         const auto id = (kinds[i] == Kind::go ? "go-" : "cpp-") + std::to_string(i + 1);
         if (kinds[i] == Kind::go)
             members_.push_back(std::make_unique<GoPeer>(id, work_.path() / id, own));
         else
-            members_.push_back(std::make_unique<ConductordPeer>(id, work_.path() / id, own, beside));
+            members_.push_back(std::make_unique<ConductordPeer>(id, work_.path() / id, own, node_variables));
     }
 }
 
@@ -223,7 +233,8 @@ std::string MixedCluster::form() {
         if (!member->start()) return member->id() + " does not start: " + last_lines(member->output());
     if (leader() != 0) return "the first does not lead";
     for (std::size_t i = 1; i < size(); ++i)
-        if (auto refusal = at(0).add_voter(at(i).place()); !refusal.empty()) return at(i).id() + ": " + refusal;
+        if (auto refusal = at(0).add_voter(at(i).server_address()); !refusal.empty())
+            return at(i).id() + ": " + refusal;
     // A new conductord holds its vote until it has the leader's log.
     for (std::size_t i = 1; i < size(); ++i)
         if (!at(i).is_go() && !conductord(i).daemon().process().line_with("event=vote_free", time_limit))
@@ -259,7 +270,7 @@ std::string MixedCluster::make_leader(std::size_t successor) {
     const auto done = eventually(time_limit, [&] {
         const auto now = leader();
         if (now == successor) return true;
-        error = at(now).transfer_to(at(successor).place());
+        error = at(now).transfer_to(at(successor).server_address());
         return error.empty() && eventually(3s, [&] { return at(successor).leads(); });
     });
     return done ? std::string{} : error;
@@ -304,7 +315,7 @@ std::string MixedCluster::compare() {
             text += " " + member->id() + " " + std::to_string(member->head_number());
         return text + ", newest " + std::to_string(number_);
     }
-    std::map<std::uint64_t, LogLine> known;
+    std::map<std::uint64_t, EntrySummary> known;
     for (const auto& member : members_) {
         if (!member->runs()) continue;
         auto missing = acknowledged_;
@@ -317,9 +328,9 @@ std::string MixedCluster::compare() {
             if (lines.front().index == 1 && line.index != ++before)
                 return member->id() + " has a hole before " + describe(line);
             missing.erase(line.sha256);
-            const auto [place, fresh] = known.emplace(line.index, line);
-            if (!fresh && !(place->second == line))
-                return member->id() + " has\n" + describe(line) + "\nothers\n" + describe(place->second);
+            const auto [other, fresh] = known.emplace(line.index, line);
+            if (!fresh && !(other->second == line))
+                return member->id() + " has\n" + describe(line) + "\nothers\n" + describe(other->second);
         }
         // A snapshot may have removed any number of entries.
         if (lines.empty() || lines.front().index > 1) continue;

@@ -14,7 +14,7 @@ namespace conductor::test {
 /// conductord without a sequencer's node, paused: a member of the cluster and no more.
 class ConductordPeer final : public Member {
 public:
-    ConductordPeer(std::string id, const std::filesystem::path& work, const Tuning& tuning,
+    ConductordPeer(std::string id, const std::filesystem::path& work, const MemberOptions& member_options,
                    std::map<std::string, std::string> environment = {});
 
     [[nodiscard]] bool is_go() const override { return false; }
@@ -30,11 +30,11 @@ public:
     // Both come from metrics, which are updated once a second.
     [[nodiscard]] std::uint64_t term() override;
     [[nodiscard]] std::uint64_t head_number() override {
-        return figure("op_conductor_unsafe_head_number{source=\"fsm\"}");
+        return metric_value("op_conductor_unsafe_head_number{source=\"fsm\"}");
     }
     [[nodiscard]] std::string leader_id() override;
     [[nodiscard]] std::string configuration() override;
-    [[nodiscard]] std::vector<LogLine> log() override;
+    [[nodiscard]] std::vector<EntrySummary> log() override;
 
     [[nodiscard]] std::string commit(const RecordedBlock& block) override;
     [[nodiscard]] std::string add_voter(const ServerAddress& server) override;
@@ -44,7 +44,7 @@ public:
     [[nodiscard]] std::string transfer() override;
     [[nodiscard]] std::string transfer_to(const ServerAddress& server) override;
 
-    [[nodiscard]] std::uint64_t figure(const std::string& metric);
+    [[nodiscard]] std::uint64_t metric_value(const std::string& metric);
     /// Whole answer of a call.
     [[nodiscard]] std::string call(const std::string& method, const std::string& params = "[]");
     [[nodiscard]] ConductorDaemon& daemon() { return daemon_; }
@@ -61,7 +61,7 @@ enum class Kind { conductord, go };
 class MixedCluster {
 public:
     /// The first member will bootstrap. None is started yet.
-    explicit MixedCluster(const std::vector<Kind>& kinds, const Tuning& tuning = {});
+    explicit MixedCluster(const std::vector<Kind>& kinds, const MemberOptions& member_options = {});
 
     /// Starts all members and adds them as voters. Returns the error text, empty on success.
     [[nodiscard]] std::string form();

@@ -18,7 +18,7 @@ constexpr std::array<std::size_t, 6> payload_bytes{1 * kib,    20 * kib,       2
                                                    1024 * kib, 3 * 1024 * kib, 10 * 1024 * kib};
 
 /// Every member leads and takes payloads of 1 KB to 10 MB, hands over to every other, and is killed.
-void all_that_a_group_does(const std::vector<Kind>& kinds) {
+void transfer_to_and_kill_each_member(const std::vector<Kind>& kinds) {
     MixedCluster cluster{kinds};
     REQUIRE(cluster.form() == "");
 
@@ -47,17 +47,17 @@ void all_that_a_group_does(const std::vector<Kind>& kinds) {
 TEST_CASE("two hashicorp/raft members and one conductord keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78][C-84]") {
     NEEDS_GO();
-    all_that_a_group_does({Kind::conductord, Kind::go, Kind::go});
+    transfer_to_and_kill_each_member({Kind::conductord, Kind::go, Kind::go});
 }
 
 TEST_CASE("one hashicorp/raft member and two conductords keep equal logs through transfers and kills",
           "[integration][interop][C-50][C-55][C-68][C-77][C-78]") {
     NEEDS_GO();
-    all_that_a_group_does({Kind::go, Kind::conductord, Kind::conductord});
+    transfer_to_and_kill_each_member({Kind::go, Kind::conductord, Kind::conductord});
 }
 
 TEST_CASE("logs stay equal if the other kind of member bootstraps", "[.][slow][interop]") {
     NEEDS_GO();
-    all_that_a_group_does(GENERATE(std::vector{Kind::go, Kind::conductord, Kind::go},
-                                   std::vector{Kind::conductord, Kind::go, Kind::conductord}));
+    transfer_to_and_kill_each_member(GENERATE(std::vector{Kind::go, Kind::conductord, Kind::go},
+                                              std::vector{Kind::conductord, Kind::go, Kind::conductord}));
 }

@@ -20,18 +20,19 @@ public:
         node_.start();
         REQUIRE(node_.serves());
         for (std::size_t i = 0; i < cluster_size; ++i) {
-            held_.push_back(make(Kind::go, i, {i == 0, {}, {}, {}}));
-            REQUIRE(held_.back()->start());
-            addresses_.push_back(held_.back()->address());
+            members_.push_back(make(Kind::go, i, {i == 0, {}, {}, {}}));
+            REQUIRE(members_.back()->start());
+            addresses_.push_back(members_.back()->address());
         }
-        REQUIRE(eventually(time_limit, [&] { return held_[0]->leads(); }));
-        for (std::size_t i = 1; i < cluster_size; ++i) REQUIRE(held_[0]->add_voter(held_[i]->place()) == "");
+        REQUIRE(eventually(time_limit, [&] { return members_[0]->leads(); }));
+        for (std::size_t i = 1; i < cluster_size; ++i)
+            REQUIRE(members_[0]->add_voter(members_[i]->server_address()) == "");
     }
 
     Member& leader() {
         Member* found = nullptr;
         REQUIRE(eventually(time_limit, [&] {
-            for (const auto& member : held_)
+            for (const auto& member : members_)
                 if (found == nullptr && member->runs() && member->leads()) found = member.get();
             return found != nullptr;
         }));
@@ -46,44 +47,45 @@ public:
     }
 
     void replace(std::size_t index, Kind by) {
-        const auto place = held_[index]->place();
-        INFO(place.id << " becomes " << (by == Kind::go ? "op-conductor" : "conductord"));
-        if (held_[index]->leads()) REQUIRE(held_[index]->transfer() == "");
-        REQUIRE(eventually(time_limit, [&] { return &leader() != held_[index].get(); }));
-        REQUIRE(leader().remove(place.id) == "");
-        held_[index]->kill();
+        const auto server = members_[index]->server_address();
+        INFO(server.id << " becomes " << (by == Kind::go ? "op-conductor" : "conductord"));
+        if (members_[index]->leads()) REQUIRE(members_[index]->transfer() == "");
+        REQUIRE(eventually(time_limit, [&] { return &leader() != members_[index].get(); }));
+        REQUIRE(leader().remove(server.id) == "");
+        members_[index]->kill();
         commit(3);
-        held_[index] = make(by, index, {});
-        REQUIRE(held_[index]->start());
-        REQUIRE(held_[index]->address() == place.address);
-        REQUIRE(leader().add_nonvoter(place) == "");
+        members_[index] = make(by, index, {});
+        REQUIRE(members_[index]->start());
+        REQUIRE(members_[index]->address() == server.address);
+        REQUIRE(leader().add_nonvoter(server) == "");
         commit(3);
-        REQUIRE(eventually(time_limit, [&] { return held_[index]->head_number() == number_; }));
-        REQUIRE(leader().add_voter(place) == "");
+        REQUIRE(eventually(time_limit, [&] { return members_[index]->head_number() == number_; }));
+        REQUIRE(leader().add_voter(server) == "");
         commit(3);
     }
 
     /// Where all members are op-conductor's: whether each has each block once, in one order.
     void compare() {
         REQUIRE(eventually(time_limit, [&] {
-            return std::ranges::all_of(held_, [&](const auto& one) { return one->head_number() == number_; });
+            return std::ranges::all_of(members_,
+                                       [&](const auto& one) { return one->head_number() == number_; });
         }));
-        const auto log = held_[0]->log();
-        CHECK(std::ranges::count(log, 0, &LogLine::type) ==
+        const auto log = members_[0]->log();
+        CHECK(std::ranges::count(log, 0, &EntrySummary::type) ==
               static_cast<std::ptrdiff_t>(number_ - before_first));
-        for (const auto& member : held_) CHECK(member->log() == log);
+        for (const auto& member : members_) CHECK(member->log() == log);
     }
 
 private:
     static constexpr std::uint64_t before_first = 1'000'000;
 
-    std::unique_ptr<Member> make(Kind kind, std::size_t index, const Tuning& tuning) {
+    std::unique_ptr<Member> make(Kind kind, std::size_t index, const MemberOptions& member_options) {
         const auto id = "seq-" + std::to_string(index + 1);
         const auto work = work_.path() / (id + "-" + std::to_string(++made_));
         const auto address = index < addresses_.size() ? addresses_[index] : std::string{"127.0.0.1:0"};
-        if (kind == Kind::go) return std::make_unique<GoPeer>(id, work, tuning, address);
+        if (kind == Kind::go) return std::make_unique<GoPeer>(id, work, member_options, address);
         return std::make_unique<ConductordPeer>(
-            id, work, tuning,
+            id, work, member_options,
             std::map<std::string, std::string>{
                 {"OP_CONDUCTOR_NODE_RPC", node_.cl_url()},
                 {"OP_CONDUCTOR_EXECUTION_RPC", node_.el_url()},
@@ -92,7 +94,7 @@ private:
 
     TempDir work_{"interop-replacement"};
     SimnodeProcess node_;
-    std::vector<std::unique_ptr<Member>> held_;
+    std::vector<std::unique_ptr<Member>> members_;
     std::vector<std::string> addresses_;
     std::uint64_t number_{before_first};
     int made_{0};

@@ -12,7 +12,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const Tuning snapshots_often{{}, 100ms, 20, 1};
+const MemberOptions snapshots_often{{}, 100ms, 20, 1};
 constexpr std::size_t two_mebibytes = 2U << 20U;
 
 /// Commits until the leader has compacted index 1 away. conductord always keeps 64 payloads.
@@ -38,10 +38,10 @@ TEST_CASE("an empty hashicorp/raft member installs our snapshot and the entries 
     REQUIRE(cluster.leader() == 0);
     compact(cluster);
     REQUIRE(cluster.at(1).start());
-    REQUIRE(cluster.at(0).add_voter(cluster.at(1).place()) == "");
+    REQUIRE(cluster.at(0).add_voter(cluster.at(1).server_address()) == "");
     REQUIRE(cluster.commit_many(10) == "");
     REQUIRE(cluster.agree());
-    CHECK(cluster.go(1).figure("restored") == 1);
+    CHECK(cluster.go(1).state_number("restored") == 1);
     CHECK(cluster.go(1).head().size() == small_block(cluster.newest()).envelope.ssz.size());
     CHECK(cluster.compare() == "");
     CHECK(first_index(cluster.go(1)) > 1);
@@ -55,7 +55,7 @@ TEST_CASE("an empty conductord installs Go's snapshot and the entries after it",
     REQUIRE(cluster.leader() == 0);
     compact(cluster);
     REQUIRE(cluster.at(1).start());
-    REQUIRE(cluster.at(0).add_voter(cluster.at(1).place()) == "");
+    REQUIRE(cluster.at(0).add_voter(cluster.at(1).server_address()) == "");
     REQUIRE(cluster.commit_many(10) == "");
     REQUIRE(cluster.agree());
 
@@ -78,11 +78,11 @@ TEST_CASE("an uncommitted tail is removed from a hashicorp/raft member", "[integ
     REQUIRE(cluster.make_leader(1) == "");
     REQUIRE(cluster.commit_many(20) == "");
 
-    cluster.go(2).plant(old_term, 50);
+    cluster.go(2).add_uncommitted_tail(old_term, 50);
     REQUIRE(cluster.at(2).start());
     REQUIRE(cluster.commit_many(5) == "");
     CHECK(cluster.agree());
-    CHECK(cluster.go(2).figure("refused") == 0);
+    CHECK(cluster.go(2).state_number("refused") == 0);
     CHECK(cluster.compare() == "");
 }
 
@@ -98,12 +98,12 @@ TEST_CASE("a hashicorp/raft member whose tail conflicts with the snapshot is rep
     REQUIRE(cluster.make_leader(1) == "");
     compact(cluster);
 
-    cluster.go(2).plant(old_term, 300);
+    cluster.go(2).add_uncommitted_tail(old_term, 300);
     REQUIRE(cluster.at(2).start());
     REQUIRE(cluster.commit_many(5) == "");
     CHECK(cluster.agree());
-    CHECK(cluster.go(2).figure("restored") <= 3);
-    CHECK(cluster.go(2).figure("refused") == 0);
+    CHECK(cluster.go(2).state_number("restored") <= 3);
+    CHECK(cluster.go(2).state_number("refused") == 0);
     CHECK(cluster.compare() == "");
 }
 
@@ -117,7 +117,7 @@ TEST_CASE("a tail that conflicts with Go's snapshot is discarded", "[integration
     for (std::uint64_t i = 0; i < 5; ++i) {
         // Append entries that no other member receives, while the lease lasts.
         const auto client = cluster.conductord(0).daemon().client(50ms);
-        Account account;
+        CommitAccount account;
         CHECK(account.commit(*client, small_block(9'000'000 + i)) != "");
     }
     cluster.at(0).kill();
@@ -140,11 +140,11 @@ TEST_CASE("our heartbeats are answered by a hashicorp/raft that is busy with a s
     compact(cluster);
     cluster.go(1).delay_restore(2500ms);
     REQUIRE(cluster.at(1).start());
-    REQUIRE(eventually(time_limit, [&] { return cluster.go(1).figure("restoring") == 1; }));
+    REQUIRE(eventually(time_limit, [&] { return cluster.go(1).state_number("restoring") == 1; }));
     cluster.at(2).signal(SIGSTOP);  // from now on a quorum needs the one that restores
     const auto term = cluster.at(0).term();
     bool always = true;
-    while (cluster.go(1).figure("restoring") == 1) always = always && cluster.at(0).leads();
+    while (cluster.go(1).state_number("restoring") == 1) always = always && cluster.at(0).leads();
     CHECK(always);
     cluster.at(2).signal(SIGCONT);
     CHECK(cluster.commit_many(3) == "");

@@ -21,7 +21,7 @@ TEST_CASE("handed over, each kind of member leads in the next term, with and wit
         const auto to = 1 - from;
         INFO(cluster.at(from).id() << " to " << cluster.at(to).id() << ", turn " << turn);
         const auto term = cluster.go(1).term();
-        REQUIRE((turn < 3 ? cluster.at(from).transfer_to(cluster.at(to).place())
+        REQUIRE((turn < 3 ? cluster.at(from).transfer_to(cluster.at(to).server_address())
                           : cluster.at(from).transfer()) == "");
         CHECK(eventually(900ms, [&] { return cluster.at(to).leads(); }));  // faster than an election timeout
         CHECK(eventually(2s, [&] { return cluster.at(to).term() == term + 1; }));
@@ -37,17 +37,17 @@ TEST_CASE("an impossible successor is refused and the lead kept, whichever kind 
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go, Kind::conductord}};
     for (std::size_t i = 0; i < cluster.size(); ++i) REQUIRE(cluster.at(i).start());
     REQUIRE(cluster.leader() == 0);
-    REQUIRE(cluster.at(0).add_voter(cluster.at(1).place()) == "");
-    REQUIRE(cluster.at(0).add_nonvoter(cluster.at(2).place()) == "");
-    REQUIRE(cluster.at(0).add_nonvoter(cluster.at(3).place()) == "");
+    REQUIRE(cluster.at(0).add_voter(cluster.at(1).server_address()) == "");
+    REQUIRE(cluster.at(0).add_nonvoter(cluster.at(2).server_address()) == "");
+    REQUIRE(cluster.at(0).add_nonvoter(cluster.at(3).server_address()) == "");
     REQUIRE(cluster.commit_many(3) == "");
     const auto term = cluster.at(0).term();
     auto& cpp_side = cluster.at(0);
     CHECK(cpp_side.transfer_to({"nobody", "127.0.0.1:1"}).find("cannot find replication state for") !=
           std::string::npos);
-    CHECK(cpp_side.transfer_to(cpp_side.place()).find("cannot transfer leadership to itself") !=
+    CHECK(cpp_side.transfer_to(cpp_side.server_address()).find("cannot transfer leadership to itself") !=
           std::string::npos);
-    CHECK(cpp_side.transfer_to(cluster.at(2).place()) != "");
+    CHECK(cpp_side.transfer_to(cluster.at(2).server_address()) != "");
     CHECK(cpp_side.leads());
     CHECK(cluster.commit_many(3) == "");
     CHECK(cpp_side.term() == term);
@@ -55,7 +55,7 @@ TEST_CASE("an impossible successor is refused and the lead kept, whichever kind 
     // Go transfers leadership to a nonvoter on request. A conductord nonvoter declines.
     REQUIRE(cluster.make_leader(1) == "");
     const auto under_go = cluster.at(1).term();
-    CHECK(cluster.at(1).transfer_to(cluster.at(3).place()) != "");
+    CHECK(cluster.at(1).transfer_to(cluster.at(3).server_address()) != "");
     CHECK(cluster.leader() == 1);
     CHECK(cluster.commit_many(3) == "");
     CHECK(cluster.at(1).term() == under_go);
@@ -71,7 +71,7 @@ TEST_CASE("a transfer to a hashicorp/raft that has stopped ends, and writes go o
     REQUIRE(cluster.commit_many(3) == "");
     cluster.at(2).signal(SIGSTOP);
     const auto began = std::chrono::steady_clock::now();
-    const auto error = cluster.at(0).transfer_to(cluster.at(2).place());
+    const auto error = cluster.at(0).transfer_to(cluster.at(2).server_address());
     CHECK(std::chrono::steady_clock::now() - began < 7s);
     CHECK(error != "");
     CHECK(cluster.at(0).leads());

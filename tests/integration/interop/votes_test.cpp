@@ -69,12 +69,12 @@ TEST_CASE("the vote of a conductord outlives SIGKILL right after it was given",
     for (const std::size_t i : {0U, 2U}) cluster.at(i).signal(SIGSTOP);
     auto& voter = cluster.at(1);
     for (std::uint64_t term = 100; term < 105; ++term) {
-        REQUIRE(votes_for(voter, cluster.at(0).place(), term));
+        REQUIRE(votes_for(voter, cluster.at(0).server_address(), term));
         voter.kill();
         REQUIRE(voter.start());
-        CHECK_FALSE(votes_for(voter, cluster.at(2).place(), term));
-        CHECK(votes_for(voter, cluster.at(0).place(), term));
-        CHECK_FALSE(votes_for(voter, cluster.at(0).place(), term - 1));
+        CHECK_FALSE(votes_for(voter, cluster.at(2).server_address(), term));
+        CHECK(votes_for(voter, cluster.at(0).server_address(), term));
+        CHECK_FALSE(votes_for(voter, cluster.at(0).server_address(), term - 1));
     }
     for (const std::size_t i : {0U, 2U}) cluster.at(i).signal(SIGCONT);
     CHECK(cluster.commit_many(3) == "");
@@ -107,7 +107,7 @@ TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as l
                         "cpp-2=http://127.0.0.1:" + std::to_string(able.daemon().port()));
     REQUIRE(paused.start());
     REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
-    for (const auto* member : {&able, &paused}) REQUIRE(leader.add_voter(member->place()) == "");
+    for (const auto* member : {&able, &paused}) REQUIRE(leader.add_voter(member->server_address()) == "");
     // Nothing is committed yet, or its node would lack it and be no successor.
     REQUIRE(eventually(time_limit, [&] {
         const auto table = paused.call("conductor_peers");
@@ -120,11 +120,11 @@ TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as l
     REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it came up empty
 
     const auto term = leader.term();
-    const auto error = leader.transfer_to(paused.place());
+    const auto error = leader.transfer_to(paused.server_address());
     CHECK(error == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
     CHECK(leader.commit(small_block(1)) == "");
     CHECK(leader.term() == term);
-    CHECK(leader.transfer_to(paused.place()) == "");
+    CHECK(leader.transfer_to(paused.server_address()) == "");
     // It takes the lead, and being paused hands it on.
     CHECK(paused.daemon().process().line_with("transferring leadership to target", time_limit).has_value());
     CHECK(eventually(time_limit, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));

@@ -20,11 +20,11 @@ TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raf
           "[leadership]") {
     const bool fast = GENERATE(true, false);
     CommittingCluster cluster{
-        three("frozen-leader", {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "5s"},
-                                {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "1500ms"},
-                                {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", fast ? "true" : "false"}})};
+        three_hosts("frozen-leader", {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "5s"},
+                                      {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "1500ms"},
+                                      {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", fast ? "true" : "false"}})};
     auto& sites = cluster.sites;
-    sites.introduce();
+    sites.configure_peers();
     REQUIRE(sites.form() == "");
     REQUIRE(sites.sequence());
     for (const std::size_t i : {1U, 2U})
@@ -39,11 +39,11 @@ TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raf
 
 TEST_CASE("a transfer to a frozen member fails, names the leader, and causes no election later",
           "[leadership][C-80]") {
-    CommittingCluster cluster{three("frozen-target")};
+    CommittingCluster cluster{three_hosts("frozen-target")};
     auto& sites = cluster.sites;
     cluster.begin(3);
     REQUIRE(sites.all_reach(cluster.number));
-    const auto term = sites.figure(0, "op_conductor_raft_term");
+    const auto term = sites.metric(0, "op_conductor_raft_term");
     const auto params = member_params(sites.at(1));
     sites.at(1).daemon.process().signal(SIGSTOP);
     CHECK_THAT(sites.call(0, "conductor_transferLeaderToServer", params),
@@ -51,15 +51,15 @@ TEST_CASE("a transfer to a frozen member fails, names the leader, and causes no 
     sites.at(1).daemon.process().signal(SIGCONT);
     cluster.commit(3);
     REQUIRE(sites.all_reach(cluster.number));
-    CHECK(sites.figure(1, "op_conductor_raft_term") == term);
+    CHECK(sites.metric(1, "op_conductor_raft_term") == term);
 
     CHECK_THAT(sites.call(0, "conductor_transferLeaderToServer", params), Contains("\"result\":null"));
     CHECK(sites.leads(1));
 }
 
 TEST_CASE("response and log warn of a new voter that is paused", "[leadership]") {
-    Sites sites{three("paused-voter")};
-    sites.introduce();
+    Sites sites{three_hosts("paused-voter")};
+    sites.configure_peers();
     for (std::size_t i = 0; i < 3; ++i) REQUIRE(sites.start(i));
     REQUIRE(sites.leader() == 0);
     CHECK_THAT(sites.call(0, "conductor_addServerAsVoter", member_params(sites.at(1))),
@@ -73,7 +73,7 @@ TEST_CASE("response and log warn of a new voter that is paused", "[leadership]")
 
 TEST_CASE("a voter that returns under a new address counts again after it is added with that address",
           "[leadership]") {
-    CommittingCluster cluster{three("moved-voter")};
+    CommittingCluster cluster{three_hosts("moved-voter")};
     auto& sites = cluster.sites;
     cluster.begin(3);
     REQUIRE(sites.stop(1) == 0);

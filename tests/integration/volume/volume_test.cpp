@@ -50,8 +50,8 @@ TEST_CASE("the log stays within a small volume, with a warning and gauges", "[in
             REQUIRE_THAT(answer.value().body, Catch::Contains(R"("result":null)"));
             REQUIRE(bytes_in(daemon.store()) < volume);
         }
-        CHECK(figure_of(daemon, "op_conductor_storage_free_bytes").value() > 0);
-        if (run > 0) CHECK(figure_of(daemon, "op_conductor_storage_log_bytes").value() > 1e6);
+        CHECK(metric_of(daemon, "op_conductor_storage_free_bytes").value() > 0);
+        if (run > 0) CHECK(metric_of(daemon, "op_conductor_storage_log_bytes").value() > 1e6);
         REQUIRE(daemon.stop() == 0);
     }
 }

@@ -130,7 +130,7 @@ std::vector<Header> comparable(std::vector<Header> headers) {
     return headers;
 }
 
-struct Pair {
+struct NodePair {
     TempDir work{"simnode-replay"};
     ConductorDouble yes{ConductorDouble::Role::leader};
     ConductorDouble no{ConductorDouble::Role::follower};
@@ -154,7 +154,7 @@ struct Pair {
     }
 };
 
-std::string replayed_body(const Pair& nodes, std::string_view line) {
+std::string replayed_body(const NodePair& nodes, std::string_view line) {
     auto body = text_at(line, {"request", "body"});
     const auto name = text_at(line, {"name"});
     const bool head = name == "start with the head's hash";
@@ -183,7 +183,7 @@ HttpAnswer asked_again(std::uint16_t port, std::string_view line, const std::str
     return *answer;
 }
 
-HttpAnswer replay(const Pair& nodes, std::string_view line) {
+HttpAnswer replay(const NodePair& nodes, std::string_view line) {
     const auto& node = text_at(line, {"state"}) == "follower" ? nodes.follower : nodes.leader;
     const bool consensus = text_at(line, {"program"}) == "op-node";
     return asked_again(consensus ? node.cl_port() : node.el_port(), line, replayed_body(nodes, line));
@@ -233,8 +233,8 @@ std::map<std::string, std::vector<std::string>> flows_of(const std::string& flav
 }
 
 /// A node with its own chain, which is put into the state that a flow needs.
-struct Lone {
-    explicit Lone(SimnodeSetup setup) : node{std::move(setup)} {
+struct FlowNode {
+    explicit FlowNode(SimnodeSetup setup) : node{std::move(setup)} {
         node.start();
         REQUIRE(node.serves());
         node.sim("sim_peerCount", "[2]");
@@ -319,7 +319,7 @@ std::set<Header> comparable_request(const std::vector<Header>& headers) {
 
 TEST_CASE("simnode responds to recorded requests like op-node and op-geth", "[simnode][recorded]") {
     const std::string flavour = GENERATE("okx", "base");
-    Pair nodes;
+    NodePair nodes;
     nodes.begin();
     std::istringstream lines{file("direct.jsonl.gz")};
     std::size_t replayed = 0;
@@ -345,9 +345,9 @@ TEST_CASE("flows between op-conductors and their nodes are answered by simnode i
     const TempDir work{"simnode-flows"};
     ConductorDouble yes{ConductorDouble::Role::leader};
     const auto program = std::filesystem::canonical("/proc/self/exe").parent_path() / "simnode";
-    std::map<std::string, std::unique_ptr<Lone>> nodes;
+    std::map<std::string, std::unique_ptr<FlowNode>> nodes;
     for (const std::string number : {"0", "1", "2"})
-        nodes[number] = std::make_unique<Lone>(SimnodeSetup{
+        nodes[number] = std::make_unique<FlowNode>(SimnodeSetup{
             program, work.path(), "node-" + number, {"--block-time-ms=100", "--conductor=" + yes.url()}});
 
     const auto admitted =

@@ -25,8 +25,8 @@ std::filesystem::path program() {
 }
 
 /// A started simnode with a short block time.
-struct Running : SimnodeProcess {
-    explicit Running(const TempDir& work, const std::string& id = "a", std::vector<std::string> more = {})
+struct RunningNode : SimnodeProcess {
+    explicit RunningNode(const TempDir& work, const std::string& id = "a", std::vector<std::string> more = {})
         : SimnodeProcess{{program(), work.path(), id, with_pace(std::move(more))}} {
         start();
         REQUIRE(serves());
@@ -51,7 +51,7 @@ bool has(const std::string& text, const std::string& part) {
     return text.find(part) != std::string::npos;
 }
 
-void befriend(const Running& from, const Running& to) {
+void gossip_to(const RunningNode& from, const RunningNode& to) {
     from.sim("sim_peers", "[[\"" + to.control_url() + "\"]]");
 }
 
@@ -69,9 +69,9 @@ TEST_CASE("each block is committed in order and with a correct hash before it be
     const TempDir work{"simnode-sequence"};
     const bool binary = GENERATE(false, true);
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work, "a", {std::string{"--binary-commit="} + (binary ? "true" : "false")}};
-    Running peer{work, "b"};
-    befriend(node, peer);
+    RunningNode node{work, "a", {std::string{"--binary-commit="} + (binary ? "true" : "false")}};
+    RunningNode peer{work, "b"};
+    gossip_to(node, peer);
     node.use(conductor);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(peer.reaches(4));
@@ -98,9 +98,9 @@ TEST_CASE("each block is committed in order and with a correct hash before it be
 TEST_CASE("a refused block does not become a head and is committed again", "[simnode][sequence]") {
     const TempDir work{"simnode-refused"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work, "a"};
-    Running peer{work, "b"};
-    befriend(node, peer);
+    RunningNode node{work, "a"};
+    RunningNode peer{work, "b"};
+    gossip_to(node, peer);
     node.use(conductor);
     conductor.refuse_commits("node is not the leader");
     CHECK(result_of(node.sequence()) == "null");
@@ -123,7 +123,7 @@ TEST_CASE("a refused block does not become a head and is committed again", "[sim
 TEST_CASE("a commit to a silent conductor fails after 1 s for both attempts", "[simnode][sequence]") {
     const TempDir work{"simnode-hanging"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work};
+    RunningNode node{work};
     node.use(conductor);
     conductor.set_fault(hanging("conductor_commitUnsafePayload", 20s));
     CHECK(result_of(node.sequence()) == "null");
@@ -139,7 +139,7 @@ TEST_CASE("a commit to a silent conductor fails after 1 s for both attempts", "[
 TEST_CASE("the sequencer starts without a conductor only after an override", "[simnode][override]") {
     const TempDir work{"simnode-override"};
     ConductorDouble conductor{ConductorDouble::Role::follower};
-    Running node{work, "a", {"--conductor=http://127.0.0.1:1"}};
+    RunningNode node{work, "a", {"--conductor=http://127.0.0.1:1"}};
     CHECK(has(node.sequence(),
               "sequencer leader check failed: operation failed permanently after 2 attempts: "
               "Post \\\"http://127.0.0.1:1\\\": dial tcp 127.0.0.1:1: connect: connection "
@@ -165,7 +165,7 @@ TEST_CASE("the sequencer starts without a conductor only after an override", "[s
 TEST_CASE("a stop waits for the block in flight and answers with the head", "[simnode][stop]") {
     const TempDir work{"simnode-stop"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work};
+    RunningNode node{work};
     node.use(conductor);
     auto slow = hanging("conductor_commitUnsafePayload", 300ms);
     slow.takes_effect = true;
@@ -184,7 +184,7 @@ TEST_CASE("a stop waits for the block in flight and answers with the head", "[si
 TEST_CASE("a stop does not wait for a block that could not be committed", "[simnode][stop]") {
     const TempDir work{"simnode-stop-failed"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work};
+    RunningNode node{work};
     node.use(conductor);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(1));
@@ -200,9 +200,9 @@ TEST_CASE("blocks of hundreds of kilobytes are committed and gossiped in either 
     const TempDir work{"simnode-size"};
     const auto* const form = GENERATE("--binary-commit=false", "--binary-commit=true");
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work, "a", {form, "--payload-bytes=400000"}};
-    Running peer{work, "b"};
-    befriend(node, peer);
+    RunningNode node{work, "a", {form, "--payload-bytes=400000"}};
+    RunningNode peer{work, "b"};
+    gossip_to(node, peer);
     node.use(conductor);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(peer.reaches(2));
@@ -216,7 +216,7 @@ TEST_CASE("a real conductord stores simnode's blocks from JSON and from SSZ", "[
     ConductorDaemon conductor{{program().parent_path() / "conductord", work.path(), "seq-1", {}, {}}};
     conductor.start();
     REQUIRE(conductor.leads(10s));
-    Running node{work, "a", {form, "--payload-bytes=50000"}};
+    RunningNode node{work, "a", {form, "--payload-bytes=50000"}};
     node.sim("sim_conductor", "[\"http://127.0.0.1:" + std::to_string(conductor.port()) + "\"]");
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(5));
@@ -228,10 +228,10 @@ TEST_CASE("a real conductord stores simnode's blocks from JSON and from SSZ", "[
 
 TEST_CASE("a lagging node ignores gossip and later fetches the missing blocks", "[simnode][gossip]") {
     const TempDir work{"simnode-lag"};
-    Running node{work, "a"};
-    Running peer{work, "b"};
-    befriend(node, peer);
-    befriend(peer, node);
+    RunningNode node{work, "a"};
+    RunningNode peer{work, "b"};
+    gossip_to(node, peer);
+    gossip_to(peer, node);
     node.override_leader();
     peer.sim("sim_lag", "[true]");
     CHECK(result_of(node.sequence()) == "null");
@@ -254,9 +254,9 @@ TEST_CASE("a lagging node ignores gossip and later fetches the missing blocks", 
 TEST_CASE("a killed node restarts on its ports with genesis and fetches the chain from its peers",
           "[simnode][process]") {
     const TempDir work{"simnode-kill"};
-    Running node{work, "a"};
-    Running peer{work, "b"};
-    befriend(node, peer);
+    RunningNode node{work, "a"};
+    RunningNode peer{work, "b"};
+    gossip_to(node, peer);
     node.override_leader();
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(peer.reaches(2));
@@ -266,7 +266,7 @@ TEST_CASE("a killed node restarts on its ports with genesis and fetches the chai
     peer.start();
     REQUIRE(peer.serves());
     CHECK(peer.cl_url() == url);
-    befriend(peer, node);
+    gossip_to(peer, node);
     CHECK(peer.reaches(3));
     CHECK(peer.stop() == 0);
     node.process().signal(SIGINT);
@@ -275,7 +275,7 @@ TEST_CASE("a killed node restarts on its ports with genesis and fetches the chai
 
 TEST_CASE("a fault changes the response, with or without executing the call", "[simnode][fault]") {
     const TempDir work{"simnode-faults"};
-    Running node{work};
+    RunningNode node{work};
     node.override_leader();
 
     node.sim("sim_fault",
@@ -310,7 +310,7 @@ TEST_CASE("a fault changes the response, with or without executing the call", "[
 
 TEST_CASE("a closed port refuses connections and can be reopened", "[simnode][fault]") {
     const TempDir work{"simnode-listener"};
-    Running node{work};
+    RunningNode node{work};
     node.sim("sim_listener", R"(["cl",false])");
     CHECK(node.cl("admin_sequencerActive").empty());
     CHECK(result_of(node.el("net_peerCount")) == R"("0x0")");
@@ -321,7 +321,7 @@ TEST_CASE("a closed port refuses connections and can be reopened", "[simnode][fa
 
 TEST_CASE("the reported age, peer count, conductor flag and state root can be falsified", "[simnode][lie]") {
     const TempDir work{"simnode-lies"};
-    Running node{work, "a", {"--genesis-time=1700000000"}};
+    RunningNode node{work, "a", {"--genesis-time=1700000000"}};
     node.sim("sim_skew", "[60,0]");
     CHECK(has(node.cl("optimism_syncStatus"), R"("timestamp":1699999940,"l1origin")"));
     node.sim("sim_peerCount", "[25]");
@@ -341,7 +341,7 @@ TEST_CASE("the reported age, peer count, conductor flag and state root can be fa
 
 TEST_CASE("a stalled node stays active and seals no blocks", "[simnode][fault]") {
     const TempDir work{"simnode-stall"};
-    Running node{work};
+    RunningNode node{work};
     node.override_leader();
     node.sim("sim_stall", "[true]");
     CHECK(result_of(node.sequence()) == "null");
@@ -355,8 +355,8 @@ TEST_CASE("a stalled node stays active and seals no blocks", "[simnode][fault]")
 TEST_CASE("a posted payload is acknowledged at once and becomes the head after the insert delay",
           "[simnode][post]") {
     const TempDir work{"simnode-post"};
-    Running source{work, "a"};
-    Running node{work, "b"};
+    RunningNode source{work, "a"};
+    RunningNode node{work, "b"};
     source.override_leader();
     CHECK(result_of(source.sequence()) == "null");
     REQUIRE(source.reaches(2));
@@ -383,7 +383,7 @@ TEST_CASE("a posted payload is acknowledged at once and becomes the head after t
 TEST_CASE("a fork leaves the node on uncommitted blocks", "[simnode][fork]") {
     const TempDir work{"simnode-fork"};
     ConductorDouble conductor{ConductorDouble::Role::leader};
-    Running node{work};
+    RunningNode node{work};
     node.use(conductor);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(3));
@@ -412,6 +412,6 @@ TEST_CASE("an invalid flag and a taken port are reported", "[simnode][flags]") {
     refused({"--binary-commit=yes"}, 2, "--binary-commit: neither true nor false: yes");
     refused({"--colour=1"}, 2, "unknown flag --colour");
     refused({"--peer"}, 2, "--peer lacks its value");
-    const Running node{work};
+    const RunningNode node{work};
     refused({"--el-port=" + std::to_string(node.el_port())}, 1, std::to_string(node.el_port()));
 }
