@@ -16,7 +16,7 @@ using conductor::pattern::replaced;
 
 namespace {
 
-// Recorded answers, and headers that are frozen.
+// Not checked: recorded data, the frozen ABI headers, and the patterns in this file.
 bool is_foreign(const std::string& path) {
     return path.starts_with("tests/data/") || path.starts_with("sdk/abi/") ||
            path == "tests/architecture/citations_test.cpp";

@@ -33,7 +33,7 @@ std::vector<Row> rows_of_page() {
     REQUIRE(in.good());
     std::vector<Row> out;
     for (std::string line; std::getline(in, line);) {
-        std::erase(line, '\\');  // Markdown's, before a star
+        std::erase(line, '\\');  // Markdown escapes stars
         const auto cells = split(line, " | ");
         if (!line.starts_with("| ") || cells.size() != 3 || line.starts_with("| Recording")) continue;
         Row row{split(cells[0].substr(2), ", "), {}, cells[2].substr(0, cells[2].size() - 2)};
@@ -43,7 +43,7 @@ std::vector<Row> rows_of_page() {
     return out;
 }
 
-// `pattern` may hold stars.
+// A star in `pattern` matches any text.
 bool covers(std::string_view pattern, std::string_view name) {
     if (pattern.empty()) return name.empty();
     if (pattern.front() != '*')
@@ -77,8 +77,7 @@ bool names(const std::string& test, const fs::path& kept) {
 
 }  // namespace
 
-TEST_CASE("each recording that is kept is run by the test that the page of recordings names",
-          "[architecture][recordings]") {
+TEST_CASE("each kept recording is used by the test that recordings.md names", "[architecture][recordings]") {
     const fs::path data{conductor::checkout::test_data()};
     std::set<std::string> kept;
     for (const auto& row : rows_of_page()) {
@@ -102,7 +101,7 @@ TEST_CASE("each recording that is kept is run by the test that the page of recor
         }
 }
 
-TEST_CASE("each recording has its row, where the recordings are at hand", "[architecture][recordings]") {
+TEST_CASE("each file in CONDUCTOR_RECORDINGS has a row in recordings.md", "[architecture][recordings]") {
     const auto* const at = std::getenv("CONDUCTOR_RECORDINGS");
     if (at == nullptr) return;
     const auto rows = rows_of_page();

@@ -32,7 +32,7 @@ TEST_CASE("at most eight translation units include Beast", "[architecture]") {
     CHECK(std::ranges::none_of(units, [](const auto& path) { return path.ends_with(".hpp"); }));
 }
 
-TEST_CASE("RapidJSON is included by few, and only behind JsonBuffer", "[architecture]") {
+TEST_CASE("a file that includes RapidJSON also includes JsonBuffer", "[architecture]") {
     for (const auto& file : sources_under({"core", "plugins"})) {
         const auto has = [&](const std::string& start) {
             return std::ranges::any_of(file.lines,

@@ -163,7 +163,7 @@ void run_case(FileSystem& files, const std::string& root, const Case& one) {
     const auto data = body(one.bytes);
     const auto kept = std::max<std::uint64_t>(4, (64ULL << 20U) / one.bytes);
     subject.await_spares();
-    // Until the segments that are written into were used before.
+    // Warms up until the store writes into recycled segments.
     for (std::uint64_t written = 0; written < (400ULL << 20U); written += one.bytes) {
         subject.append(data);
         if ((written / one.bytes) % 16 == 15) subject.keep(kept);

@@ -6,7 +6,7 @@
 #include <cstdlib>
 
 #include "core/payload/transcode.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/payload/recipe.hpp"

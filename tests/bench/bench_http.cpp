@@ -19,7 +19,7 @@
 
 #include "core/http/server.hpp"
 #include "core/runtime/io_threads.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 
 using namespace conductor;
 

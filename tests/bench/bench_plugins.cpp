@@ -20,7 +20,7 @@
 #include "core/plugin/health_check.hpp"
 #include "core/plugin/process_guard.hpp"
 #include "core/plugin/registry.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/payload/recipe.hpp"

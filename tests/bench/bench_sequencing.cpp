@@ -11,7 +11,7 @@
 #include <thread>
 
 #include "core/payload/transcode.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 #include "tests/integration/sequencing.hpp"
 #include "tests/unit/payload/recipe.hpp"
 

@@ -11,7 +11,7 @@
 #include <functional>
 
 #include "core/payload/transcode.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/payload/recipe.hpp"

@@ -1,4 +1,4 @@
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 
 #include <algorithm>
 #include <cstdio>

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 
 namespace conductor::bench {
 
@@ -18,7 +18,7 @@ struct CaseOptions {
     bool samples{false};  ///< print every latency
 };
 
-/// One figure against its goals; smaller is better unless `more` says otherwise.
+/// One measured value with its required bound and its target.
 struct Measurement {
     std::string row;
     std::string unit;

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "core/payload/transcode.hpp"
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 #include "tests/unit/payload/recipe.hpp"
 
 namespace conductor::bench {

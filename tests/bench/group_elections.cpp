@@ -8,7 +8,7 @@
 
 #include "tests/bench/group_cases.hpp"
 #include "tests/bench/group_cluster.hpp"
-#include "tests/bench/thin_links.hpp"
+#include "tests/bench/rate_limited_link.hpp"
 
 namespace conductor::bench {
 

@@ -17,7 +17,7 @@
 #include <string>
 #include <thread>
 
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 
 namespace conductor::bench {
 namespace {

@@ -89,7 +89,7 @@ void silent_case(const CaseOptions& options, Results& results) {
         (void)cluster.leader(old);
         took.push_back(ms_since(start));
         cluster.daemon(old).process().signal(SIGCONT);
-        if (cluster.is_leader(old)) ++stale_leaders;  // the first answer after its sleep
+        if (cluster.is_leader(old)) ++stale_leaders;  // its first response after SIGCONT
         show_progress(i + 1, repetitions);
     }
     const auto row = row_of("frozen to next leader", took);
@@ -106,7 +106,7 @@ double wall_ms() {
         .count();
 }
 
-/// The value of the last such member of a list, or of the first; nothing: the list is empty.
+/// The number after the first or the last `key` in a JSON list. Empty if the list has no such key.
 std::optional<double> json_number(const std::string& list, const std::string& key, bool last) {
     const auto at = last ? list.rfind(key) : list.find(key);
     if (at == std::string::npos) return std::nullopt;

@@ -1,4 +1,4 @@
-#include "tests/bench/thin_links.hpp"
+#include "tests/bench/rate_limited_link.hpp"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
@@ -15,14 +15,14 @@
 #include <mutex>
 #include <thread>
 
-#include "tests/bench/figures.hpp"
+#include "tests/bench/report.hpp"
 
 namespace conductor::bench {
 namespace {
 
 using Clock = std::chrono::steady_clock;
 
-constexpr std::size_t piece = 16384;  // connections of one link take turns by this
+constexpr std::size_t piece = 16384;  // the connections of a link take turns after this many bytes
 
 /// Computes when the next bytes may pass.
 class Meter {

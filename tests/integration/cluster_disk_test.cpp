@@ -32,7 +32,7 @@ struct FaultyDiskCluster : CommittingCluster {
 
 }  // namespace
 
-TEST_CASE("a full disk ends its own member with 74, and the other two go on without a block lost",
+TEST_CASE("a member with a full disk exits with code 74, and the other two continue and lose no block",
           "[cluster][disk]") {
     const bool of_leader = GENERATE(true, false);
     INFO((of_leader ? "the leader's" : "a follower's"));
@@ -40,7 +40,7 @@ TEST_CASE("a full disk ends its own member with 74, and the other two go on with
     const auto victim = of_leader ? cluster.leader : (cluster.leader + 1) % 3;
     cluster.sites.at(victim).runs = false;
     cluster.fault(victim, "full");
-    // The other two are a quorum, and may have it before the leader finds no room.
+    // The other two are a quorum, and may commit the block before the leader's write fails.
     const auto block = small_block(++cluster.number);
     const auto error = cluster.account.commit(*cluster.sites.at(cluster.leader).daemon.client(), block);
     if (!of_leader) CHECK(error == "");
@@ -58,7 +58,7 @@ TEST_CASE("a full disk ends its own member with 74, and the other two go on with
 
 namespace {
 
-/// The largest of the recorded blocks; some thirty fill a segment.
+/// The largest of the recorded blocks; about thirty fill a segment.
 RecordedBlock large_block(std::uint64_t number) {
     static const auto largest = [] {
         const auto blocks = recorded_blocks(std::filesystem::path{conductor::checkout::test_data()} / "commit");
@@ -98,7 +98,7 @@ bool corrupt(const std::filesystem::path& store, const RecordedBlock& block, std
 
 TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snapshot",
           "[cluster][disk][corrupt]") {
-    CommittingCluster cluster{three_hosts("cluster-rot")};
+    CommittingCluster cluster{three_hosts("cluster-corrupt")};
     cluster.begin(3);
     const auto commit_large = [&](int count) {
         for (int i = 0; i < count; ++i)
@@ -143,17 +143,16 @@ TEST_CASE("a corrupt entry in a closed segment is refetched or covered by a snap
     CHECK(cluster.sites.all_reach(cluster.number));
 }
 
-TEST_CASE(
-    "a sole voter that cannot read its newest block leads without it on the operator's word, and not before",
-    "[cluster][disk][corrupt]") {
-    const TempDir work{"sole-rot"};
+TEST_CASE("a sole voter that cannot read its newest block leads only with storage.give-up-unreadable",
+          "[cluster][disk][corrupt]") {
+    const TempDir work{"sole-corrupt"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
     REQUIRE(daemon.leads());
     CommitAccount account;
     for (const std::uint64_t number : {1U, 2U, 3U})
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
-    std::this_thread::sleep_for(2s);  // a later record calls it durable by then: it is not a torn write
+    std::this_thread::sleep_for(2s);  // a later record then marks the entry as durable, not torn
     REQUIRE(daemon.stop() == 0);
     REQUIRE(corrupt(daemon.store(), large_block(1'000'003), 200'000));
 
@@ -177,7 +176,7 @@ TEST_CASE(
 }
 
 TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster][disk][corrupt]") {
-    const TempDir work{"snapshot-rot"};
+    const TempDir work{"snapshot-corrupt"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.set("OP_CONDUCTOR_RAFT_SNAPSHOT_INTERVAL", "20ms");
     daemon.set("OP_CONDUCTOR_RAFT_SNAPSHOT_THRESHOLD", "2");
@@ -188,7 +187,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster]
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
         std::this_thread::sleep_for(50ms);
     }
-    std::this_thread::sleep_for(2s);  // as above
+    std::this_thread::sleep_for(2s);  // a later record then marks the snapshot as durable, not torn
     REQUIRE(daemon.stop() == 0);
     std::uint64_t newest = 1'000'005;
     while (newest > 1'000'000 && !corrupt(daemon.store(), large_block(newest), 200'000, 1)) --newest;

@@ -25,7 +25,7 @@ struct NetworkedCluster : CommittingCluster {
     double term(std::size_t which) { return sites.metric(which, "op_conductor_raft_term").value_or(-1); }
     [[nodiscard]] const std::string& id(std::size_t which) { return sites.at(which).id; }
     [[nodiscard]] std::size_t other(std::size_t which) const { return (leader + which) % 3; }
-    /// Waits for a leader other than `old`; -1 after ten seconds.
+    /// Waits for a leader other than `old`; -1 after `time_limit`.
     int successor_of(std::size_t old) {
         int successor = -1;
         (void)eventually(time_limit, [&] {
@@ -126,7 +126,7 @@ TEST_CASE("a leader whose large frames are lost is replaced within seconds", "[c
     const auto late = at_height(large, 2'000'000);
     cluster.account.sent.emplace(late.envelope.hash, late.envelope.ssz);
     REQUIRE(successor >= 0);
-    CHECK(took < 9s);  // 2 s, the frame at 1 MB/s, 2 s, an election
+    CHECK(took < 9s);  // the sum of 2 s, the frame at 1 MB/s, 2 s and an election
     cluster.number = 2'000'000;
     const auto until = std::chrono::steady_clock::now() + 5s;
     while (std::chrono::steady_clock::now() < until) {
@@ -159,7 +159,7 @@ TEST_CASE("slow and narrow links cause no election", "[cluster][links][C-10]") {
 
 TEST_CASE("a leader that was frozen for ten seconds denies leadership from its first response",
           "[cluster][links][C-90]") {
-    NetworkedCluster cluster{"cluster-asleep"};
+    NetworkedCluster cluster{"cluster-frozen"};
     const auto old = cluster.leader;
     auto& frozen = cluster.sites.at(old).daemon;
     frozen.process().signal(SIGSTOP);

@@ -1,7 +1,7 @@
 // Conflicting members: duplicate ids and addresses, and a member of another cluster.
 #include <catch2/catch.hpp>
 
-#include "tests/integration/cluster.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -65,7 +65,7 @@ struct FormedCluster {
 
 }  // namespace
 
-TEST_CASE("an address that a member has is not given to another id, nor an id to two members",
+TEST_CASE("a member's address is refused for another id, and its id at another address moves the member",
           "[cluster][members]") {
     FormedCluster cluster{"cluster-duplicates"};
     const auto leader = cluster.leader();
@@ -106,7 +106,7 @@ TEST_CASE("an address that a member has is not given to another id, nor an id to
 
 TEST_CASE("the leader of another cluster is not added, and neither cluster is disturbed",
           "[cluster][members]") {
-    const int restarts = GENERATE(0, 4);  // each raises its term, above that of the cluster in the end
+    const int restarts = GENERATE(0, 4);  // four restarts raise its term above the cluster's
     INFO(restarts << " restarts");
     FormedCluster cluster{"cluster-foreign"};
     const auto leader = cluster.leader();

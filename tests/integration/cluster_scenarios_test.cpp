@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "tests/integration/cluster.hpp"
+#include "tests/integration/three_hosts.hpp"
 #include "tests/support/port.hpp"
 
 using namespace conductor;
@@ -67,7 +67,7 @@ struct Hosts {
         const auto from = node(which).count("sealed");
         return eventually(time_limit, [&] { return node(which).count("sealed") >= from + more; });
     }
-    /// Waits until all other members report this about `which` in conductor_peers.
+    /// Waits until all other members report `field` for `which` in conductor_peers.
     bool peers_report(std::size_t which, const std::string& field) {
         return eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3; ++i) {
@@ -115,7 +115,7 @@ std::vector<Published> published(Hosts& hosts) {
     return all;
 }
 
-/// The blocks whose number was published twice; empty if there are none.
+/// The first number that was published with two hashes, and both hashes. Empty if there is none.
 std::string conflicting_block(const std::vector<Published>& all) {
     std::map<std::uint64_t, std::string> seen;
     for (const auto& block : all) {
@@ -136,7 +136,7 @@ std::uint64_t longest_pause_ms(const std::vector<Published>& all, std::uint64_t 
 
 /// Two members become unhealthy. The third must lead after at most two transfers, and stay leader for `span`.
 void check_only_healthy_member_leads(std::chrono::seconds span) {
-    Hosts hosts{"scenario-one-well"};
+    Hosts hosts{"scenario-one-healthy"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
     const auto unhealthy_leader = hosts.leader();
@@ -413,7 +413,7 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
 
 TEST_CASE("a leader whose standbys are both unhealthy keeps sequencing and tries no transfer",
           "[cluster][scenario][S-21]") {
-    Hosts hosts{"scenario-standbys-ill"};
+    Hosts hosts{"scenario-standbys-unhealthy"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
     const auto leader = hosts.leader();
@@ -436,9 +436,7 @@ TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][cl
     check_only_healthy_member_leads(300s);
 }
 
-TEST_CASE(
-    "three hosts redeployed one after the other, each started paused and resumed, lose three slots at most",
-    "[cluster][scenario][S-28]") {
+TEST_CASE("a rolling restart with paused starts loses at most three slots", "[cluster][scenario][S-28]") {
     Hosts hosts{"scenario-rolling"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
@@ -520,7 +518,7 @@ TEST_CASE("after an override the cluster continues on the overridden node's chai
 
     for (std::size_t i = 0; i < 3; ++i)
         if (i != last) REQUIRE(hosts.sites.start(i));
-    // Raft may well elect the one that is overridden: its log is the longest.
+    // Raft may elect the overridden member, because its log is the longest.
     CHECK(eventually(
         10s, [&] { return has(hosts.sites.call((last + 1) % 3, "conductor_leaderWithID"), "\"id\":\"seq-"); }));
     const auto until = std::chrono::steady_clock::now() + 3s;

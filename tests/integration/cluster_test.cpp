@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "tests/integration/cluster.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -38,7 +38,7 @@ std::string row_of(Sites& sites, std::size_t site, std::size_t other) {
     return table.substr(begin, table.find("\"guessed\"", begin) - begin);
 }
 
-/// Waits until all other members report this about `other`.
+/// Waits until all other members report `field` for `other` in conductor_peers.
 bool peers_report(Sites& sites, std::size_t other, const std::string& field) {
     return eventually(time_limit, [&] {
         for (std::size_t i = 0; i < sites.size(); ++i)
@@ -248,7 +248,7 @@ TEST_CASE("a Raft port in use and an unresolvable advertised name fail with op-c
     const auto unknown = refusal({{"OP_CONDUCTOR_CONSENSUS_ADVERTISED", "no-port-here"}});
     CHECK(unknown.find("failed to resolve advertised TCP address \\\"no-port-here\\\": address no-port-here: "
                        "missing port in address") != std::string::npos);
-    // Each member would take itself for the leader.
+    // With a wildcard address, each member would dial itself instead of the leader.
     const auto everywhere = refusal({{"OP_CONDUCTOR_CONSENSUS_ADVERTISED", "0.0.0.0:50050"}});
     CHECK(everywhere.find("local bind address is not advertisable") != std::string::npos);
 }

@@ -8,9 +8,9 @@
 #include <fstream>
 #include <thread>
 
-#include "tests/integration/cluster.hpp"
 #include "tests/integration/faulty_member.hpp"
 #include "tests/integration/raft_client.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -113,7 +113,7 @@ TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[
             commit_through(sites, leader, account, number, 3);
         }
     }
-    // And one that is good, but comes a byte a second.
+    // A valid message that arrives at one byte per second.
     std::atomic<bool> done{false};
     std::thread slow{[&] {
         const int socket = dial(sites.at(leader).daemon.raft_address());
@@ -144,7 +144,7 @@ TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[
 
 TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and cause no election",
           "[cluster][wire][C-95]") {
-    Sites sites{three_hosts("cluster-strangers")};
+    Sites sites{three_hosts("cluster-unknown-peers")};
     REQUIRE(sites.form() == "");
     const auto leader = static_cast<std::size_t>(sites.leader());
     CommitAccount account;
@@ -194,10 +194,10 @@ TEST_CASE("ten thousand unknown peers use bounded memory and descriptors, and ca
     }
 }
 
-TEST_CASE("a voter that answers nonsense, nothing, too slowly or out of order costs the other two nothing",
+TEST_CASE("a voter with invalid, missing, slow or reordered responses does not disturb the other two",
           "[cluster][wire][C-5]") {
     FaultyMember faulty{"odd-3"};
-    Sites sites{three_hosts("cluster-odd-voter")};
+    Sites sites{three_hosts("cluster-faulty-voter")};
     REQUIRE(sites.start(0));
     REQUIRE(sites.start(1));
     REQUIRE(sites.leader() == 0);

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "tests/integration/cluster.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 namespace conductor::test {
 
@@ -21,7 +21,7 @@ struct CommittingCluster {
     void commit(int count) {
         for (int i = 0; i < count; ++i) REQUIRE(sites.commit(account, small_block(++number)) == "");
     }
-    /// Checks that every log contains all acknowledged blocks.
+    /// Stops all members and checks that every log contains all acknowledged blocks.
     void verify_logs() {
         REQUIRE(sites.all_reach(number));
         for (std::size_t i = 0; i < sites.size(); ++i) {

@@ -73,7 +73,7 @@ struct FaultyDiskDaemon {
 
 }  // namespace
 
-TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head is back", "[integration]") {
+TEST_CASE("storage.retain-bytes bounds the disk usage, and the head survives SIGKILL", "[integration]") {
     constexpr std::uintmax_t retained = 64U << 20U;
     constexpr std::uintmax_t segment = 64U << 20U;
     const TempDir work{"conductord-bound"};
@@ -114,15 +114,16 @@ TEST_CASE("with a byte bound the disk stays bounded, and after SIGKILL the head 
     CHECK(account.commit(*again, at_height(large, ++number)).empty());
 }
 
-TEST_CASE("40 SIGKILLs under load lose nothing acknowledged and invent nothing", "[integration][durability]") {
+TEST_CASE("40 SIGKILLs under load lose no acknowledged block and add no other", "[integration][durability]") {
     kill_at_random(40);
 }
 
-TEST_CASE("200 SIGKILLs under load lose nothing acknowledged and invent nothing", "[.slow][slow][durability]") {
+TEST_CASE("200 SIGKILLs under load lose no acknowledged block and add no other", "[.slow][slow][durability]") {
     kill_at_random(200);
 }
 
-TEST_CASE("SIGTERM during a commit answers it and ends with code 0", "[integration][durability]") {
+TEST_CASE("after SIGTERM during commits the daemon exits with code 0 and loses no acknowledged block",
+          "[integration][durability]") {
     const TempDir work{"conductord-term"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();

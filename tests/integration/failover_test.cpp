@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <sstream>
 
-#include "tests/integration/cluster.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;

@@ -44,7 +44,7 @@ FaultyMember::FaultyMember(std::string id) : id_{std::move(id)} {
     socklen_t length = sizeof here;
     if (::bind(listener_, reinterpret_cast<const sockaddr*>(&here), sizeof here) != 0 ||
         ::listen(listener_, 64) != 0)
-        throw std::runtime_error("no port for the odd member");
+        throw std::runtime_error("no port for the faulty member");
     ::getsockname(listener_, reinterpret_cast<sockaddr*>(&here), &length);
     address_ = "127.0.0.1:" + std::to_string(ntohs(here.sin_port));
     accepting_ = std::thread{[this] { accept(); }};

@@ -15,13 +15,13 @@ namespace conductor::test {
 
 enum class Behavior : std::uint8_t {
     correct,
-    silent,      ///< reads, and answers nothing
-    truncated,   ///< half an answer, then the end
-    wrong_type,  ///< numbers are texts
-    nested,      ///< a thousand arrays in each other, and more
-    endless,     ///< an error text that is announced as 4 GiB, and comes
-    slow,        ///< a byte a second
-    swapped,     ///< the second answer first
+    silent,      ///< reads requests and never responds
+    truncated,   ///< sends half a response and closes the connection
+    wrong_type,  ///< sends a string in place of a number
+    nested,      ///< sends 1200 nested arrays
+    endless,     ///< announces an error text of 4 GiB and keeps sending it
+    slow,        ///< sends one byte per second
+    swapped,     ///< sends the second response before the first
     garbage,
 };
 
@@ -33,12 +33,12 @@ public:
     FaultyMember& operator=(const FaultyMember&) = delete;
 
     [[nodiscard]] std::string address() const { return address_; }
-    /// Ends its connections, so that it is asked again at once.
+    /// Also closes its connections, so that the leader sends new requests at once.
     void set_behavior(Behavior behavior) {
         behavior_.store(behavior);
         ++generation_;
     }
-    /// Requests that it has read.
+    /// The number of requests that it has read.
     [[nodiscard]] std::uint64_t requests() const { return requests_.load(); }
 
 private:

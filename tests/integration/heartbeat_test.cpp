@@ -86,7 +86,7 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
         ::setsockopt(bulk, SOL_SOCKET, SO_SNDTIMEO, &unhurried, sizeof unhurried);
         return send_all(bulk, bytes_of(fake_leader, message)) && answer_on(bulk, rpc, 30s).has_value();
     };
-    // Before its log is open it hangs up.
+    // The daemon closes connections until its log is open.
     REQUIRE(eventually(time_limit, [&] {
         if (stored(entry_of(1, 0), wire::Rpc::append_entries)) return true;
         ::close(std::exchange(bulk, dial(address)));

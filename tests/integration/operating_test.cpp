@@ -4,8 +4,8 @@
 #include <csignal>
 
 #include "core/cluster_view/report.hpp"
-#include "tests/integration/cluster.hpp"
 #include "tests/integration/sequencing.hpp"
+#include "tests/integration/three_hosts.hpp"
 
 using namespace conductor;
 using namespace conductor::test;

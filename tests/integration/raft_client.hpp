@@ -9,7 +9,7 @@
 
 namespace conductor::test {
 
-/// A connection to a raft port; -1: refused.
+/// Connects to a Raft port. Returns the socket, or -1.
 [[nodiscard]] int dial(const std::string& address);
 [[nodiscard]] bool send_all(int socket, const std::string& bytes);
 /// The encoded request. That of a snapshot includes its payload.

@@ -34,7 +34,7 @@ void set_state(SequencingHost& host, bool paused, bool overridden) {
         (void)host.ask("conductor_overrideLeader", overridden ? "[true]" : "[false]");
 }
 
-/// The recorded verdict, where the case is about one.
+/// The recorded result of conductor_sequencerHealthy. Empty for other cases.
 std::optional<bool> recorded_health(const Line& recorded) {
     const auto response = recorded.object("response");
     if (!recorded.need("name").starts_with("conductor_sequencerHealthy") || !response) return std::nullopt;

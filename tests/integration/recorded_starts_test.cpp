@@ -131,7 +131,7 @@ bool covers(const StartOutcome& actual, const StartOutcome& expected) {
 
 }  // namespace
 
-TEST_CASE("a real daemon ends the recorded starts as op-conductor did, but for the admitted differences",
+TEST_CASE("the recorded starts end as with op-conductor, except for the documented differences",
           "[corpus][starts]") {
     DivergenceTable divergences{"daemon: recorded starts that end differently"};
     StartFixture fixture;

@@ -42,7 +42,7 @@ TEST_CASE("a killed leader that comes back leaves its sequencer running", "[inte
     CHECK(daemon.stop() == 0);
 }
 
-TEST_CASE("a process that waits for the log leaves the sequencer of the one that holds it alone",
+TEST_CASE("a process that waits for the lock does not stop the lock holder's sequencer",
           "[integration][control][S-70]") {
     const TempDir work{"conductord-waits"};
     SimnodeProcess node{

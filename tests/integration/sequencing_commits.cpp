@@ -16,10 +16,10 @@ namespace {
 struct FaultyDiskHost {
     explicit FaultyDiskHost(const std::string& name)
         : host{name, measured({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
-                               {"CONDUCTOR_DISK_FAULTS", (faults.path() / "order").string()},
+                               {"CONDUCTOR_DISK_FAULTS", (faults.path() / "fault").string()},
                                {"OP_CONDUCTOR_STORAGE_STALL_TIMEOUT", "60s"}})} {}
-    void hang(int seconds) const { std::ofstream{faults.path() / "order"} << "hang " << seconds; }
-    void fail() const { std::ofstream{faults.path() / "order"} << "fail"; }
+    void hang(int seconds) const { std::ofstream{faults.path() / "fault"} << "hang " << seconds; }
+    void fail() const { std::ofstream{faults.path() / "fault"} << "fail"; }
     [[nodiscard]] bool refused() const {
         return host.node().sim("sim_status").find("conflicting payload at head") != std::string::npos;
     }
@@ -62,7 +62,7 @@ TEST_CASE("the sequencer restarts on a block whose commit was late, and its repl
     CHECK(slow.host.ask("conductor_leader") == "true");
 }
 
-TEST_CASE("a leader whose disk fails stops its node before it ends", "[sequencing]") {
+TEST_CASE("a leader whose disk fails stops its node before it exits", "[sequencing]") {
     const FaultyDiskHost bad{"disk-fails"};
     REQUIRE(bad.host.sequence());
     bad.fail();
@@ -92,8 +92,9 @@ TEST_CASE(
     CHECK(host.calls("admin_startSequencer") == starts + 1);
 }
 
-TEST_CASE("a block that is too large to post is posted once, and started on as soon as gossip has brought it",
-          "[sequencing][S-75]") {
+TEST_CASE(
+    "the post of a too large block is not repeated, and the sequencer starts once gossip delivers the block",
+    "[sequencing][S-75]") {
     SequencingHost host{"too-large", measured(), {"--payload-bytes=4194304", "--block-time-ms=500"}};
     REQUIRE(host.sequence());
     REQUIRE(host.rest());

@@ -117,12 +117,13 @@ TEST_CASE("a node without admin_conductorEnabled is accepted with a warning", "[
     CHECK(host.logged("conductorEnabled method not found") == 1);
 }
 
-TEST_CASE("a node that refuses each call once is started in the end", "[sequencing][faults]") {
+TEST_CASE("the sequencer starts although the node fails each call once", "[sequencing][faults]") {
     SequencingHost host{"refuses", short_timeouts};
     survives_all_calls(host, R"("kind":"error","text":"refused for a test")");
 }
 
-TEST_CASE("a node that answers nonsense to each call once is started in the end", "[sequencing][faults]") {
+TEST_CASE("the sequencer starts although each call to the node gets one invalid response",
+          "[sequencing][faults]") {
     SequencingHost host{"nonsense", short_timeouts};
     survives_all_calls(host, R"("kind":"nonsense","status":200,"text":"<html>Bad Gateway</html>")");
 }

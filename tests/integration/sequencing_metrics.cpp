@@ -56,7 +56,7 @@ TEST_CASE("every metric that applies to a single member has a value", "[sequenci
 
 TEST_CASE("metrics show a failing check, and omit values that no check reads from the node",
           "[sequencing][metrics]") {
-    SequencingHost host{"metrics-sick", measured()};
+    SequencingHost host{"metrics-unhealthy", measured()};
     REQUIRE(host.sequence());
     host.make_head_stale(true);
     CHECK(host.returns("conductor_sequencerHealthy", "false"));

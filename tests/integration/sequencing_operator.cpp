@@ -87,8 +87,7 @@ TEST_CASE("an override changes the responses and the proxy of a non-leader until
     CHECK(host.ask("miner_setMaxDASize", R"(["0x0","0x0"])") == "true");
 }
 
-TEST_CASE("an override with a time to live ends by itself, whether the daemon is up then or not",
-          "[sequencing][S-65]") {
+TEST_CASE("an override with a time to live expires, also while the daemon is down", "[sequencing][S-65]") {
     SequencingHost host{"override-lasts", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     REQUIRE(host.start_daemon());
     CHECK(host.ask("conductor_overrideLeader", "[true,1]") == "null");

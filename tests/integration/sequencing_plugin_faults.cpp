@@ -106,7 +106,7 @@ TEST_CASE("a library that is replaced on disk keeps running, also after a reload
     CHECK(host.refusal(1).find("skipped: " + file.string() + ": not a shared library") != std::string::npos);
 }
 
-TEST_CASE("SIGTERM while a plugin hangs in its start ends the daemon with code 0, the plugin left behind",
+TEST_CASE("after SIGTERM the daemon exits with code 0 although a plugin hangs in its start",
           "[sequencing][plugins][faults]") {
     PluginHost host{"fault-hang-in-start", "org.example.sample",
                     "mode = \"hang-in-start\", release = \"/nowhere\""};
@@ -118,7 +118,7 @@ TEST_CASE("SIGTERM while a plugin hangs in its start ends the daemon with code 0
     CHECK(host->logged("Application failed") == 0);
 }
 
-TEST_CASE("a plugin that ends the process is named in its last line and leaves a mark",
+TEST_CASE("a plugin that ends the process is named in the last log line and in plugin-crashes",
           "[sequencing][plugins][faults]") {
     struct FatalFault {
         const char* mode;

@@ -108,7 +108,7 @@ TEST_CASE("an unknown flag, a bad value and a missing variable are refused by na
     CHECK_FALSE(fs::exists(host.work() / "data"));
 }
 
-TEST_CASE("op-conductor's flags for execution layer and rollup-boost bring their checks, in Go's order",
+TEST_CASE("op-conductor's flags for execution layer and rollup-boost enable their checks, in Go's order",
           "[sequencing][plugins]") {
     SequencingHost host{"go-checks",
                         {{"OP_CONDUCTOR_HEALTHCHECK_EXECUTION_P2P_ENABLED", "true"},
@@ -202,7 +202,7 @@ TEST_CASE("a value that is invalid for any option is refused with its line", "[s
     CHECK(logged.find("paths: an array is not a valid option value") != std::string::npos);
 }
 
-TEST_CASE("a file that is no library is no plugin", "[sequencing][plugins]") {
+TEST_CASE("a file that is not a shared library is skipped, and the error names it", "[sequencing][plugins]") {
     const TempDir plugins{"sequencing-no-library"};
     std::ofstream{plugins.path() / "sample.so"} << "#!/bin/sh\n";
     PluginHost host{"no-library", "org.example.sample", {}, plugins.path()};
@@ -265,7 +265,7 @@ TEST_CASE("a hanging health check neither stops the node nor blocks the shutdown
 
 TEST_CASE("after a crash in a plugin's constructor the last log line names the library",
           "[sequencing][plugins]") {
-    PluginHost host{"falls", "org.example.unborn"};
+    PluginHost host{"constructor-crash", "org.example.unborn"};
     const auto logged = host.refusal(128 + SIGABRT);
     CHECK(last_line(logged).find(fixture("crash-in-constructor").string()) != std::string::npos);
     CHECK(logged.find("the driver is mapped\n") != std::string::npos);  // bundled plugins are loaded first

@@ -61,7 +61,7 @@ bool accepts_connections(std::uint16_t port) {
 
 }  // namespace
 
-TEST_CASE("started with the runbook's variables it bootstraps, pauses, leads and answers",
+TEST_CASE("with the runbook's variables the daemon bootstraps, pauses, leads and serves RPC",
           "[integration][S-1][S-2][S-61]") {
     const TempDir work{"conductord-start"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
@@ -108,7 +108,7 @@ TEST_CASE("without bootstrap the daemon serves RPC and does not lead", "[integra
     CHECK(daemon.stop() == 0);
 }
 
-TEST_CASE("recorded blocks are acknowledged as the real conductor acknowledged them", "[integration][commit]") {
+TEST_CASE("recorded blocks are acknowledged as by op-conductor", "[integration][commit]") {
     const TempDir work{"conductord-recorded"};
     ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
     daemon.start();
@@ -194,7 +194,7 @@ TEST_CASE("--check-config finds the errors of a start and writes nothing", "[int
     CHECK_FALSE(std::filesystem::exists(work.path() / "data"));
 }
 
-TEST_CASE("wrong options of plugins are refused, all of them, each with its place", "[integration][plugin]") {
+TEST_CASE("every wrong option of a plugin is reported with its position", "[integration][plugin]") {
     const TempDir work{"conductord-options"};
     const auto file = work.path() / "conductord.toml";
     std::ofstream{file} << "[[health]]\nname = \"disk\"\nplugin = \"io.conductord.disk\"\n"
@@ -207,7 +207,7 @@ TEST_CASE("wrong options of plugins are refused, all of them, each with its plac
     CHECK(printed(ended, "is required"));
 }
 
-TEST_CASE("a Go conductor's directory is refused before raft listens, and left as it was",
+TEST_CASE("op-conductor's directory is refused before the Raft port opens, and stays unchanged",
           "[integration][S-62][S-74]") {
     const std::string file = GENERATE("raft-log.db", "raft-stable.db");
     const std::string compat = GENERATE("none", "go");
@@ -248,7 +248,7 @@ TEST_CASE("a vote file without a log is refused with the remedy", "[integration]
     CHECK_FALSE(std::filesystem::exists(segments));
 }
 
-TEST_CASE("a directory held by another process names its holder", "[integration][S-70]") {
+TEST_CASE("the error for a locked directory names the process that holds it", "[integration][S-70]") {
     const TempDir work{"conductord-held"};
     ConductorDaemon holder{{conductord_program(), work.path(), "seq-1", {}, {}}};
     holder.start();
@@ -305,7 +305,7 @@ TEST_CASE("a port in use is refused with its address", "[integration]") {
     CHECK(printed(ended, std::to_string(first.port())));
 }
 
-TEST_CASE("SIGTERM right after the start ends it with code 0", "[integration]") {
+TEST_CASE("SIGTERM right after the start ends the daemon with code 0", "[integration]") {
     const TempDir work{"conductord-early"};
     for (const auto delay : {0ms, 2ms, 5ms, 10ms, 20ms, 50ms}) {
         ConductorDaemon daemon{{conductord_program(), work.path(), "seq-1", {}, {}}};
@@ -365,7 +365,7 @@ TEST_CASE("running out of file descriptors is logged, and the daemon recovers", 
     rlimit usual{};
     const auto pid = daemon.process().pid();
     REQUIRE(::prlimit(pid, RLIMIT_NOFILE, nullptr, &usual) == 0);
-    const rlimit none{3, usual.rlim_max};  // the next one would be above
+    const rlimit none{3, usual.rlim_max};  // no further descriptor fits
     REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &none, nullptr) == 0);
     const auto raft = daemon.raft_address();
     CHECK(accepts_connections(daemon.port()));

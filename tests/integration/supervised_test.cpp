@@ -29,7 +29,7 @@ bool any_has(const std::vector<std::string>& messages, const std::string& text) 
     return std::ranges::any_of(messages, [&](const auto& m) { return m.find(text) != std::string::npos; });
 }
 
-/// Stops one thread of a child and lets every other run, as a core thread that hangs does.
+/// Suspends one thread of a child while the others run. This simulates a hanging core thread.
 class HeldThread {
 public:
     explicit HeldThread(pid_t thread) : thread_{thread} {
@@ -116,7 +116,7 @@ TEST_CASE("the watchdog is pinged twice within its period, and no longer once th
     REQUIRE(daemon.serves());
 
     socket.drain();
-    CHECK(socket.count(ping, 2s) >= 5);  // ten on a machine with time to spare
+    CHECK(socket.count(ping, 2s) >= 5);  // ten on an idle machine
     {
         const HeldThread core{daemon.process().pid()};
         if (!core.held() && errno == EPERM) {

@@ -1,4 +1,4 @@
-#include "tests/sdk/outside.hpp"
+#include "tests/sdk/installed_sdk.hpp"
 
 #include <chrono>
 #include <cstdlib>

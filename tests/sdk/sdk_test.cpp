@@ -4,7 +4,7 @@
 #include "core/plugin/leader_transfer.hpp"
 #include "core/plugin/network_profile.hpp"
 #include "core/plugin/sequencer_driver.hpp"
-#include "tests/sdk/outside.hpp"
+#include "tests/sdk/installed_sdk.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/conductor_daemon.hpp"
 
@@ -45,7 +45,7 @@ bool installed(const std::string& command) {
     return std::system(("command -v " + command + " > /dev/null 2>&1").c_str()) == 0;
 }
 
-/// One example, open.
+/// An opened instance of one example plugin.
 struct Example {
     World world;
     std::unique_ptr<Instance> instance;
@@ -66,7 +66,7 @@ struct Example {
 
 }  // namespace
 
-TEST_CASE("the examples build outside the tree with every compiler, and the host maps each", "[sdk]") {
+TEST_CASE("the examples build outside the tree with every compiler, and the host loads each", "[sdk]") {
     for (const auto& pair : compilers()) {
         for (const auto& name : example_files) {
             CAPTURE(pair.cxx, name);
@@ -80,7 +80,8 @@ TEST_CASE("the examples build outside the tree with every compiler, and the host
     }
 }
 
-TEST_CASE("the examples pass the suite of the test kit, and conductorctl's, built outside the tree", "[sdk]") {
+TEST_CASE("the examples, built outside the tree, pass the suites of the test kit and of conductorctl",
+          "[sdk]") {
     for (const auto& pair : compilers()) {
         const auto ran = run_script("ctest --output-on-failure\n", examples(pair));
         INFO(pair.cxx << ":\n" << ran.output);
@@ -121,7 +122,7 @@ TEST_CASE("the commands of the README lead from an empty folder to a running che
     CHECK(notes->front().id == "org.example.free-memory");
 }
 
-TEST_CASE("a check of the README has at most 30 lines", "[sdk]") {
+TEST_CASE("the health check in the README has at most 30 lines", "[sdk]") {
     const auto script = shell_commands(content(fs::path{checkout::sources()} / "sdk/README.md"));
     const auto begin = script.find("<<'EOF'\n") + 8;
     const auto code = script.substr(begin, script.find("\nEOF", begin) - begin);

@@ -11,6 +11,7 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node);
 void add_p2p_methods(RpcPort& rpc_port, Node& node);  ///< of the consensus node
 void add_execution_methods(RpcPort& rpc_port, Node& node);
 
+/// The objects that the `sim_*` methods change.
 struct ControlTargets {
     Node& node;
     RpcPort& consensus;

@@ -18,8 +18,8 @@
 namespace conductor::test {
 
 struct DaemonSetup {
-    std::filesystem::path program;  ///< of conductord
-    std::filesystem::path work;     ///< storage and output live here
+    std::filesystem::path program;  ///< the path of conductord
+    std::filesystem::path work;     ///< the directory for its data and its log
     std::string id{"seq-1"};
     std::map<std::string, std::string> environment;  ///< more variables, or other values
     std::vector<std::string> arguments;
@@ -31,9 +31,9 @@ public:
 
     /// Takes effect at the next start().
     void set(const std::string& variable, const std::string& value) { setup_.environment[variable] = value; }
-    /// Starts it (again). Returns at once.
+    /// Starts or restarts the process, and returns at once.
     void start();
-    /// Waits until its RPC answers; false: it ended first, or `limit` passed.
+    /// Waits until the RPC port is bound. False if the process exits first or `limit` passes.
     [[nodiscard]] bool serves(std::chrono::milliseconds limit = time_limit);
     /// Waits until `conductor_leader` returns true.
     [[nodiscard]] bool leads(std::chrono::milliseconds limit = time_limit);
@@ -50,14 +50,14 @@ public:
     /// The directory of its Raft log.
     [[nodiscard]] std::filesystem::path store() const { return setup_.work / "data" / setup_.id; }
 
-    /// SIGTERM; the exit code, or nothing if it still runs after `limit`.
+    /// Sends SIGTERM. Returns the exit code, or nothing if the process still runs after `limit`.
     [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = time_limit);
 
 private:
     DaemonSetup setup_;
     std::optional<DaemonProcess> process_;
     HeldPort rpc_, raft_;
-    std::uint16_t port_{rpc_.number()};  ///< unless the environment says otherwise
+    std::uint16_t port_{rpc_.number()};  ///< serves() replaces it with the port from the log
     std::string raft_address_;
 };
 

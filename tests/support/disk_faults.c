@@ -35,7 +35,7 @@ static int read_fault(char text[64]) {
     return 1;
 }
 
-/* 1: the flush is to fail. */
+/* Applies "slow" and "hang". Returns 1 if the flush must fail. */
 static int delay_or_fail(void) {
     char text[64];
     long amount = 0;
@@ -50,7 +50,7 @@ static int delay_or_fail(void) {
     return 0;
 }
 
-/* 1: there is no room. */
+/* Returns 1 and sets errno if the disk is full. */
 static int full(void) {
     char text[64];
     if (!read_fault(text) || strncmp(text, "full", 4) != 0) return 0;

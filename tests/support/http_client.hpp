@@ -49,7 +49,8 @@ private:
     std::string unread_;
 };
 
-/// The `result` or `error` of a JSON-RPC call with these params (JSON text), whole; empty: no answer.
+/// Makes a JSON-RPC call; `params` is JSON text. Returns the whole response body, or an empty string without a
+/// response.
 [[nodiscard]] std::string rpc_call(HttpClient& client, std::string_view method, std::string_view params = "[]");
 
 }  // namespace conductor::test

@@ -33,7 +33,7 @@ void close_quietly(int& file) {
     file = -1;
 }
 
-/// -1: the port is taken.
+/// Returns a bound socket, or -1 if the port is taken.
 int bound(std::uint16_t port) {
     const int file = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
     const int on = 1;

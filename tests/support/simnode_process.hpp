@@ -18,7 +18,7 @@
 namespace conductor::test {
 
 struct SimnodeSetup {
-    std::filesystem::path program;       ///< of simnode
+    std::filesystem::path program;       ///< the path of simnode
     std::filesystem::path work;          ///< the directory for its output file
     std::string id{"node-1"};            ///< names that file
     std::vector<std::string> arguments;  ///< flags other than ports, `--block-time-ms=100`
@@ -28,14 +28,14 @@ class SimnodeProcess {
 public:
     explicit SimnodeProcess(SimnodeSetup setup);
 
-    /// Starts it (again), with genesis as its head. Returns at once.
+    /// Starts or restarts the process with genesis as its head, and returns at once.
     void start();
-    /// Waits until it listens; false: it ended first, or `limit` passed.
+    /// Waits until it listens. False if the process exits first or `limit` passes.
     [[nodiscard]] bool serves(std::chrono::milliseconds limit = time_limit);
     [[nodiscard]] DaemonProcess& process() { return *process_; }
     /// SIGKILL.
     void kill() { process_->kill_hard(); }
-    /// SIGTERM; the exit code, or nothing if it still runs after `limit`.
+    /// Sends SIGTERM. Returns the exit code, or nothing if the process still runs after `limit`.
     [[nodiscard]] std::optional<int> stop(std::chrono::milliseconds limit = time_limit);
 
     // Valid after serves().

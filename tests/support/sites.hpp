@@ -14,6 +14,7 @@
 
 namespace conductor::test {
 
+/// One simulated host: a conductor and its node.
 struct Site {
     std::string id;
     SimnodeProcess node;
@@ -32,7 +33,7 @@ struct SitesSetup {
     bool networked{false};
 };
 
-/// The exposition of its metrics port; empty: no answer.
+/// The body of /metrics. Empty without a response.
 [[nodiscard]] std::string metrics_of(ConductorDaemon& daemon);
 /// The value of a series, named as in the scrape. Empty if it is absent.
 [[nodiscard]] std::optional<double> metric_of(ConductorDaemon& daemon, const std::string& series);
@@ -44,12 +45,12 @@ public:
 
     /// Starts or restarts a conductor and points its node at it. False if it does not serve.
     [[nodiscard]] bool start(std::size_t which);
-    /// SIGKILL, of the conductor alone or with its node.
+    /// Sends SIGKILL to the conductor alone, or to the conductor and its node.
     void kill(std::size_t which);
     void kill_with_node(std::size_t which);
-    /// Starts a node again, with genesis as its head; false: it does not serve.
+    /// Restarts a node with genesis as its head. False if it does not serve.
     [[nodiscard]] bool start_node(std::size_t which);
-    /// SIGTERM; the exit code.
+    /// Sends SIGTERM to the conductor and returns its exit code.
     [[nodiscard]] std::optional<int> stop(std::size_t which);
     /// Sets `peers.rpc` on all conductors. Call it before form(), and not with `networked`.
     void configure_peers();
@@ -66,7 +67,8 @@ public:
     [[nodiscard]] bool leads(std::size_t which);
     /// Commits through the current leader, with retries. Returns the last error or an empty string.
     [[nodiscard]] std::string commit(CommitAccount& account, const RecordedBlock& block);
-    /// Waits until all running members have applied a head with this number or a higher one.
+    /// Waits until all running members have applied a head with this number or a higher one. It reads a gauge
+    /// that is updated once a second.
     [[nodiscard]] bool all_reach(std::uint64_t number);
     [[nodiscard]] std::string call(std::size_t which, const std::string& method,
                                    const std::string& params = "[]");

@@ -1,4 +1,4 @@
-# conductord beside hashicorp/raft itself: gopeer is built by the test, where Go and the module can be had.
+# conductord in one cluster with hashicorp/raft. The test builds gopeer if Go and the module are available.
 conductor_test(interop
   SOURCES ../conductord.cpp faults_test.cpp go_peer.cpp membership_test.cpp mixed.cpp mixed_test.cpp replacement_test.cpp snapshots_test.cpp
     transfer_test.cpp votes_test.cpp

@@ -1,4 +1,5 @@
-// Faults beside hashicorp/raft: gaps on a connection in step, kills, stops, cuts.
+// Faults in a cluster with hashicorp/raft: gaps on a pipelined connection, and killed, frozen or isolated
+// members.
 #include <signal.h>
 
 #include <algorithm>
@@ -6,7 +7,7 @@
 #include <cstdlib>
 #include <random>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -27,7 +28,7 @@ void lose_appends(int rounds, std::chrono::seconds time_limit) {
     for (int round = 0; round < rounds; ++round) {
         INFO("round " << round);
         REQUIRE(go.command("/fault?drop-appends=1") == "");
-        // One after the other fills the pipeline with a gap in its middle.
+        // Commits without waiting fill the pipeline, so further appends follow the gap.
         REQUIRE(go.load(small_block(height), height, 40) == "");
         height += 40;
         REQUIRE(eventually(time_limit, [&] { return cluster.at(1).head_number() == height - 1; }));
@@ -68,7 +69,7 @@ void restart_under_load(std::chrono::milliseconds span) {
         for (const std::size_t i : {1U, 2U})
             REQUIRE(eventually(time_limit, [&] { return cluster.at(i).head_number() == height - 1; }));
     }
-    // Snapshots have cut each log at another place.
+    // Snapshots have compacted each log up to a different index.
     const auto go_side = go.log();
     for (const std::size_t i : {1U, 2U}) {
         const auto cpp_side = cluster.at(i).log();
@@ -85,7 +86,7 @@ void restart_under_load(std::chrono::milliseconds span) {
     }
 }
 
-/// Kill, stop or cut, at random, of one member at a time, while blocks are committed.
+/// Kills, freezes or isolates one random member at a time, and commits blocks in each round.
 void random_rounds(const std::vector<Kind>& kinds, int rounds) {
     const auto* given = std::getenv("CONDUCTOR_INTEROP_SEED");
     const auto seed = given != nullptr ? std::strtoull(given, nullptr, 10) : std::random_device{}();
@@ -136,7 +137,7 @@ TEST_CASE("a lost append closes the pipelined connection, and Go continues withi
     lose_appends(10, 5s);
 }
 
-TEST_CASE("two thousand lost appends never wedge Go's pipeline", "[.][slow][interop][fault][C-12][C-48]") {
+TEST_CASE("two thousand lost appends never stall Go's pipeline", "[.][slow][interop][fault][C-12][C-48]") {
     NEEDS_GO();
     const auto* given = std::getenv("CONDUCTOR_INTEROP_ROUNDS");
     lose_appends(given != nullptr ? std::atoi(given) : 2000, 30s);
@@ -171,7 +172,7 @@ TEST_CASE("Go learns of a commit when traffic stops", "[integration][interop][fa
         return cluster.go(1).head_number() == cluster.newest() &&
                cluster.go(2).head_number() == cluster.newest();
     };
-    // A busy machine is late now and then; a leader that waits for the next entry is late always.
+    // A busy machine misses 150 ms occasionally. A leader that waits for the next entry would always miss it.
     int soon = 0;
     for (int i = 0; i < 20; ++i) {
         REQUIRE(cluster.commit() == "");

@@ -17,7 +17,7 @@ namespace conductor::test {
 
 class GoPeer final : public Member {
 public:
-    /// `address` is where it listens for raft; empty: on a port of its own.
+    /// `address` is its Raft address. If it is empty, the peer uses a reserved port.
     GoPeer(std::string id, std::filesystem::path work, const MemberOptions& member_options,
            std::string address = {});
 
@@ -60,11 +60,11 @@ public:
     [[nodiscard]] std::uint64_t state_number(const std::string& name);
     /// Sends a command. Returns the error text, empty on success.
     [[nodiscard]] std::string command(const std::string& path, std::string_view body = {});
-    /// `count` payloads from height `first` on, one behind the other, without waiting in between.
+    /// Commits `count` payloads from height `first` on, without waiting in between.
     [[nodiscard]] std::string load(const RecordedBlock& like, std::uint64_t first, std::uint64_t count);
     /// The SSZ bytes of its head.
     [[nodiscard]] std::string head();
-    /// At its next start only: a tail that another leader left.
+    /// At the next start, appends `count` uncommitted entries of `term`, as if an old leader had left them.
     void add_uncommitted_tail(std::uint64_t term, std::uint64_t count);
     /// At its next start only: how long it takes to restore a snapshot.
     void delay_restore(std::chrono::milliseconds delay);

@@ -18,7 +18,7 @@ struct ServerAddress {
     std::string address;
 };
 
-/// One entry as both kinds describe it.
+/// A log entry in a form that both implementations can report.
 struct EntrySummary {
     std::uint64_t index{0}, term{0};
     int type{0};
@@ -47,7 +47,7 @@ public:
     [[nodiscard]] ServerAddress server_address() const { return {id_, address()}; }
     [[nodiscard]] virtual bool is_go() const = 0;
 
-    /// Starts it (again) where it was; false: it does not serve.
+    /// Starts or restarts it with the same address and directory. False if it does not serve.
     [[nodiscard]] virtual bool start() = 0;
     [[nodiscard]] virtual bool runs() const = 0;
     virtual void kill() = 0;
@@ -62,7 +62,7 @@ public:
     [[nodiscard]] virtual std::uint64_t head_number() = 0;
     /// The ID of the leader it knows.
     [[nodiscard]] virtual std::string leader_id() = 0;
-    /// "Voter id address" a line, in order.
+    /// One line "Voter id address" or "Nonvoter id address" for each server, in order.
     [[nodiscard]] virtual std::string configuration() = 0;
     /// Reads the log. A conductord is killed first, because its log has one owner.
     [[nodiscard]] virtual std::vector<EntrySummary> log() = 0;

@@ -1,8 +1,8 @@
-// Membership: the same operations by a leader of either kind on members of the other.
+// Membership changes by a leader of either implementation, for members of the other one.
 #include <catch2/catch.hpp>
 #include <thread>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -24,7 +24,7 @@ bool all_have(const std::vector<Member*>& members, const std::string& configurat
     });
 }
 
-/// `subject` is taken in, promoted, demoted, removed and taken in again by `leader`.
+/// `leader` adds, promotes, demotes and removes `subject`, and adds it again.
 void cycle_membership(Member& leader, Member& subject) {
     REQUIRE(leader.start());
     REQUIRE(subject.start());
@@ -144,7 +144,7 @@ TEST_CASE("the last voter stays in its cluster, with the error text of hashicorp
     CHECK(cpp_side.leads());
 }
 
-TEST_CASE("a conductord leader removes itself, answers afterwards, and is taken in again without a restart",
+TEST_CASE("a conductord leader removes itself, keeps responding, and is added again without a restart",
           "[integration][interop][membership][C-75]") {
     NEEDS_GO();
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};

@@ -1,4 +1,4 @@
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 
 #include <openssl/sha.h>
 
@@ -49,7 +49,7 @@ std::string params_of(const ServerAddress& server, const char* last) {
     return "[\"" + server.id + "\",\"" + server.address + "\"" + last + "]";
 }
 
-/// Empty where the call answered null; otherwise the whole answer.
+/// Empty if the result is null; otherwise the whole response.
 std::string unless_null(const std::string& answer) {
     if (answer.find("\"result\":null") != std::string::npos) return {};
     return answer.empty() ? "no answer" : answer;

@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <random>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -17,7 +17,8 @@ constexpr std::size_t kib = 1024;
 constexpr std::array<std::size_t, 6> payload_bytes{1 * kib,    20 * kib,       200 * kib,
                                                    1024 * kib, 3 * 1024 * kib, 10 * 1024 * kib};
 
-/// Every member leads and takes payloads of 1 KB to 10 MB, hands over to every other, and is killed.
+/// Every member leads, commits payloads of 1 KB to 10 MB, transfers leadership to every other member, and is
+/// killed.
 void transfer_to_and_kill_each_member(const std::vector<Kind>& kinds) {
     MixedCluster cluster{kinds};
     REQUIRE(cluster.form() == "");

@@ -1,9 +1,9 @@
-// The way from op-conductor to conductord and back, as docs/install.md has it: one member after the other,
-// each under the id and the address of its predecessor, while blocks are committed.
+// Migration from op-conductor to conductord and back, as docs/install.md describes it: one member after the
+// other, each under the id and the address of its predecessor, while blocks are committed.
 #include <algorithm>
 #include <catch2/catch.hpp>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -64,7 +64,7 @@ public:
         commit(3);
     }
 
-    /// Where all members are op-conductor's: whether each has each block once, in one order.
+    /// Checks that all members have each block once and in the same order. All of them must be hashicorp/raft.
     void compare() {
         REQUIRE(eventually(time_limit, [&] {
             return std::ranges::all_of(members_,

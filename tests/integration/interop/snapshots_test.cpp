@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -141,7 +141,7 @@ TEST_CASE("our heartbeats are answered by a hashicorp/raft that is busy with a s
     cluster.go(1).delay_restore(2500ms);
     REQUIRE(cluster.at(1).start());
     REQUIRE(eventually(time_limit, [&] { return cluster.go(1).state_number("restoring") == 1; }));
-    cluster.at(2).signal(SIGSTOP);  // from now on a quorum needs the one that restores
+    cluster.at(2).signal(SIGSTOP);  // the quorum now needs the restoring member
     const auto term = cluster.at(0).term();
     bool always = true;
     while (cluster.go(1).state_number("restoring") == 1) always = always && cluster.at(0).leads();

@@ -3,14 +3,14 @@
 
 #include <catch2/catch.hpp>
 
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
 using namespace std::chrono_literals;
 
-TEST_CASE("handed over, each kind of member leads in the next term, with and without a named successor",
+TEST_CASE("after a transfer with or without a target, either implementation leads in the next term",
           "[integration][interop][transfer][C-77][C-78]") {
     NEEDS_GO();
     MixedCluster cluster{{Kind::conductord, Kind::go}};
@@ -31,7 +31,7 @@ TEST_CASE("handed over, each kind of member leads in the next term, with and wit
     CHECK(cluster.compare() == "");
 }
 
-TEST_CASE("an impossible successor is refused and the lead kept, whichever kind leads",
+TEST_CASE("a leader of either implementation stays leader after a transfer to an invalid target",
           "[integration][interop][transfer][C-79][C-81]") {
     NEEDS_GO();
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go, Kind::conductord}};
@@ -63,7 +63,7 @@ TEST_CASE("an impossible successor is refused and the lead kept, whichever kind 
     CHECK(cluster.compare() == "");
 }
 
-TEST_CASE("a transfer to a hashicorp/raft that has stopped ends, and writes go on",
+TEST_CASE("a transfer to a frozen hashicorp/raft member fails, and commits continue",
           "[integration][interop][transfer][C-80]") {
     NEEDS_GO();
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::go}};
@@ -77,7 +77,7 @@ TEST_CASE("a transfer to a hashicorp/raft that has stopped ends, and writes go o
     CHECK(cluster.at(0).leads());
     CHECK(cluster.commit_many(3) == "");
     cluster.at(2).signal(SIGCONT);
-    // It may still find the order in its socket, and win.
+    // It may still read TimeoutNow from its socket and win the election.
     CHECK(cluster.commit_many(3) == "");
     CHECK(cluster.compare() == "");
 }

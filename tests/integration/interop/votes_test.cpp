@@ -7,7 +7,7 @@
 #include <catch2/catch.hpp>
 
 #include "core/raft/wire/protocol.hpp"
-#include "tests/integration/interop/mixed.hpp"
+#include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
 
 using namespace conductor;
@@ -16,7 +16,7 @@ using namespace std::chrono_literals;
 
 namespace {
 
-/// The whole answer to one request on a connection of its own; nothing where it is closed instead.
+/// Sends one request on a new connection. Returns nothing if the member closes it without a response.
 std::optional<wire::Reply> ask_once(const Member& member, wire::Rpc rpc, const wire::Pieces& request) {
     sockaddr_in there{};
     there.sin_family = AF_INET;
@@ -81,7 +81,7 @@ TEST_CASE("the vote of a conductord outlives SIGKILL right after it was given",
     CHECK(cluster.compare() == "");
 }
 
-TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as leader",
+TEST_CASE("a paused conductord declines Go's transfer once, and Go stays leader",
           "[integration][interop][transfer][C-88]") {
     NEEDS_GO();
     const TempDir work{"interop-paused"};
@@ -94,21 +94,21 @@ TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as l
     REQUIRE(node.serves());
     (void)node.sim("sim_peerCount", "[3]");
     GoPeer leader{"go-1", work.path() / "go-1", {true, {}, {}, {}}};
-    ConductordPeer able{"cpp-2",
-                        work.path() / "cpp-2",
-                        {},
-                        {{"OP_CONDUCTOR_PAUSED", "false"},
-                         {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
-                         {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
+    ConductordPeer unpaused{"cpp-2",
+                            work.path() / "cpp-2",
+                            {},
+                            {{"OP_CONDUCTOR_PAUSED", "false"},
+                             {"OP_CONDUCTOR_NODE_RPC", node.cl_url()},
+                             {"OP_CONDUCTOR_EXECUTION_RPC", node.el_url()}}};
     ConductordPeer paused{"cpp-3", work.path() / "cpp-3", {}};
     REQUIRE(leader.start());
-    REQUIRE(able.start());
+    REQUIRE(unpaused.start());
     paused.daemon().set("OP_CONDUCTOR_PEERS_RPC",
-                        "cpp-2=http://127.0.0.1:" + std::to_string(able.daemon().port()));
+                        "cpp-2=http://127.0.0.1:" + std::to_string(unpaused.daemon().port()));
     REQUIRE(paused.start());
     REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
-    for (const auto* member : {&able, &paused}) REQUIRE(leader.add_voter(member->server_address()) == "");
-    // Nothing is committed yet, or its node would lack it and be no successor.
+    for (const auto* member : {&unpaused, &paused}) REQUIRE(leader.add_voter(member->server_address()) == "");
+    // No block is committed yet: the node of cpp-2 would lack it, and cpp-2 could not be the successor.
     REQUIRE(eventually(time_limit, [&] {
         const auto table = paused.call("conductor_peers");
         const auto row = table.find("\"id\":\"cpp-2\"");
@@ -117,7 +117,7 @@ TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as l
         return cells.find("\"health\":\"healthy\"") != std::string::npos &&
                cells.find("\"ready\":true") != std::string::npos;
     }));
-    REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it came up empty
+    REQUIRE(paused.daemon().process().line_with("event=vote_free", time_limit));  // it started without data
 
     const auto term = leader.term();
     const auto error = leader.transfer_to(paused.server_address());
@@ -125,7 +125,7 @@ TEST_CASE("a paused conductord declines Go's hand-over once, and Go goes on as l
     CHECK(leader.commit(small_block(1)) == "");
     CHECK(leader.term() == term);
     CHECK(leader.transfer_to(paused.server_address()) == "");
-    // It takes the lead, and being paused hands it on.
+    // The member becomes leader, and transfers leadership again because it is paused.
     CHECK(paused.daemon().process().line_with("transferring leadership to target", time_limit).has_value());
     CHECK(eventually(time_limit, [&] { return leader.term() > term && leader.leader_id() != paused.id(); }));
 }

@@ -102,7 +102,7 @@ TEST_CASE("a fork choice moves the head to another branch and back", "[simnode][
     CHECK(chain.at(3) == nullptr);
     CHECK(chain.find(line[3].hash) != nullptr);
 
-    chain.adopt(child_of(line[3]));  // its parent lies on the dead branch
+    chain.adopt(child_of(line[3]));  // its parent is on the abandoned branch
     CHECK(chain.head().number.value() == 4);
     CHECK(chain.at(2)->hash == line[2].hash);
 
@@ -120,7 +120,7 @@ TEST_CASE("old blocks are dropped beyond the size limit, and genesis stays", "[s
     const auto first = child_of(chain.head(), 0, 10'000);
     REQUIRE(chain.import(first) == Imported::new_head);
     for (int i = 0; i < 3; ++i) REQUIRE(chain.import(child_of(chain.head(), 0, 10'000)) == Imported::new_head);
-    CHECK(chain.at(1) != nullptr);  // few bytes yet
+    CHECK(chain.at(1) != nullptr);  // still below the byte limit
     for (int i = 0; i < 3; ++i) REQUIRE(chain.import(child_of(chain.head(), 0, 10'000)) == Imported::new_head);
     CHECK(chain.at(1) == nullptr);
     CHECK(chain.find(first.hash) == nullptr);

@@ -339,7 +339,7 @@ TEST_CASE("simnode responds to recorded requests like op-node and op-geth", "[si
     CHECK(replayed > 50);
 }
 
-TEST_CASE("flows between op-conductors and their nodes are answered by simnode in their order",
+TEST_CASE("simnode responds to the recorded flows between op-conductors and their nodes",
           "[simnode][recorded][flows]") {
     const std::string flavour = GENERATE("okx", "base");
     const TempDir work{"simnode-flows"};

@@ -110,7 +110,7 @@ TEST_CASE("a refused block does not become a head and is committed again", "[sim
               "node is not the leader"));
     CHECK(node.head_number() == 0);
     CHECK(peer.head_number() == 0);
-    node.sim("sim_stopSequencing");  // each failure was two tries
+    node.sim("sim_stopSequencing");  // each failed commit had two attempts
     CHECK(
         eventually(time_limit, [&] { return conductor.refused().size() == 2 * node.count("commits_failed"); }));
 
@@ -172,8 +172,8 @@ TEST_CASE("a stop waits for the block in flight and answers with the head", "[si
     conductor.set_fault(slow);
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(1));
-    REQUIRE(
-        eventually(time_limit, [&] { return conductor.committed().size() >= 2; }));  // and its answer is due
+    REQUIRE(eventually(time_limit,
+                       [&] { return conductor.committed().size() >= 2; }));  // its response is still pending
     const auto head = result_of(node.cl("admin_stopSequencer"));
     CHECK(head == '"' + to_hex(conductor.committed().back().hash) + '"');
     CHECK(node.head_hash() == head.substr(1, 66));

@@ -10,7 +10,7 @@ import (
 	"github.com/hashicorp/raft"
 )
 
-// faultyLog refuses to store while it is told to.
+// faultyLog fails the next calls of StoreLogs on demand.
 type faultyLog struct {
 	raft.LogStore
 	failures atomic.Int64 // of the next calls
@@ -26,7 +26,7 @@ func (f *faultyLog) StoreLogs(logs []*raft.Log) error {
 
 func (f *faultyLog) StoreLog(l *raft.Log) error { return f.StoreLogs([]*raft.Log{l}) }
 
-// faultyNetwork is the library's TCP stream layer, with a cut and a hole that a test opens.
+// faultyNetwork is the library's TCP stream layer, which a test can isolate or make drop appends.
 type faultyNetwork struct {
 	net.Listener
 	isolated atomic.Bool

@@ -44,7 +44,7 @@ func parse() settings {
 	return s
 }
 
-// A tail that another leader left here and that no quorum has.
+// plant appends uncommitted entries, as if an old leader had left them.
 func plant(store raft.LogStore, term, count uint64) error {
 	last, err := store.LastIndex()
 	if err != nil {

@@ -1,4 +1,4 @@
-// The output of the benchmarks: one JSON line for each case, then a table.
+// Statistics and output of the benchmarks: one JSON line for each case, then a table.
 #pragma once
 
 #include <string>

@@ -11,7 +11,7 @@
 
 namespace conductor::test {
 
-/// conductord without a sequencer's node, paused: a member of the cluster and no more.
+/// A conductord that acts only as a Raft member. By default it is paused and has no node.
 class ConductordPeer final : public Member {
 public:
     ConductordPeer(std::string id, const std::filesystem::path& work, const MemberOptions& member_options,
@@ -45,7 +45,7 @@ public:
     [[nodiscard]] std::string transfer_to(const ServerAddress& server) override;
 
     [[nodiscard]] std::uint64_t metric_value(const std::string& metric);
-    /// Whole answer of a call.
+    /// Returns the whole response body.
     [[nodiscard]] std::string call(const std::string& method, const std::string& params = "[]");
     [[nodiscard]] ConductorDaemon& daemon() { return daemon_; }
 
@@ -77,7 +77,7 @@ public:
     [[nodiscard]] std::string states_and_logs();
     /// Waits for a leader. After `time_limit` it throws, with states_and_logs() in the message.
     [[nodiscard]] std::size_t leader();
-    /// Hands over until `successor` leads; empty, or the last answer.
+    /// Transfers leadership until `successor` leads. Returns the last error, empty on success.
     [[nodiscard]] std::string make_leader(std::size_t successor);
     /// Commits the next block through the current leader, with retries. Returns the last error, empty on
     /// success.

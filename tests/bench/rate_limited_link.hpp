@@ -12,7 +12,7 @@ namespace conductor::bench {
 
 class RateLimitedLink {
 public:
-    /// Passes on to `target` (host:port on loopback), both ways, at most `bytes_per_second` each.
+    /// Forwards to `target` (host:port on loopback), at most `bytes_per_second` in each direction.
     RateLimitedLink(const std::string& target, double bytes_per_second);
     ~RateLimitedLink();
     RateLimitedLink(const RateLimitedLink&) = delete;
