@@ -22,7 +22,8 @@ TEST_CASE("a cluster keeps its leader and its blocks when wall clocks jump by an
     const auto term = [&] {
         return cluster.sites.metric(cluster.leader, "op_conductor_raft_term").value_or(-1);
     };
-    REQUIRE(eventually(time_limit, [&] { return term() > 0; }));
+    REQUIRE(cluster.sites.all_reach(cluster.number));  // the term gauge is now current
+    REQUIRE(term() > 0);
     const auto before = term();
 
     constexpr std::int64_t year = 31'557'600;

@@ -20,7 +20,8 @@ constexpr LinkFaults cut{true, 0ms, 0, 0};
 struct NetworkedCluster : CommittingCluster {
     explicit NetworkedCluster(const std::string& name) : CommittingCluster{networked_hosts(name)} {
         begin(3);
-        REQUIRE(eventually(time_limit, [&] { return term(leader) > 0; }));
+        REQUIRE(sites.all_reach(number));  // the term gauge is now current
+        REQUIRE(term(leader) > 0);
     }
     double term(std::size_t which) { return sites.metric(which, "op_conductor_raft_term").value_or(-1); }
     [[nodiscard]] const std::string& id(std::size_t which) { return sites.at(which).id; }

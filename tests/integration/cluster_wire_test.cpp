@@ -93,7 +93,8 @@ TEST_CASE("invalid messages cost the cluster neither its leader nor a block", "[
     CommitAccount account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, leader, account, number, 3);
-    REQUIRE(eventually(time_limit, [&] { return term_of(sites, leader) > 0; }));
+    REQUIRE(sites.all_reach(number));  // the term gauge is now current
+    REQUIRE(term_of(sites, leader) > 0);
     const auto term = term_of(sites, leader);
     const consensus::Sender stranger{ServerId{"nobody"}, "10.9.9.9:1"};
     const consensus::Sender member{ServerId{sites.at((leader + 1) % 3).id},
@@ -208,7 +209,8 @@ TEST_CASE("a voter with invalid, missing, slow or reordered responses does not d
     CommitAccount account;
     std::uint64_t number = 1'000'000;
     commit_through(sites, 0, account, number, 5);
-    REQUIRE(eventually(time_limit, [&] { return term_of(sites, 0) > 0; }));
+    REQUIRE(sites.all_reach(number));  // the term gauge is now current
+    REQUIRE(term_of(sites, 0) > 0);
     const auto term = term_of(sites, 0);
 
     const std::pair<Behavior, const char*> behaviors[]{

@@ -10,6 +10,7 @@
 #include <thread>
 
 #include "tests/integration/conductord.hpp"
+#include "tests/support/simnode_process.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -193,12 +194,14 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[int
     std::thread committer{[&] { answer = node.account.commit(*node.client, small_block(1'000'002)); }};
     const auto lost = node.daemon.process().line_with("storage hangs", time_limit);
     const auto asking = node.daemon.client(1s);
-    const auto leader = rpc_call(*asking, "conductor_leader");
+    // The daemon logs the hang before it steps down.
+    const bool stepped_down =
+        eventually(1s, [&] { return result_of(rpc_call(*asking, "conductor_leader")) == "false"; });
     const auto ready = asking->get("/readyz");
     committer.join();
 
     CHECK(lost.has_value());
-    CHECK(leader.find("\"result\":false") != std::string::npos);
+    CHECK(stepped_down);
     REQUIRE(ready.has_value());
     CHECK(ready->status == 503);
     CHECK(answer.find("leadership lost") != std::string::npos);

@@ -67,7 +67,7 @@ TEST_CASE("a process that waits for the lock does not stop the lock holder's seq
     waiting.start();
     REQUIRE(waiting.process().line_with("health monitor started", time_limit).has_value());
     CHECK_FALSE(waiting.process().line_with("stopping sequencer", 3s).has_value());
-    CHECK(waiting.process().output().find("held by another process") != std::string::npos);
+    CHECK(waiting.process().line_with("held by another process", time_limit).has_value());
 
     CHECK(waiting.stop() == 0);
     CHECK(node.flag("active"));

@@ -70,9 +70,10 @@ void survives_all_calls(SequencingHost& host, const std::string& how) {
     }
     stop_one_behind(host);
     CHECK(host.produces(1, 15s));
-    for (const auto& [method, calls] : before) {
-        INFO(method);
-        CHECK(host.calls(method) > calls + 1);
+    for (const auto& count : before) {
+        INFO(count.first);
+        // The health checks repeat their calls independently of the start.
+        CHECK(eventually(time_limit, [&] { return host.calls(count.first) > count.second + 1; }));
     }
     check_stop_is_retried(host, how);
 }

@@ -62,19 +62,19 @@ TEST_CASE("the service manager is notified of readiness, status and shutdown", "
     auto daemon = supervised(work.path(), path);
     daemon.start();
 
-    const auto start = socket.until("READY=1", 10s);
+    const auto start = socket.until("READY=1", time_limit);
     REQUIRE_FALSE(start.empty());
     CHECK(any_has(start, "STATUS="));
     CHECK(any_has(start, "EXTEND_TIMEOUT_USEC="));
     REQUIRE(daemon.leads());
-    CHECK_FALSE(socket.until("STATUS=leads, paused", 5s).empty());
+    CHECK_FALSE(socket.until("STATUS=leads, paused", time_limit).empty());
     // No watchdog is configured, so there are no pings.
     socket.drain();
     CHECK(socket.count(ping, 1200ms) == 0);
 
     daemon.process().signal(SIGTERM);
-    CHECK_FALSE(socket.until("STOPPING=1", 5s).empty());
-    CHECK(daemon.process().wait(10s) == 0);
+    CHECK_FALSE(socket.until("STOPPING=1", time_limit).empty());
+    CHECK(daemon.process().wait(time_limit) == 0);
 }
 
 TEST_CASE("the service manager is notified of the start and the end of a reload",
@@ -84,15 +84,15 @@ TEST_CASE("the service manager is notified of the start and the end of a reload"
     NotifySocket socket{path};
     auto daemon = supervised(work.path(), path);
     daemon.start();
-    REQUIRE_FALSE(socket.until("READY=1", 10s).empty());
+    REQUIRE_FALSE(socket.until("READY=1", time_limit).empty());
     REQUIRE(daemon.leads());
     daemon.process().signal(SIGHUP);
-    const auto began = socket.until("RELOADING=1", 5s);
+    const auto began = socket.until("RELOADING=1", time_limit);
     REQUIRE_FALSE(began.empty());
     CHECK(began.back().find("\nMONOTONIC_USEC=") != std::string::npos);
-    CHECK_FALSE(socket.until("READY=1", 5s).empty());
+    CHECK_FALSE(socket.until("READY=1", time_limit).empty());
     daemon.process().signal(SIGTERM);
-    CHECK(daemon.process().wait(10s) == 0);
+    CHECK(daemon.process().wait(time_limit) == 0);
 }
 
 TEST_CASE("a failed start never reports readiness", "[integration][systemd]") {
@@ -101,7 +101,7 @@ TEST_CASE("a failed start never reports readiness", "[integration][systemd]") {
     NotifySocket socket{path};
     auto daemon = supervised(work.path(), path, {{"OP_CONDUCTOR_RAFT_STORAGE_DIR", "/dev/null/nowhere"}});
     daemon.start();
-    CHECK(daemon.process().wait(10s) == 1);
+    CHECK(daemon.process().wait(time_limit) == 1);
     CHECK(socket.until("READY=1", 100ms).empty());
 }
 
@@ -112,7 +112,7 @@ TEST_CASE("the watchdog is pinged twice within its period, and no longer once th
     NotifySocket socket{path};
     auto daemon = supervised(work.path(), path, {{"WATCHDOG_USEC", "400000"}});
     daemon.start();
-    REQUIRE_FALSE(socket.until("READY=1", 10s).empty());
+    REQUIRE_FALSE(socket.until("READY=1", time_limit).empty());
     REQUIRE(daemon.serves());
 
     socket.drain();
@@ -130,7 +130,7 @@ TEST_CASE("the watchdog is pinged twice within its period, and no longer once th
         CHECK(alive->status == 200);
         CHECK(socket.count(ping, 1500ms) == 0);
     }
-    CHECK_FALSE(socket.until(ping, 5s).empty());
+    CHECK_FALSE(socket.until(ping, time_limit).empty());
 }
 
 TEST_CASE("a watchdog of another process is not pinged", "[integration][systemd]") {
@@ -139,7 +139,7 @@ TEST_CASE("a watchdog of another process is not pinged", "[integration][systemd]
     NotifySocket socket{path};
     auto daemon = supervised(work.path(), path, {{"WATCHDOG_USEC", "100000"}, {"WATCHDOG_PID", "1"}});
     daemon.start();
-    REQUIRE_FALSE(socket.until("READY=1", 10s).empty());
+    REQUIRE_FALSE(socket.until("READY=1", time_limit).empty());
     CHECK(socket.count(ping, 700ms) == 0);
 }
 

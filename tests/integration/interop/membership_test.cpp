@@ -32,6 +32,8 @@ void cycle_membership(Member& leader, Member& subject) {
     std::uint64_t number = 1'000'000;
     const auto commit = [&] { return leader.commit(small_block(++number)); };
     for (int i = 0; i < 100; ++i) REQUIRE(commit() == "");  // more than fit into one request
+    // After this wait the leader's term gauge is current.
+    REQUIRE(eventually(time_limit, [&] { return leader.head_number() == number; }));
 
     const auto first = row("Voter", leader.server_address());
     REQUIRE(leader.add_nonvoter(subject.server_address()) == "");

@@ -136,6 +136,7 @@ TEST_CASE("our heartbeats are answered by a hashicorp/raft that is busy with a s
     MixedCluster cluster{{Kind::conductord, Kind::go, Kind::conductord}, snapshots_often};
     REQUIRE(cluster.form() == "");
     REQUIRE(cluster.commit_many(5) == "");
+    REQUIRE(cluster.agree());  // the term gauge is now current
     cluster.at(1).kill();
     compact(cluster);
     cluster.go(1).delay_restore(2500ms);

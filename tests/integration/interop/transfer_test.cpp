@@ -41,6 +41,7 @@ TEST_CASE("a leader of either implementation stays leader after a transfer to an
     REQUIRE(cluster.at(0).add_nonvoter(cluster.at(2).server_address()) == "");
     REQUIRE(cluster.at(0).add_nonvoter(cluster.at(3).server_address()) == "");
     REQUIRE(cluster.commit_many(3) == "");
+    REQUIRE(cluster.agree());  // the term gauge is now current
     const auto term = cluster.at(0).term();
     auto& cpp_side = cluster.at(0);
     CHECK(cpp_side.transfer_to({"nobody", "127.0.0.1:1"}).find("cannot find replication state for") !=

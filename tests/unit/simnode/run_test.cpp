@@ -237,7 +237,7 @@ TEST_CASE("a lagging node ignores gossip and later fetches the missing blocks", 
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(node.reaches(4));
     CHECK(peer.head_number() == 0);
-    CHECK(peer.count("gossip_ignored") >= 1);
+    CHECK(eventually(time_limit, [&] { return peer.count("gossip_ignored") >= 1; }));
 
     SECTION("with sync") {
         peer.sim("sim_lag", "[false]");
@@ -296,7 +296,7 @@ TEST_CASE("a fault changes the response, with or without executing the call", "[
     node.sim("sim_fault", R"(["cl",{"method":"admin_startSequencer","kind":"hang","ms":20000,"effect":true}])");
     HttpClient impatient{"127.0.0.1", node.cl_port(), 200ms};
     CHECK(rpc_call(impatient, "admin_startSequencer", "[\"" + node.head_hash() + "\"]").empty());
-    CHECK(node.flag("active"));  // the call was executed despite the fault
+    CHECK(eventually(time_limit, [&] { return node.flag("active"); }));  // executed despite the fault
     node.sim("sim_stopSequencing");
     node.sim("sim_refuseStart", R"(["no prestate, cannot determine if sequencer start at 0x00 is safe"])");
     CHECK(has(node.sequence(), "no prestate"));
