@@ -7,7 +7,7 @@ target_link_libraries(bench_decode PRIVATE conductor_flags conductor_payload)
 # These start the conductord in their own directory.
 function(conductor_daemon_bench name)
   cmake_parse_arguments(arg "" "" "SOURCES" ${ARGN})
-  add_executable(bench_${name} EXCLUDE_FROM_ALL bench_${name}.cpp figures.cpp ${arg_SOURCES}
+  add_executable(bench_${name} EXCLUDE_FROM_ALL bench_${name}.cpp report.cpp ${arg_SOURCES}
     ${PROJECT_SOURCE_DIR}/tests/unit/payload/recipe.cpp)
   target_link_libraries(bench_${name} PRIVATE conductor_test_support conductor_test_blocks)
   add_dependencies(bench_${name} conductord)
@@ -23,7 +23,7 @@ if(TARGET conductord)
     CONDUCTOR_TEST_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
   add_dependencies(bench_plugins sample)
   conductor_daemon_bench(group SOURCES group_commit.cpp group_cost.cpp group_elections.cpp group_floor.cpp
-    group_breakdown.cpp group_growth.cpp group_leadership.cpp group_overhead.cpp group_cluster.cpp process_cost.cpp thin_links.cpp)
+    group_breakdown.cpp group_growth.cpp group_leadership.cpp group_overhead.cpp group_cluster.cpp process_cost.cpp rate_limited_link.cpp)
   add_library(call_trace MODULE EXCLUDE_FROM_ALL call_trace.c)
   target_link_libraries(call_trace PRIVATE ${CMAKE_DL_LIBS})
   target_compile_definitions(bench_group PRIVATE CONDUCTOR_CALL_TRACE_LIBRARY="$<TARGET_FILE:call_trace>")
@@ -37,7 +37,7 @@ if(TARGET conductord)
   add_dependencies(bench_sequencing simnode)
 endif()
 
-add_executable(bench_http EXCLUDE_FROM_ALL bench_http.cpp figures.cpp)
+add_executable(bench_http EXCLUDE_FROM_ALL bench_http.cpp report.cpp)
 target_link_libraries(bench_http PRIVATE conductor_flags conductor_rpc)
 
 # The store alone, against a raw file.

@@ -1,7 +1,7 @@
 # Uses the SDK like a third party: installs it, builds its examples with each available compiler, and loads them
 # into the host and the real daemon.
 conductor_test(sdk
-  SOURCES sdk_test.cpp outside.cpp
+  SOURCES sdk_test.cpp installed_sdk.cpp
   LINK conductor_test_support conductor_plugin
   LABELS integration)
 target_compile_definitions(test_sdk PRIVATE

@@ -5,7 +5,7 @@ foreach(name IN ITEMS builder clients leadership)
     ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;CONDUCTOR_BIN=$<TARGET_FILE_DIR:conductord>")
 endforeach()
 
-add_executable(bench_relay EXCLUDE_FROM_ALL ../../bench/bench_relay.cpp ../../bench/figures.cpp ../../bench/process_cost.cpp
+add_executable(bench_relay EXCLUDE_FROM_ALL ../../bench/bench_relay.cpp ../../bench/report.cpp ../../bench/process_cost.cpp
   ../../support/websocket_client.cpp ../../unit/payload/recipe.cpp)
 target_link_libraries(bench_relay PRIVATE conductor_relay conductor_test_sites)
 target_compile_options(bench_relay PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
