@@ -64,7 +64,7 @@ void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, 
         } else if (!values.empty() && !parameter.variable.empty()) {
             context.repeat_in_fixes(parameter.name, values);
         }
-        if (values.empty() && !parameter.fallback.empty()) values = {parameter.fallback};
+        if (values.empty() && !parameter.default_value.empty()) values = {parameter.default_value};
         if (values.empty() && parameter.count == Count::required)
             throw usage_error(context, parameter.name + " is missing");
         if (values.size() > 1 && parameter.count != Count::any && parameter.value != Value::none)

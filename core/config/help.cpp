@@ -29,9 +29,9 @@ void entry(std::string& out, const std::string& names, const std::string& shown_
 }
 
 std::string shown_default(const Option& option) {
-    if (option.fallback.empty()) return {};
+    if (option.default_value.empty()) return {};
     const bool quoted = option.type == Type::text || option.type == Type::list;
-    return quoted ? go_quote(option.fallback) : std::string{option.fallback};
+    return quoted ? go_quote(option.default_value) : std::string{option.default_value};
 }
 
 std::string text_of(const Option& option, const std::vector<std::string>& networks) {

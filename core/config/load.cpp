@@ -232,7 +232,7 @@ private:
                 problems_.empty())
                 out_.lines.push_back({Level::info,
                                       "option is not set, using its default",
-                                      {{"option", name}, {"value", std::string{option.fallback}}}});
+                                      {{"option", name}, {"value", std::string{option.default_value}}}});
         }
     }
 

@@ -38,7 +38,7 @@ enum class Need : std::uint8_t {
 /// The properties that only a few options have.
 struct OptionTraits {
     Need need{Need::optional};
-    std::optional<std::string_view> go_fallback{};  ///< the default under compat=go, if it differs
+    std::optional<std::string_view> go_default{};  ///< the default under compat=go, if it differs
     std::string_view unit{};
     std::string_view choices{};    ///< separated by spaces
     std::string_view no_effect{};  ///< if the option has no effect: the reason
@@ -53,11 +53,11 @@ struct OptionTraits {
 struct Option : OptionTraits {
     constexpr Option(std::string_view flag, Type of_type, std::string_view default_text,
                      std::string_view help_text, const OptionTraits& traits = {})
-        : OptionTraits{traits}, name{flag}, type{of_type}, fallback{default_text}, help{help_text} {}
+        : OptionTraits{traits}, name{flag}, type{of_type}, default_value{default_text}, help{help_text} {}
 
     std::string_view name;  ///< `raft.heartbeat-timeout`
     Type type;
-    std::string_view fallback;  ///< the default, in command line syntax
+    std::string_view default_value;  ///< in command line syntax
     std::string_view help;
 };
 

@@ -21,9 +21,9 @@ constexpr Option conductord_table[]{
     Option("commit.on-sibling", Type::choice, "refuse",
            "How to answer a payload that has the number and parent of the replicated head but another hash. "
            "refuse: return an error. go: ignore it and return success.",
-           {.go_fallback = "go", .choices = "refuse go"}),
+           {.go_default = "go", .choices = "refuse go"}),
     Option("commit.strict", Type::boolean, "true",
-           "Reject payloads that op-conductor would accept and silently change.", {.go_fallback = "false"}),
+           "Reject payloads that op-conductor would accept and silently change.", {.go_default = "false"}),
     Option("compat", Type::choice, "none",
            "go: use op-conductor's defaults and rules, except where conductord's protect stored data. Options "
            "that are set explicitly still apply.",
@@ -35,7 +35,7 @@ constexpr Option conductord_table[]{
     Option("control.catchup-timeout", Type::duration_or_auto, "auto",
            "How long a leader waits for its lagging node before it transfers leadership. auto: 3 x "
            "healthcheck.unsafe-interval. 0: no limit.",
-           {.go_fallback = "0s", .least = "0s"}),
+           {.go_default = "0s", .least = "0s"}),
     Option("control.fencing", Type::boolean, "true", "Alias of control.warn-active-sequencer.",
            {.alias_of = "control.warn-active-sequencer"}),
     Option("control.interval", Type::seconds, "0", "Alias of healthcheck.interval, as conductor-rs names it.",
@@ -52,7 +52,7 @@ constexpr Option conductord_table[]{
     Option("control.startup-grace", Type::duration_or_auto, "auto",
            "How long after startup an active sequencer keeps running while no leader is known. auto: 2 x "
            "raft.election-timeout + 1s.",
-           {.go_fallback = "0s", .least = "0s"}),
+           {.go_default = "0s", .least = "0s"}),
     Option("control.stop-soft-timeout", Type::duration, "1s",
            "How long a leadership transfer waits for the sequencer to stop.", {.least = "0s"}),
     Option("control.warn-active-sequencer", Type::boolean, "true",
@@ -75,7 +75,7 @@ constexpr Option conductord_table[]{
     Option("paused.persist", Type::boolean, "false", "Keep the paused state across restarts."),
     Option("paused.yield-leadership", Type::boolean, "true",
            "If this member is elected while paused, transfer leadership once to a healthy, unpaused member.",
-           {.go_fallback = "false"}),
+           {.go_default = "false"}),
     Option("peers.poll-interval", Type::duration, "1s",
            "Interval between status requests to the other conductors.", {.positive = true}),
     Option("peers.poll-timeout", Type::duration, "300ms", "Timeout of a status request to another conductor.",
@@ -106,14 +106,14 @@ constexpr Option conductord_table[]{
     Option("raft.election-timeout", Type::duration_or_auto, "auto",
            "How long a candidate waits for votes before it retries, randomized up to twice this value. auto: "
            "raft.heartbeat-timeout, at least 1s.",
-           {.go_fallback = "1s"}),
+           {.go_default = "1s"}),
     Option("raft.empty-snapshots", Type::boolean, "false",
            "Take snapshots even if no payload has been committed."),
     Option("raft.fast-failover", Type::boolean, "true",
            "Start an election 100ms after the leader's lease has expired, instead of after "
            "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
            "with the same raft.lease-timeout.",
-           {.go_fallback = "false"}),
+           {.go_default = "false"}),
     Option("raft.join", Type::choice, "auto",
            "When a member with an empty data directory may vote. auto: if it may have been a voter, only after "
            "it has caught up. new: at once; only for an id that never had data.",
@@ -130,7 +130,7 @@ constexpr Option conductord_table[]{
            {.no_effect = "reorg recovery is not part of this program"}),
     Option("rollup-boost.hold-partial", Type::boolean, "true",
            "If rollup-boost is only partially healthy, keep leadership unless a healthier voter is known.",
-           {.go_fallback = "false"}),
+           {.go_default = "false"}),
     Option("rollupboost.ws-ca", Type::text, "",
            "PEM file with the certificate authorities for a wss:// builder. Empty: those of the system."),
     Option("rollupboost.ws-max-message-size", Type::size, "10MiB",
@@ -138,15 +138,15 @@ constexpr Option conductord_table[]{
     Option("rpc.binary-body-limit-mb", Type::integer, "16",
            "Size limit of the body of a binary commit (1 to 256).", {.unit = "MB"}),
     Option("rpc.cors-origins", Type::list, "",
-           "Origins of web pages that may call state-changing methods. *: all.", {.go_fallback = "*"}),
+           "Origins of web pages that may call state-changing methods. *: all.", {.go_default = "*"}),
     Option("rpc.status-page", Type::boolean, "true",
            "Serve the status of the cluster as a web page at /status."),
     Option("sequencer.start-mode", Type::choice, "auto",
            "How admin_startSequencer is called. hash-param: with the head's hash. parameterless: without. "
            "auto: with the hash, then without if the node rejects the parameter.",
-           {.go_fallback = "hash-param", .choices = "hash-param parameterless auto"}),
+           {.go_default = "hash-param", .choices = "hash-param parameterless auto"}),
     Option("shutdown.transfer-leadership", Type::boolean, "true",
-           "On shutdown, a leader stops its sequencer and transfers leadership.", {.go_fallback = "false"}),
+           "On shutdown, a leader stops its sequencer and transfers leadership.", {.go_default = "false"}),
     Option("storage.give-up-unreadable", Type::boolean, "false",
            "Skip log entries that cannot be read, and allow this member to lead without them. Set it for one "
            "start, and only if no other member has these entries."),
@@ -159,7 +159,7 @@ constexpr Option conductord_table[]{
            "If a disk write takes longer, the leader steps down until the disk responds.", {.positive = true}),
     Option("unsafe-repair-depth", Type::count, "32",
            "How many payloads a leader posts to its node if the node lags behind the replicated head.",
-           {.go_fallback = "1"}),
+           {.go_default = "1"}),
     Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),
     Option("websocket.client-queue", Type::count, "256", "Number of messages that may wait for one client.",
            {.least = "1", .most = "65536"}),

@@ -120,7 +120,7 @@ constexpr Option go_table[]{
     Option("rpc.enable-proxy", Type::boolean, "true", "Enable the RPC proxy to underlying sequencer services"),
     Option("rpc.http-body-limit-mb", Type::integer, "32",
            "HTTP request body size limit in MB for RPC server (min: 1MB, max: 256MB)",
-           {.go_fallback = "5", .unit = "MB"}),
+           {.go_default = "5", .unit = "MB"}),
     Option("rpc.port", Type::integer, "8545", "rpc listening port"),
     Option("supervisor.rpc", Type::text, "", "HTTP provider URL for supervisor",
            {.no_effect = "this program has no supervisor health check"}),

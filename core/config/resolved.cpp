@@ -13,10 +13,12 @@ std::string_view source_name(Source source) noexcept {
 
 Resolved::Resolved(bool compat_go) {
     for (const auto& option : options()) {
-        const auto written = compat_go ? option.go_fallback.value_or(option.fallback) : option.fallback;
+        const auto written =
+            compat_go ? option.go_default.value_or(option.default_value) : option.default_value;
         const auto parsed = parse_value(option, written);
         CONDUCTOR_CHECK(parsed.has_value() || written.empty());  // a choice may have no default
-        items_[option.name] = {&option, parsed ? *parsed : Value{}, Source::fallback, std::string{option.name}};
+        items_[option.name] = {&option, parsed ? *parsed : Value{}, Source::default_value,
+                               std::string{option.name}};
     }
 }
 

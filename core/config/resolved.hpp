@@ -14,14 +14,14 @@
 
 namespace conductor::config {
 
-enum class Source : std::uint8_t { fallback, profile, file, variable, flag };
+enum class Source : std::uint8_t { default_value, profile, file, variable, flag };
 [[nodiscard]] std::string_view source_name(Source source) noexcept;
 
 /// One occurrence of an option: a flag, a variable or a key.
 struct Assignment {
     const Option* option{nullptr};
     Value value;
-    Source source{Source::fallback};
+    Source source{Source::default_value};
     std::string
         origin;  ///< as the user wrote it: `--rpc.port`, `OP_CONDUCTOR_RPC_PORT`, `a.toml:3:8: rpc.port`
 };
@@ -42,7 +42,7 @@ public:
     [[nodiscard]] Source source(std::string_view name) const { return item(name).source; }
     [[nodiscard]] const std::string& origin(std::string_view name) const { return item(name).origin; }
     /// False if the option only has its default.
-    [[nodiscard]] bool given(std::string_view name) const { return source(name) != Source::fallback; }
+    [[nodiscard]] bool given(std::string_view name) const { return source(name) != Source::default_value; }
     [[nodiscard]] bool is_auto(std::string_view name) const {
         return std::holds_alternative<Auto>(value(name));
     }

@@ -40,7 +40,7 @@ struct StopSequencer {};  ///< → Done, maybe with the head; after a failure th
 
 // ---- calls to Raft ------------------------------------------------------------------------------------------
 
-struct ConfirmLead {};  ///< read-index request, then read the replicated head → Confirmed
+struct ConfirmLeadership {};  ///< read-index request, then read the replicated head → Confirmed
 struct CommitPayload {
     Head block;
 };  ///< commit the result of FetchPayload → Done
@@ -53,12 +53,12 @@ struct RankTargets {  ///< ask the transfer strategy → Ranked; from memory, no
     Cause cause{};
     std::vector<FailedTarget> failed;  ///< targets that failed in the last 30 s
 };
-struct TransferLead {  ///< → Done once this member no longer leads
-    ServerId target;   ///< empty: Raft chooses
+struct TransferLeadership {  ///< → Done once this member no longer leads
+    ServerId target;         ///< empty: Raft chooses
 };
 
 using Task = std::variant<AskActive, AskHead, AskBlock, PostPayload, FetchPayload, StartSequencer,
-                          StopSequencer, ConfirmLead, CommitPayload, RankTargets, TransferLead>;
+                          StopSequencer, ConfirmLeadership, CommitPayload, RankTargets, TransferLeadership>;
 
 enum class CallTarget : std::uint8_t { node, raft };
 [[nodiscard]] constexpr CallTarget target_of(const Task& task) noexcept {

@@ -16,14 +16,14 @@ auto ControlLoop::while_alive(Callback callback) const {
     };
 }
 
-ControlLoop::ControlLoop(PolicySettings policy, const HealthSchedulerSettings& health, Dependencies deps)
+ControlLoop::ControlLoop(PolicySettings policy, const HealthSchedulerSettings& checks, Dependencies deps)
     : deps_{std::move(deps)},
       always_eligible_{!policy.yield_when_idle},
       policy_{std::move(policy), deps_.core.now()},
-      scheduler_{health, deps_.core.now()},
+      scheduler_{checks, deps_.core.now()},
       paused_{policy_.situation().paused} {
     CONDUCTOR_CHECK(deps_.eligibility != nullptr);
-    CONDUCTOR_CHECK(deps_.leave != nullptr);
+    CONDUCTOR_CHECK(deps_.request_exit != nullptr);
     enqueue(Tick{});
 }
 
@@ -65,36 +65,36 @@ void ControlLoop::shut_down(std::function<void()> finished) {
 // ---- operators' requests ------------------------------------------------------------------------------------
 
 template <class OperatorRequest>
-void ControlLoop::ask(OperatorDone done) {
+void ControlLoop::submit(OperatorDone done) {
     later([this, done = std::move(done)]() mutable {
-        const OperatorRequestId ask{++last_request_id_};
-        operator_requests_.emplace(ask, std::move(done));
-        enqueue(OperatorRequest{ask});
+        const OperatorRequestId id{++last_request_id_};
+        operator_requests_.emplace(id, std::move(done));
+        enqueue(OperatorRequest{id});
     });
 }
 
 void ControlLoop::pause(std::string /*by*/, OperatorDone done) {
-    ask<PauseRequest>(std::move(done));
+    submit<PauseRequest>(std::move(done));
 }
 
 void ControlLoop::resume(OperatorDone done) {
-    ask<ResumeRequest>(std::move(done));
+    submit<ResumeRequest>(std::move(done));
 }
 
 void ControlLoop::waive_peer_check(OperatorDone done) {
-    ask<WaivePeerCheckRequest>(std::move(done));
+    submit<WaivePeerCheckRequest>(std::move(done));
 }
 
-void ControlLoop::override_leader(LeaderOverride order, OperatorDone done) {
+void ControlLoop::override_leader(LeaderOverride request, OperatorDone done) {
     // The flag is set before posting, so that a restarted daemon reports its saved override even before the
     // core thread runs.
-    const bool changes = overridden_.exchange(order.on) != order.on;
-    later([this, changes, order = std::move(order), done = std::move(done)] {
-        enqueue(OverrideSet{order.on});
+    const bool changes = overridden_.exchange(request.on) != request.on;
+    later([this, changes, request = std::move(request), done = std::move(done)] {
+        enqueue(OverrideSet{request.on});
         if (!changes) return done({});
-        const Fact by{"by", order.by};
-        const Fact lasts{"lasts", order.lasts ? go_duration(*order.lasts) : "until cleared"};
-        if (order.on)
+        const LogField by{"by", request.by};
+        const LogField lasts{"lasts", request.lasts ? go_duration(*request.lasts) : "until cleared"};
+        if (request.on)
             deps_.observer.write_log({Level::warn, "leadership is overridden", "override_set", {by, lasts}});
         else
             deps_.observer.write_log(
@@ -107,7 +107,7 @@ void ControlLoop::stop(OperatorDone done) {
     later([this, done = std::move(done)] {
         stopped_.store(true);  // makes the RPC response announce that the connection closes
         done({});              // respond before the RPC server stops
-        deps_.leave();
+        deps_.request_exit();
     });
 }
 
@@ -135,7 +135,7 @@ void ControlLoop::turn() {
     // Raft may have lost its leader while the event that says so is still queued.
     if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
     const auto now = deps_.core.now();
-    if (!finished_ && scheduler_.next_deadline(now) <= now) follow(scheduler_.wake(now, deps_.core.wall()));
+    if (!finished_ && scheduler_.next_deadline(now) <= now) carry_out(scheduler_.wake(now, deps_.core.wall()));
     for (auto& event : std::exchange(inbox_, {})) {
         if (const auto* answered = std::get_if<Answered>(&event)) in_flight_.erase(answered->call);
         carry_out(policy_.step(now, event));
@@ -145,7 +145,7 @@ void ControlLoop::turn() {
     if (const auto eligible = eligibility(); eligible != reported_eligibility_)
         deps_.eligibility(reported_eligibility_ = eligible);
     const auto ended = deps_.core.now();
-    deps_.observer.turned(ended - turn_ended_.value_or(now));
+    deps_.observer.turn_ended(ended - turn_ended_.value_or(now));
     turn_ended_ = ended;
     turn_requested_ = false;
     if (!inbox_.empty()) request_turn();
@@ -163,9 +163,9 @@ void ControlLoop::set_alarm() {
 // sees the old state after its response.
 void ControlLoop::carry_out(const Decision& decision) {
     paused_.store(policy_.situation().paused);
-    healthy_.store(policy_.situation().verdict.healthy);
+    healthy_.store(policy_.situation().health.healthy);
     for (const auto call : decision.abandon)
-        if (const auto flight = in_flight_.extract(call)) port(flight.mapped()).abandon(call);
+        if (const auto pending = in_flight_.extract(call)) port(pending.mapped()).abandon(call);
     for (const auto& reply : decision.replies) {
         const auto asked = operator_requests_.extract(reply.request_id);
         CONDUCTOR_CHECK(!asked.empty());
@@ -187,31 +187,31 @@ void ControlLoop::perform(const Action& action) {
     port(where).make(action, while_alive(answered));
 }
 
-void ControlLoop::follow(const SchedulerOutput& step) {
+void ControlLoop::carry_out(const SchedulerOutput& step) {
     if (step.wall_jumped)
         deps_.observer.write_log(
             {Level::warn, "the wall clock has jumped, skipping one round of health checks", "wall_jumped", {}});
-    if (step.verdict) {
-        if (step.ended) deps_.observer.round_ended(*step.verdict);
-        note_health(*step.verdict);
-        enqueue(HealthReported{*step.verdict, step.again});
+    if (step.health) {
+        if (step.ended) deps_.observer.round_ended(*step.health);
+        note_health(*step.health);
+        enqueue(HealthReported{*step.health, step.again});
     }
     for (const auto& begin : step.begin) {
         CONDUCTOR_CHECK(begin.check < deps_.checks.size());
         const auto found = [this, begin, begun = deps_.core.now()](const std::optional<Finding>& finding) {
             if (finding) deps_.observer.check_ended(begin.check, deps_.core.now() - begun, *finding);
-            follow(scheduler_.found(deps_.core.now(), begin.run_id, finding));
+            carry_out(scheduler_.found(deps_.core.now(), begin.run_id, finding));
             request_turn();  // the next deadline may have moved
         };
         deps_.checks[begin.check]->judge(begin.limit, while_alive(found));
     }
 }
 
-void ControlLoop::note_health(const HealthStatus& verdict) {
-    const bool same = verdict.healthy == verdict_.healthy && verdict.degraded == verdict_.degraded &&
-                      verdict.text == verdict_.text;
-    if (!verdict_since_ || !same) verdict_since_ = deps_.core.now();
-    verdict_ = verdict;
+void ControlLoop::note_health(const HealthStatus& health) {
+    const bool same =
+        health.healthy == health_.healthy && health.degraded == health_.degraded && health.text == health_.text;
+    if (!health_since_ || !same) health_since_ = deps_.core.now();
+    health_ = health;
 }
 
 CallPort& ControlLoop::port(CallTarget which) {

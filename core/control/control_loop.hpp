@@ -29,13 +29,14 @@ public:
         std::vector<HealthCheck*> checks;  ///< as HealthSchedulerSettings::checks
         /// Called at the end of a turn that has changed the eligibility.
         std::function<void(const Eligibility&)> eligibility;
-        std::function<void()> leave;  ///< an operator asks the process to stop; calls shut_down() in turn
+        std::function<void()>
+            request_exit;  ///< an operator asks the process to stop; calls shut_down() in turn
         /// Optional. Returns the time of the last message from the leader that this member follows.
         std::function<std::optional<Instant>()> leader_contact{};
     };
     /// All references in `deps` outlive this object. Posts the first turn, which asks the node whether it
     /// sequences.
-    ControlLoop(PolicySettings policy, const HealthSchedulerSettings& health, Dependencies deps);
+    ControlLoop(PolicySettings policy, const HealthSchedulerSettings& checks, Dependencies deps);
     ~ControlLoop() override;
     ControlLoop(const ControlLoop&) = delete;
     ControlLoop& operator=(const ControlLoop&) = delete;
@@ -62,7 +63,7 @@ public:
     void pause(std::string by, OperatorDone done) override;
     void resume(OperatorDone done) override;
     void waive_peer_check(OperatorDone done) override;
-    void override_leader(LeaderOverride order, OperatorDone done) override;
+    void override_leader(LeaderOverride request, OperatorDone done) override;
     void stop(OperatorDone done) override;
 
     [[nodiscard]] bool paused() const override { return paused_.load(); }
@@ -74,21 +75,21 @@ public:
     [[nodiscard]] const Policy& policy() const noexcept { return policy_; }
     [[nodiscard]] std::vector<CheckReport> health_report() const { return scheduler_.report(deps_.core.now()); }
     /// The time of the last change of the health status; empty before the first result. Core thread.
-    [[nodiscard]] std::optional<Instant> verdict_since() const noexcept { return verdict_since_; }
+    [[nodiscard]] std::optional<Instant> health_since() const noexcept { return health_since_; }
 
 private:
     template <class Callback>
     [[nodiscard]] auto while_alive(Callback callback) const;
     template <class OperatorRequest>
-    void ask(OperatorDone done);
+    void submit(OperatorDone done);
     void enqueue(Event event);
     void later(std::function<void()> work);
     void request_turn();
     void turn();
     void carry_out(const Decision& decision);
     void perform(const Action& action);
-    void follow(const SchedulerOutput& step);
-    void note_health(const HealthStatus& verdict);
+    void carry_out(const SchedulerOutput& step);
+    void note_health(const HealthStatus& health);
     [[nodiscard]] CallPort& port(CallTarget which);
     void set_alarm();
     [[nodiscard]] Eligibility eligibility() const;
@@ -98,8 +99,8 @@ private:
     Eligibility reported_eligibility_;
     Policy policy_;
     HealthScheduler scheduler_;
-    HealthStatus verdict_;
-    std::optional<Instant> verdict_since_;
+    HealthStatus health_;
+    std::optional<Instant> health_since_;
 
     std::deque<Event> inbox_;
     bool turn_requested_{false};

@@ -14,13 +14,13 @@ std::string to_text(const LoopState& loop_state) {
 
 std::optional<std::uint64_t> RepeatFilter::pass(Instant now, const std::string& text) {
     if (text == text_ && now - logged_ < repeat_period) {
-        ++held_;
+        ++suppressed_;
         return std::nullopt;
     }
-    const auto held = text == text_ ? held_ : 0;
+    const auto held = text == text_ ? suppressed_ : 0;
     text_ = text;
     logged_ = now;
-    held_ = 0;
+    suppressed_ = 0;
     return held;
 }
 

@@ -28,10 +28,10 @@ struct LoopState {
 
 using logging::Level;
 
-struct Fact {
+struct LogField {
     const char* key{""};
     std::variant<bool, std::uint64_t, std::string, std::nullptr_t> value;
-    friend bool operator==(const Fact& a, const Fact& b) noexcept {
+    friend bool operator==(const LogField& a, const LogField& b) noexcept {
         return std::string_view{a.key} == b.key && a.value == b.value;
     }
 };
@@ -41,7 +41,7 @@ struct Line {
     Level level{Level::info};
     const char* message{""};
     const char* event{""};
-    std::vector<Fact> facts;
+    std::vector<LogField> fields;
 };
 
 enum class Counter : std::uint8_t {
@@ -72,7 +72,7 @@ public:
 private:
     std::string text_;
     Instant logged_{};
-    std::uint64_t held_{0};
+    std::uint64_t suppressed_{0};
 };
 
 }  // namespace conductor::control

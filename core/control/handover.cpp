@@ -6,13 +6,13 @@
 
 namespace conductor::control {
 
-HandOverRun::HandOverRun(Instant now, ServerId self, HandOverOrder order, Duration stop_soft_timeout)
-    : self_{std::move(self)}, order_{std::move(order)}, soft_until_{now + stop_soft_timeout} {
-    ranked_ = !order_.targets.empty();
+HandOverRun::HandOverRun(Instant now, ServerId self, HandOverRequest request, Duration stop_soft_timeout)
+    : self_{std::move(self)}, request_{std::move(request)}, stop_soft_deadline_{now + stop_soft_timeout} {
+    ranked_ = !request_.targets.empty();
 }
 
 HandOverStep HandOverRun::begin() {
-    if (!order_.stop) return begin_transfer();
+    if (!request_.stop) return begin_transfer();
     stop_ = Part::running;
     HandOverStep step;
     step.node = StopSequencer{};
@@ -34,10 +34,10 @@ HandOverStep HandOverRun::tick(Instant now) {
 
 std::optional<Instant> HandOverRun::next_deadline() const {
     if (stop_ != Part::running || transfer_ != Part::none) return std::nullopt;
-    return soft_until_;
+    return stop_soft_deadline_;
 }
 
-void HandOverRun::lost_lead() {
+void HandOverRun::leadership_lost() {
     if (!transfer_ended()) transfer_ = Part::done;
 }
 
@@ -48,26 +48,26 @@ HandOverStep HandOverRun::begin_transfer() {
     if (ranked_)
         try_next(step);
     else
-        step.raft = RankTargets{order_.cause, order_.failed};
+        step.raft = RankTargets{request_.cause, request_.failed};
     return step;
 }
 
 void HandOverRun::try_next(HandOverStep& step) {
-    if (at_ < order_.targets.size()) {
+    if (target_index_ < request_.targets.size()) {
         step.lines.push_back(attempt_line());
-        step.raft = TransferLead{order_.targets[at_]};
+        step.raft = TransferLeadership{request_.targets[target_index_]};
         return;
     }
     const auto* all_failed =
         round_robin_ ? "round-robin transfer failed for all voters, falling back to default leader transfer"
                      : "all strategy targets failed, falling back to default leader transfer";
-    if (!order_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
+    if (!request_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
     fallback_ = true;
-    step.raft = TransferLead{};
+    step.raft = TransferLeadership{};
 }
 
 Line HandOverRun::attempt_line() const {
-    const auto& target = order_.targets[at_];
+    const auto& target = request_.targets[target_index_];
     if (!round_robin_)
         return {Level::info, "transferring leadership to target", "", {{"target", target.text()}}};
     return {Level::info,
@@ -75,13 +75,14 @@ Line HandOverRun::attempt_line() const {
             "",
             {{"from", self_.text()},
              {"to", target.text()},
-             {"targetAddr", at_ < round_robin_->addresses.size() ? round_robin_->addresses[at_] : ""},
-             {"attempt", at_ + 1},
+             {"targetAddr",
+              target_index_ < round_robin_->addresses.size() ? round_robin_->addresses[target_index_] : ""},
+             {"attempt", target_index_ + 1},
              {"totalVoters", round_robin_->voters}}};
 }
 
 void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
-    const auto& target = order_.targets[at_];
+    const auto& target = request_.targets[target_index_];
     step.failed.push_back(target);
     Line line{Level::warn,
               "failed to transfer leadership to target, trying next",
@@ -89,10 +90,10 @@ void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
               {{"target", target.text()}, {"err", why}}};
     if (round_robin_) {
         line.message = "failed to transfer leadership to voter, trying next";
-        line.facts.push_back({"attempt", at_ + 1});
+        line.fields.push_back({"attempt", target_index_ + 1});
     }
     step.lines.push_back(std::move(line));
-    ++at_;
+    ++target_index_;
 }
 
 HandOverStep HandOverRun::raft_answered(const Answer& answer) {
@@ -103,7 +104,7 @@ HandOverStep HandOverRun::raft_answered(const Answer& answer) {
     if (!ranked_) {
         ranked_ = true;
         if (const auto* ranked = std::get_if<Ranked>(&answer)) {
-            order_.targets = ranked->targets;
+            request_.targets = ranked->targets;
             round_robin_ = ranked->round_robin;
         }
         if (failed)
@@ -128,7 +129,7 @@ HandOverStep HandOverRun::raft_answered(const Answer& answer) {
     if (!fallback_) {
         target_failed(step, failed->text);
         // If a rule of the policy named the targets, Raft's own choice is not tried: it would ignore that rule.
-        if (at_ < order_.targets.size() || order_.cause != Cause::policy) {
+        if (target_index_ < request_.targets.size() || request_.cause != Cause::policy) {
             try_next(step);
             return step;
         }

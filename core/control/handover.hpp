@@ -15,7 +15,7 @@
 
 namespace conductor::control {
 
-struct HandOverOrder {
+struct HandOverRequest {
     Cause cause{Cause::unhealthy};
     bool stop{false};  ///< the sequencer may be active, so stop it first
     /// The only targets to try, in order. If empty, the strategy ranks the voters, and Raft chooses after all
@@ -35,7 +35,7 @@ struct HandOverStep {
 
 class HandOverRun {
 public:
-    HandOverRun(Instant now, ServerId self, HandOverOrder order, Duration stop_soft_timeout);
+    HandOverRun(Instant now, ServerId self, HandOverRequest request, Duration stop_soft_timeout);
 
     [[nodiscard]] HandOverStep begin();
     [[nodiscard]] HandOverStep node_answered(bool stopped, const std::string& error);
@@ -43,7 +43,7 @@ public:
     /// Begins the transfer if the stop has exceeded its soft timeout.
     [[nodiscard]] HandOverStep tick(Instant now);
     /// This member no longer leads. A running transfer counts as successful, and no new one begins.
-    void lost_lead();
+    void leadership_lost();
 
     [[nodiscard]] std::optional<Instant> next_deadline() const;
     [[nodiscard]] bool stop_ended() const { return stop_ != Part::running; }
@@ -64,13 +64,13 @@ private:
     [[nodiscard]] Line attempt_line() const;
 
     ServerId self_;
-    HandOverOrder order_;
+    HandOverRequest request_;
     Part stop_{Part::none};
     Part transfer_{Part::none};
-    Instant soft_until_{};
+    Instant stop_soft_deadline_{};
     bool ranked_{false};
     bool fallback_{false};
-    std::size_t at_{0};
+    std::size_t target_index_{0};
     std::optional<RoundRobin> round_robin_;
     std::string stop_error_;
     std::string transfer_error_;

@@ -32,10 +32,10 @@ bool same_status(HealthStatus a, HealthStatus b) {
 }  // namespace
 
 HealthScheduler::HealthScheduler(const HealthSchedulerSettings& settings, Instant now)
-    : round_interval_{settings.beat},
+    : round_interval_{settings.round_interval},
       aggregator_{settings_of(settings.checks)},
       wall_{settings.wall_tolerance},
-      next_round_{now + settings.beat} {
+      next_round_{now + settings.round_interval} {
     CONDUCTOR_CHECK(round_interval_ > Duration::zero());
     checks_.reserve(settings.checks.size());
     for (const auto& plan : settings.checks) {
@@ -128,16 +128,16 @@ void HealthScheduler::close_if_over(Instant now, SchedulerOutput& step) {
 void HealthScheduler::close(Instant now, SchedulerOutput& step) {
     open_ = false;
     awaited_.clear();
-    auto verdict = aggregator_.verdict(now);
-    step.again = reported_early_ && same_status(verdict, reported_);
-    step.verdict = reported_ = std::move(verdict);
+    auto health = aggregator_.health(now);
+    step.again = reported_early_ && same_status(health, reported_);
+    step.health = reported_ = std::move(health);
     step.ended = true;
 }
 
 void HealthScheduler::report_if_changed(Instant now, SchedulerOutput& step) {
-    auto verdict = aggregator_.verdict(now);
-    if (same_status(verdict, reported_)) return;
-    step.verdict = reported_ = std::move(verdict);
+    auto health = aggregator_.health(now);
+    if (same_status(health, reported_)) return;
+    step.health = reported_ = std::move(health);
     reported_early_ = open_;
 }
 

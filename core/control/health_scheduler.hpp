@@ -28,7 +28,7 @@ struct CheckPlan {
 };
 
 struct HealthSchedulerSettings {
-    Duration beat{std::chrono::seconds{1}};  ///< `healthcheck.interval`
+    Duration round_interval{std::chrono::seconds{1}};  ///< `healthcheck.interval`
     /// If the wall clock jumps by more than this, the next result of every check is dropped.
     Duration wall_tolerance{std::chrono::seconds{3}};
     std::vector<CheckPlan> checks;
@@ -41,10 +41,10 @@ struct SchedulerOutput {
         Duration limit{};
     };
     std::vector<Begin> begin;
-    std::optional<HealthStatus> verdict;  ///< the status to report now
-    bool ended{false};                    ///< a round has ended
-    bool again{false};                    ///< this round has already reported the same status
-    bool wall_jumped{false};              ///< the next finding of every check will be dropped
+    std::optional<HealthStatus> health;  ///< the status to report now
+    bool ended{false};                   ///< a round has ended
+    bool again{false};                   ///< this round has already reported the same status
+    bool wall_jumped{false};             ///< the next finding of every check will be dropped
 };
 
 class HealthScheduler {
@@ -82,7 +82,7 @@ private:
     Duration round_interval_;
     std::vector<Check> checks_;
     HealthAggregator aggregator_;
-    WallWatch wall_;
+    ClockJumpDetector wall_;
     Instant next_round_;
     bool open_{false};
     bool reported_early_{false};    ///< the open round has already reported `reported_`

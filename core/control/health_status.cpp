@@ -15,7 +15,7 @@ bool fails(CheckStatus status) {
 
 }  // namespace
 
-std::string identity(FaultClass fault, const std::string& reason) {
+std::string error_text(FaultClass fault, const std::string& reason) {
     switch (fault) {
         case FaultClass::stale:
             return "sequencer is not healthy";
@@ -36,12 +36,12 @@ std::string identity(FaultClass fault, const std::string& reason) {
     return reason.empty() ? "sequencer is not healthy" : "sequencer is not healthy: " + reason;
 }
 
-peer_status::Health own_health(const HealthStatus& verdict, const std::optional<peer_status::Head>& el_head,
+peer_status::Health own_health(const HealthStatus& health, const std::optional<peer_status::Head>& el_head,
                                const std::optional<peer_status::Head>& fsm_head) {
-    if (verdict.healthy) return verdict.degraded ? peer_status::Health::degraded : peer_status::Health::healthy;
-    if (verdict.only_partial) return peer_status::Health::degraded;
+    if (health.healthy) return health.degraded ? peer_status::Health::degraded : peer_status::Health::healthy;
+    if (health.only_partial) return peer_status::Health::degraded;
     // A node that responds and has the replicated head can lead, however old that head is.
-    if (verdict.only_stale && el_head && fsm_head && *el_head == *fsm_head) return peer_status::Health::stalled;
+    if (health.only_stale && el_head && fsm_head && *el_head == *fsm_head) return peer_status::Health::stalled;
     return peer_status::Health::unhealthy;
 }
 
@@ -52,11 +52,11 @@ HealthAggregator::HealthAggregator(std::vector<CheckSettings> checks) {
 HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Finding& finding) {
     CONDUCTOR_CHECK(number < checks_.size());
     auto& check = checks_[number];
-    if (std::exchange(check.skip, false)) return verdict(now);
+    if (std::exchange(check.skip, false)) return health(now);
 
     if (finding.status == CheckStatus::unknown) {
         if (!check.unknown_since) check.unknown_since = now;
-        return verdict(now);
+        return health(now);
     }
     check.unknown_since.reset();
 
@@ -64,7 +64,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
     if (!turns) {
         check.streak = 0;
         check.counted = finding;
-        return verdict(now);
+        return health(now);
     }
     ++check.streak;
     const auto& settings = check.settings;
@@ -76,7 +76,7 @@ HealthStatus HealthAggregator::record(Instant now, std::size_t number, const Fin
         check.streak = 0;
         check.since = now;
     }
-    return verdict(now);
+    return health(now);
 }
 
 HealthAggregator::CheckState HealthAggregator::state_of(Instant now, const Check& check) {
@@ -96,40 +96,40 @@ HealthAggregator::CheckState HealthAggregator::state_of(Instant now, const Check
     return {CheckStatus::unhealthy, nullptr, true};
 }
 
-HealthStatus HealthAggregator::verdict(Instant now) const {
-    HealthStatus verdict;
+HealthStatus HealthAggregator::health(Instant now) const {
+    HealthStatus health;
     bool stale = true;
     bool partial = true;
     bool faults = true;
     for (const auto& check : checks_) {
         if (check.settings.role != CheckRole::gate) continue;
         const auto state = state_of(now, check);
-        if (state.status == CheckStatus::degraded) verdict.degraded = true;
+        if (state.status == CheckStatus::degraded) health.degraded = true;
         if (!fails(state.status)) continue;
 
         const auto fault = state.finding ? state.finding->fault : FaultClass::hard;
         stale = stale && fault == FaultClass::stale;
         partial = partial && fault == FaultClass::builder_partial;
         faults = faults && state.fault;
-        verdict.fault_cooldown =
-            std::max(verdict.fault_cooldown.value_or(Duration::zero()), check.settings.fault_cooldown);
-        if (!std::exchange(verdict.healthy, false)) continue;  // the first failing gate gives the text
+        health.fault_cooldown =
+            std::max(health.fault_cooldown.value_or(Duration::zero()), check.settings.fault_cooldown);
+        if (!std::exchange(health.healthy, false)) continue;  // the first failing gate gives the text
 
-        verdict.fault = fault;
+        health.fault = fault;
         if (state.finding) {
-            verdict.text = identity(fault, check.settings.names_reason ? state.finding->reason : "");
-            verdict.detail = state.finding->detail;
+            health.text = error_text(fault, check.settings.names_reason ? state.finding->reason : "");
+            health.detail = state.finding->detail;
         } else {
-            verdict.text = identity(fault, check.settings.names_reason ? "other" : "");
-            verdict.detail = "check " + check.settings.instance + " could not tell";
+            health.text = error_text(fault, check.settings.names_reason ? "other" : "");
+            health.detail = "check " + check.settings.instance + " could not tell";
         }
     }
-    if (verdict.healthy) return verdict;
-    verdict.only_stale = stale;
-    verdict.only_partial = partial;
-    verdict.only_faults = faults;
-    verdict.degraded = false;
-    return verdict;
+    if (health.healthy) return health;
+    health.only_stale = stale;
+    health.only_partial = partial;
+    health.only_faults = faults;
+    health.degraded = false;
+    return health;
 }
 
 std::optional<Instant> HealthAggregator::next_deadline(Instant now) const {
@@ -165,7 +165,7 @@ std::vector<CheckReport> HealthAggregator::report(Instant now) const {
     return reports;
 }
 
-bool WallWatch::jumped(Instant now, std::chrono::nanoseconds wall_since_epoch) {
+bool ClockJumpDetector::jumped(Instant now, std::chrono::nanoseconds wall_since_epoch) {
     const auto offset = wall_since_epoch - now.time_since_epoch();
     const auto before = std::exchange(offset_, offset);
     return before && std::chrono::abs(offset - *before) > tolerance_;

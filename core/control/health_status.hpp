@@ -59,10 +59,10 @@ struct HealthStatus {
 };
 
 /// The error text for a class of fault. A non-empty `reason` is appended for `hard` only.
-[[nodiscard]] std::string identity(FaultClass fault, const std::string& reason);
+[[nodiscard]] std::string error_text(FaultClass fault, const std::string& reason);
 
 /// The health that this member reports to the others.
-[[nodiscard]] peer_status::Health own_health(const HealthStatus& verdict,
+[[nodiscard]] peer_status::Health own_health(const HealthStatus& health,
                                              const std::optional<peer_status::Head>& el_head,
                                              const std::optional<peer_status::Head>& fsm_head);
 
@@ -100,8 +100,8 @@ public:
     /// Records a result of check number `check`, and returns the new status.
     [[nodiscard]] HealthStatus record(Instant now, std::size_t check, const Finding& finding);
     /// The current status. It changes without a new result when `hold_for` runs out.
-    [[nodiscard]] HealthStatus verdict(Instant now) const;
-    /// When verdict() may change by itself.
+    [[nodiscard]] HealthStatus health(Instant now) const;
+    /// When health() may change by itself.
     [[nodiscard]] std::optional<Instant> next_deadline(Instant now) const;
     /// Drops the next result of every check, after a jump of the wall clock.
     void skip_next();
@@ -127,9 +127,9 @@ private:
 };
 
 /// Detects jumps of the wall clock.
-class WallWatch {
+class ClockJumpDetector {
 public:
-    explicit WallWatch(Duration tolerance) : tolerance_{tolerance} {}
+    explicit ClockJumpDetector(Duration tolerance) : tolerance_{tolerance} {}
     /// Whether the wall clock has moved against the steady one by more than the tolerance since the last call.
     [[nodiscard]] bool jumped(Instant now, std::chrono::nanoseconds wall_since_epoch);
 

@@ -92,7 +92,7 @@ public:
     /// (docs/design/control-loop.md#empty-log). Leader only.
     virtual void waive_peer_check(OperatorDone done) = 0;
     /// Changes RPC responses, never the actions of the loop.
-    virtual void override_leader(LeaderOverride order, OperatorDone done) = 0;
+    virtual void override_leader(LeaderOverride request, OperatorDone done) = 0;
     /// Begins the shutdown of the process. `done` runs before the process ends.
     virtual void stop(OperatorDone done) = 0;
 };

@@ -18,8 +18,8 @@ void apply_go_compat(PolicySettings& settings) {
     settings.rules.startup_grace = false;
     settings.rules.start_after_failed_transfer = false;
     settings.start.repairs = false;
-    settings.start.empty_rule = false;
-    settings.start.peers_withhold = false;
+    settings.start.starts_on_empty_log = false;
+    settings.start.waits_for_peers = false;
 }
 
 Policy::Policy(PolicySettings settings, Instant now)
@@ -59,11 +59,11 @@ void Policy::on(const RoleChanged& event) {
     const bool lost = s_.leads && (!event.leads || new_term);
     const bool gained = event.leads && (!s_.leads || new_term);
     s_.term = event.term;
-    if (lost) lost_lead();
-    if (gained) gained_lead();
+    if (lost) leadership_lost();
+    if (gained) leadership_gained();
 }
 
-void Policy::lost_lead() {
+void Policy::leadership_lost() {
     s_.leads = false;
     // A transfer is counted here and not at its response, after which this member may still lead.
     if (settle_until_ || (run_ && run_->transfer_begun())) transfer_rate_.handed_over(now_);
@@ -71,11 +71,11 @@ void Policy::lost_lead() {
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
     start_.reset();
-    refusal_.reset();
+    start_failure_.reset();
     start_failing_since_.reset();
     settle_until_.reset();
     waived_ = false;
-    s_.sibling = s_.fell_idle = s_.transfer_failed = s_.wait_is_over = false;
+    s_.sibling = s_.needs_restart = s_.transfer_failed = s_.wait_is_over = false;
     s_.waiting_since.reset();
 
     if (plan_ == Plan::start) abort_plan();
@@ -86,7 +86,7 @@ void Policy::lost_lead() {
     if (plan_ != Plan::hand_over) return;
     // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
     if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
-    run_->lost_lead();
+    run_->leadership_lost();
     abandon(raft_);
     if (run_->ended()) return conclude_hand_over();
     if (s_.stopping) return;
@@ -97,7 +97,7 @@ void Policy::lost_lead() {
     entry_ = s_.loop_state();
 }
 
-void Policy::gained_lead() {
+void Policy::leadership_gained() {
     s_.leads = true;
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_gained",
@@ -108,7 +108,7 @@ void Policy::gained_lead() {
     if (last_transfer_at_ && !last_target_.empty() && now_ - *last_transfer_at_ < settings_.target_memory)
         failed_targets_[last_target_] = now_;
     for (const auto& row : s_.peers.rows) {
-        if (!settings_.fencing || row.status.active != peer_status::Tristate::yes) continue;
+        if (!settings_.warn_active_sequencer || row.status.active != peer_status::Tristate::yes) continue;
         // The start does not wait for that sequencer, because it cannot commit its blocks.
         out_.counts.push_back({Counter::two_active, true});
         log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
@@ -116,23 +116,23 @@ void Policy::gained_lead() {
 }
 
 void Policy::on(const HealthReported& event) {
-    const auto before = std::exchange(s_.verdict, event.verdict);
+    const auto before = std::exchange(s_.health, event.health);
     health_is_new_ = !event.again;
     refresh_due_ = true;
     if (event.again) return;
-    const auto error = event.verdict.healthy ? Fact{"error", nullptr} : Fact{"error", event.verdict.text};
+    const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
     log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
-    if (!event.verdict.healthy)
+    if (!event.health.healthy)
         log(Level::error, "Sequencer is unhealthy", "unhealthy",
-            {{"server", settings_.self.text()}, {"err", event.verdict.text}});
-    if (event.verdict.healthy != before.healthy)
+            {{"server", settings_.self.text()}, {"err", event.health.text}});
+    if (event.health.healthy != before.healthy)
         log(Level::info, "Health state changed", "health_changed",
-            {{"old", before.healthy}, {"new", event.verdict.healthy}});
-    if (event.verdict.healthy) {
+            {{"old", before.healthy}, {"new", event.health.healthy}});
+    if (event.health.healthy) {
         s_.transfer_failed = s_.wait_is_over = false;
         s_.waiting_since.reset();
     }
-    if (event.verdict.healthy != before.healthy || event.verdict.fault != before.fault) reset_backoff();
+    if (event.health.healthy != before.healthy || event.health.fault != before.fault) reset_backoff();
 }
 
 void Policy::on(const PeersSeen& event) {
@@ -145,7 +145,7 @@ void Policy::on(const PeersSeen& event) {
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     s_.peers.expire(now_);
-    if (changed && refusal_ && refusal_->hold) retry_at_.reset();
+    if (changed && start_failure_ && start_failure_->hold) retry_at_.reset();
 }
 
 void Policy::on(const HeadMoved& event) {
@@ -227,10 +227,10 @@ void Policy::on(const StopRequest&) {
 }
 
 void Policy::on(const Answered& event) {
-    for (auto* flight : {&node_, &raft_}) {
-        if (!*flight || (*flight)->call != event.call) continue;
-        const auto task = (*flight)->task;
-        flight->reset();
+    for (auto* pending : {&node_, &raft_}) {
+        if (!*pending || (*pending)->call != event.call) continue;
+        const auto task = (*pending)->task;
+        pending->reset();
         deliver(task, event.answer);
         return;
     }
@@ -243,7 +243,7 @@ void Policy::deliver(const Task& task, const Answer& answer) {
         case Plan::stop:
             return stop_ended(answer);
         case Plan::start:
-            return follow(start_.answered(now_, answer, start_inputs()));
+            return carry_out(start_.answered(now_, answer, start_inputs()));
         case Plan::hand_over:
         case Plan::yield:
             return hand_over_answered(task, answer);
@@ -264,17 +264,17 @@ void Policy::reset_backoff() {
 
 // The policy enforces the time limits itself, so that a port that never responds cannot block it.
 void Policy::expire() {
-    for (auto* flight : {&node_, &raft_}) {
-        if (!*flight || now_ < (*flight)->deadline) continue;
-        const auto task = (*flight)->task;
-        abandon(*flight);
+    for (auto* pending : {&node_, &raft_}) {
+        if (!*pending || now_ < (*pending)->deadline) continue;
+        const auto task = (*pending)->task;
+        abandon(*pending);
         deliver(task, Failed{FailureKind::timed_out, "context deadline exceeded"});
     }
     if (start_wait_ && now_ >= *start_wait_) {
         start_wait_.reset();
-        follow(start_.waited());
+        carry_out(start_.waited());
     }
-    if (run_) follow(run_->tick(now_));
+    if (run_) carry_out(run_->tick(now_));
     if (settle_until_ && now_ >= *settle_until_) settle_until_.reset();
     if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
         abort_plan();
@@ -342,7 +342,7 @@ void Policy::cancel_outdated_plan(const Choice& choice) {
         // The start counts as begun in the new row. If the chain has stalled meanwhile, the leader then waits
         // for health after the start.
         action_ = choice.action;
-        entry_ = choice.as_before ? s_.prev : s_.loop_state();
+        entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
     }
     // If leadership has returned during a stop, the stop gets `stop_soft_timeout` instead of the full
     // `node_limit`.
@@ -355,7 +355,7 @@ void Policy::apply_choice(const Choice& choice) {
     if (choice.ends_wait) s_.wait_is_over = true;
     if (choice.action != LoopAction::wait) s_.waiting_since.reset();
     action_ = choice.action;
-    entry_ = choice.as_before ? s_.prev : s_.loop_state();
+    entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
     switch (choice.action) {
         case LoopAction::follow_unhealthy:
             if (health_is_new_)
@@ -371,7 +371,7 @@ void Policy::apply_choice(const Choice& choice) {
         case LoopAction::leave_running:
         case LoopAction::hold_partial:
         case LoopAction::hold_fault:
-        case LoopAction::hold_lead:
+        case LoopAction::hold_leadership:
             return refresh_if_due();
         case LoopAction::wait: {
             const std::string waiting = "waiting for sequencing to become healthy by itself";
@@ -410,7 +410,7 @@ bool Policy::refreshing() const {
 
 bool Policy::start_wedged(Instant now) const {
     return (start_failing_since_ && now - *start_failing_since_ > settings_.wedged_after) ||
-           (refusal_ && refusal_->alarm);
+           (start_failure_ && start_failure_->alarm);
 }
 
 }  // namespace conductor::control

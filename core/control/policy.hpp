@@ -37,7 +37,7 @@ struct PolicySettings {
     TransferRateSettings transfer_rate;
     bool yield_when_idle{true};                           ///< `paused.yield-leadership`
     bool transfer_at_shutdown{true};                      ///< `shutdown.transfer-leadership`
-    bool fencing{true};                                   ///< warn about another active sequencer
+    bool warn_active_sequencer{true};                     ///< warn about another active sequencer
     Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
     Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
     Duration refresh_limit{std::chrono::seconds{5}};      ///< for AskActive
@@ -63,7 +63,7 @@ struct RoleChanged {
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.
 struct HealthReported {
-    HealthStatus verdict;
+    HealthStatus health;
     bool again{false};  ///< already reported in this round, so it is not logged again
 };
 struct PeersSeen {
@@ -129,7 +129,7 @@ public:
 
     [[nodiscard]] const Situation& situation() const { return s_; }
     /// The failure of the last start; empty if it succeeded or there was none in this term.
-    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return refusal_; }
+    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return start_failure_; }
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
     [[nodiscard]] bool start_wedged(Instant now) const;
     /// The state relative to `now`: policies with equal texts behave equally. Defined in
@@ -160,8 +160,8 @@ private:
     void on(const WaivePeerCheckRequest& event);
     void on(const StopRequest&);
     void on(const Answered& event);
-    void lost_lead();
-    void gained_lead();
+    void leadership_lost();
+    void leadership_gained();
     void reset_backoff();
     void expire();
     void deliver(const Task& task, const Answer& answer);
@@ -177,12 +177,12 @@ private:
     void begin_stop(LoopAction action);
     void stop_ended(const Answer& answer);
     void begin_start(LoopAction action);
-    void follow(StartStep step);
+    void carry_out(StartStep step);
     void started(const Started& started);
     void refused(const StartFailure& refusal);
     /// If `targets` is empty, the transfer strategy ranks the voters.
     void begin_hand_over(Cause cause, std::vector<ServerId> targets = {});
-    void follow(HandOverStep step);
+    void carry_out(HandOverStep step);
     void hand_over_answered(const Task& task, const Answer& answer);
     void conclude_hand_over();
     /// The end of the rate limit on transfers; empty if a transfer is allowed now.
@@ -195,12 +195,12 @@ private:
 
     // Calls, retries and log lines (policy_calls.cpp).
     void issue(Task task);
-    void abandon(std::optional<PendingCall>& flight);
+    void abandon(std::optional<PendingCall>& pending);
     void abort_plan();
     void answer_resumes(const std::string& error);
     void action_succeeded();
     void action_failed(const std::string& error, const char* action, const char* reason);
-    void log(Level level, const char* message, const char* event, std::vector<Fact> facts);
+    void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
     void log_step(const char* message, const char* event);
     void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
@@ -247,7 +247,7 @@ private:
     ServerId last_target_;
     std::optional<Instant> last_transfer_at_;
 
-    std::optional<StartFailure> refusal_;
+    std::optional<StartFailure> start_failure_;
     std::optional<Instant> start_failing_since_;
     RepeatFilter errors_;
 };

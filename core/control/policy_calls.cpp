@@ -8,9 +8,9 @@ namespace conductor::control {
 
 void Policy::issue(Task task) {
     const auto target = target_of(task);
-    auto& flight = target == CallTarget::node ? node_ : raft_;
+    auto& pending = target == CallTarget::node ? node_ : raft_;
     if (target == CallTarget::node && refreshing()) abandon(node_);  // any call replaces AskActive
-    CONDUCTOR_CHECK(!flight.has_value());
+    CONDUCTOR_CHECK(!pending.has_value());
 
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
@@ -21,24 +21,24 @@ void Policy::issue(Task task) {
     if (stops) log_step("stopping sequencer", "seq_stop");
     if (std::holds_alternative<PostPayload>(task)) log(Level::debug, "posting unsafe head to op-node", "", {});
     const auto limit = limit_of(task);
-    flight = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
-    out_.actions.push_back({flight->call, flight->task, limit});
+    pending = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
+    out_.actions.push_back({pending->call, pending->task, limit});
 }
 
 Duration Policy::limit_of(const Task& task) const {
     if (target_of(task) == CallTarget::node)
         return std::holds_alternative<AskActive>(task) ? settings_.refresh_limit : settings_.node_limit;
     if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;
-    if (std::holds_alternative<TransferLead>(task)) return settings_.transfer_limit;
+    if (std::holds_alternative<TransferLeadership>(task)) return settings_.transfer_limit;
     return settings_.confirm_limit;
 }
 
-void Policy::abandon(std::optional<PendingCall>& flight) {
-    if (!flight) return;
+void Policy::abandon(std::optional<PendingCall>& pending) {
+    if (!pending) return;
     // A call from the current step has not been made yet, so it is simply removed.
-    const auto is_this_call = [&](const Action& action) { return action.call == flight->call; };
-    if (std::erase_if(out_.actions, is_this_call) == 0) out_.abandon.push_back(flight->call);
-    flight.reset();
+    const auto is_this_call = [&](const Action& action) { return action.call == pending->call; };
+    if (std::erase_if(out_.actions, is_this_call) == 0) out_.abandon.push_back(pending->call);
+    pending.reset();
 }
 
 void Policy::abort_plan() {
@@ -72,7 +72,7 @@ void Policy::action_succeeded() {
 }
 
 void Policy::action_failed(const std::string& error, const char* action, const char* reason) {
-    const bool produces = s_.leads && s_.verdict.healthy && s_.active == Active::yes;
+    const bool produces = s_.leads && s_.health.healthy && s_.active == Active::yes;
     const bool other_leads = !s_.leads && s_.hears_leader;
     const bool has_time = (produces || other_leads) && !s_.stopping;
     retry_at_ = now_ + backoff_.next(has_time ? Urgency::tolerable : Urgency::halted);
@@ -86,15 +86,15 @@ void Policy::action_failed(const std::string& error, const char* action, const c
 void Policy::log_failed_step(const std::string& error, const char* event) {
     const auto held = errors_.pass(now_, error);
     if (!held) return;
-    const Fact err{"err", error};
-    const Fact status{"status", to_text(entry_)};
-    const auto facts =
-        *held == 0 ? std::vector{err, status} : std::vector{err, status, Fact{"repeated", *held}};
-    log(Level::error, "failed to execute step, queueing another one to retry", event, facts);
+    const LogField err{"err", error};
+    const LogField status{"status", to_text(entry_)};
+    const auto fields =
+        *held == 0 ? std::vector{err, status} : std::vector{err, status, LogField{"repeated", *held}};
+    log(Level::error, "failed to execute step, queueing another one to retry", event, fields);
 }
 
-void Policy::log(Level level, const char* message, const char* event, std::vector<Fact> facts) {
-    out_.lines.push_back({level, message, event, std::move(facts)});
+void Policy::log(Level level, const char* message, const char* event, std::vector<LogField> fields) {
+    out_.lines.push_back({level, message, event, std::move(fields)});
 }
 
 void Policy::log_step(const char* message, const char* event) {

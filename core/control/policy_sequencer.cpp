@@ -20,7 +20,8 @@ void Policy::stop_ended(const Answer& answer) {
     const auto error = note_stop(answer);
     finished_ = s_.stopping && error.empty();  // the stop was the last step of the shutdown
     if (!error.empty()) return action_failed(error, "stop", name_of(std::get<Failed>(answer).kind));
-    s_.fell_idle = action_ == LoopAction::stop_sibling && s_.leads;  // restart it even if the chain has stalled
+    s_.needs_restart =
+        action_ == LoopAction::stop_sibling && s_.leads;  // restart it even if the chain has stalled
     action_succeeded();
 }
 
@@ -37,7 +38,7 @@ std::string Policy::note_stop(const Answer& answer) {
     const auto* done = std::get_if<Done>(&answer);
     CONDUCTOR_CHECK(done != nullptr);
     s_.active = Active::no;
-    s_.node_silent = s_.sibling = s_.fell_idle = false;
+    s_.node_silent = s_.sibling = s_.needs_restart = false;
     refresh_due_ = refresh_due_ || !s_.leads;  // a follower verifies the stop
     out_.counts.push_back({Counter::stops, !done->already});
     if (done->already)
@@ -52,10 +53,10 @@ void Policy::begin_start(LoopAction action) {
     plan_ = Plan::start;
     action_ = action;
     log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
-    follow(start_.begin(start_inputs()));
+    carry_out(start_.begin(start_inputs()));
 }
 
-void Policy::follow(StartStep step) {
+void Policy::carry_out(StartStep step) {
     for (auto& line : step.lines) out_.lines.push_back(std::move(line));
     if (const auto* task = std::get_if<Task>(&step.action)) return issue(*task);
     if (const auto* wait = std::get_if<WaitUntil>(&step.action)) {
@@ -66,7 +67,7 @@ void Policy::follow(StartStep step) {
     if (const auto* refusal = std::get_if<StartFailure>(&step.action)) return refused(*refusal);
 
     const auto& hand_over = std::get<HandOver>(step.action);
-    refusal_ = hand_over.because;
+    start_failure_ = hand_over.because;
     if (!start_failing_since_) start_failing_since_ = now_;
     log(Level::warn, "another voter should lead", "lead_handed_on",
         {{"why", std::string{name_of(hand_over.because.why)}}, {"err", hand_over.because.text}});
@@ -76,10 +77,10 @@ void Policy::follow(StartStep step) {
 void Policy::started(const Started& started) {
     plan_ = Plan::none;
     s_.active = Active::yes;
-    s_.node_silent = s_.sibling = s_.fell_idle = s_.transfer_failed = false;
+    s_.node_silent = s_.sibling = s_.needs_restart = s_.transfer_failed = false;
     if (!started.already) s_.wait_is_over = false;  // give it time to make a block
     waived_ = false;
-    refusal_.reset();
+    start_failure_.reset();
     start_failing_since_.reset();
     out_.counts.push_back({Counter::starts, !started.already});
     if (started.already)
@@ -92,7 +93,7 @@ void Policy::started(const Started& started) {
 
 void Policy::refused(const StartFailure& refusal) {
     plan_ = Plan::none;
-    refusal_ = refusal;
+    start_failure_ = refusal;
     if (!start_failing_since_) start_failing_since_ = now_;
     if (refusal.outcome_unknown) s_.active = Active::unknown;
     out_.counts.push_back({Counter::start_failures, false});
@@ -128,7 +129,7 @@ void Policy::active_reported(const Answer& answer) {
     if (std::exchange(prev_presumed_, false)) s_.prev.active = reported->active;
     if (before != s_.active) {
         log(Level::info, "sequencer active status updated", "active_changed", {{"active", reported->active}});
-        if (before == Active::yes && s_.leads) s_.fell_idle = true;
+        if (before == Active::yes && s_.leads) s_.needs_restart = true;
         // Learning the outcome of a failed start is no change of state, so repeated failures keep their
         // backoff.
         if (before != Active::unknown || action_ == LoopAction::ask_active) reset_backoff();

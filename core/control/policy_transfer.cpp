@@ -18,20 +18,20 @@ bool better_successor(const peer_status::Status& a, const peer_status::Status& b
 
 void Policy::begin_hand_over(Cause cause, std::vector<ServerId> targets) {
     plan_ = Plan::hand_over;
-    if (s_.verdict.only_faults && cause == Cause::unhealthy) s_.fault_transfer_at = now_;
+    if (s_.health.only_faults && cause == Cause::unhealthy) s_.fault_transfer_at = now_;
     run_.emplace(now_, settings_.self,
-                 HandOverOrder{cause, s_.active != Active::no, std::move(targets), failed_targets()},
+                 HandOverRequest{cause, s_.active != Active::no, std::move(targets), failed_targets()},
                  settings_.stop_soft_timeout);
-    follow(run_->begin());
+    carry_out(run_->begin());
 }
 
-void Policy::follow(HandOverStep step) {
+void Policy::carry_out(HandOverStep step) {
     for (auto& line : step.lines) out_.lines.push_back(std::move(line));
     for (auto& count : step.counts) out_.counts.push_back(count);
     for (const auto& id : step.failed) failed_targets_[id] = now_;
     if (step.node) issue(std::move(*step.node));
     if (step.raft) {
-        if (const auto* transfer = std::get_if<TransferLead>(&*step.raft)) {
+        if (const auto* transfer = std::get_if<TransferLeadership>(&*step.raft)) {
             last_target_ = transfer->target;
             last_transfer_at_ = now_;
         }
@@ -43,9 +43,9 @@ void Policy::hand_over_answered(const Task& task, const Answer& answer) {
     CONDUCTOR_CHECK(run_.has_value());
     if (std::holds_alternative<StopSequencer>(task)) {
         const auto error = note_stop(answer);
-        follow(run_->node_answered(error.empty(), error));
+        carry_out(run_->node_answered(error.empty(), error));
     } else {
-        follow(run_->raft_answered(answer));
+        carry_out(run_->raft_answered(answer));
     }
     if (run_ && run_->ended()) conclude_hand_over();
 }
@@ -95,9 +95,9 @@ void Policy::consider_yield() {
     }
     yielded_ = true;
     plan_ = Plan::yield;
-    run_.emplace(now_, settings_.self, HandOverOrder{Cause::policy, false, {successor->member.id}, {}},
+    run_.emplace(now_, settings_.self, HandOverRequest{Cause::policy, false, {successor->member.id}, {}},
                  settings_.stop_soft_timeout);
-    follow(run_->begin());
+    carry_out(run_->begin());
 }
 
 // A leader stops its sequencer and transfers leadership, within `shutdown_limit`. It leaves the sequencer as it

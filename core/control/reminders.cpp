@@ -12,8 +12,8 @@ constexpr Duration reminder_period = std::chrono::minutes{1};
 /// Elections, transfers and a resume of all members pass through the same states for a moment.
 constexpr Duration settling_time = std::chrono::seconds{3};
 
-Fact block_fact(const char* key, const std::optional<peer_status::Head>& head) {
-    return head ? Fact{key, head->number.value()} : Fact{key, nullptr};
+LogField block_field(const char* key, const std::optional<peer_status::Head>& head) {
+    return head ? LogField{key, head->number.value()} : LogField{key, nullptr};
 }
 
 std::vector<std::string> voters_with(const peer_status::View& peers, peer_status::Tristate paused) {
@@ -29,7 +29,7 @@ bool other_voters_paused(const peer_status::View& peers) {
            voters_with(peers, peer_status::Tristate::no).empty();
 }
 
-Fact fix_fact(std::string command) {
+LogField fix_field(std::string command) {
     return {"fix", std::move(command)};
 }
 
@@ -38,8 +38,8 @@ Fact fix_fact(std::string command) {
 std::vector<Line> Reminders::check(Instant now, const Situation& situation, const ReminderFacts& facts) {
     compare_heads(situation, facts);
     const auto& s = situation;
-    const auto stored = block_fact("consensus_num", facts.stored_head);
-    const auto node = block_fact("node_num", facts.node_head);
+    const auto stored = block_field("consensus_num", facts.stored_head);
+    const auto node = block_field("node_num", facts.node_head);
     const auto paused_voters = text::join(voters_with(s.peers, peer_status::Tristate::yes), " ");
 
     std::vector<Line> lines;
@@ -64,56 +64,57 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
     if (s.stopping) return lines;
 
     if (publishes_unstored_)
-        remind({},
-               {Level::error,
-                "the node publishes blocks without committing them, a failover can lose them",
-                "publishes_unstored",
-                {node, stored,
-                 fix_fact("restart op-node to end admin_overrideLeader, then run conductorctl override off")}});
+        remind(
+            {},
+            {Level::error,
+             "the node publishes blocks without committing them, a failover can lose them",
+             "publishes_unstored",
+             {node, stored,
+              fix_field("restart op-node to end admin_overrideLeader, then run conductorctl override off")}});
     if (s.leads && s.paused && !s.sequencing())
         remind(settling_time, {Level::warn,
                                "the leader is paused and its node does not sequence, no blocks are committed",
                                "paused_leader_idle",
-                               {fix_fact("conductorctl resume --all")}});
+                               {fix_field("conductorctl resume --all")}});
     if (s.paused && other_voters_paused(s.peers))
         remind(settling_time, {Level::warn,
                                "all voters that respond are paused, none will start a sequencer",
                                "all_paused",
-                               {fix_fact("conductorctl resume --all")}});
+                               {fix_field("conductorctl resume --all")}});
     if (s.leads && !s.paused && !paused_voters.empty())
         remind(settling_time, {Level::warn,
                                "a paused voter cannot take over if this leader fails",
                                "voter_paused",
-                               {fix_fact("conductorctl resume " + paused_voters)}});
+                               {fix_field("conductorctl resume " + paused_voters)}});
 
     if (s.sequencing() && s.paused && s.in_cluster && (s.started_by != StartedBy::loop || !s.leads))
         remind({}, {Level::warn,
                     "the node sequences outside the control of this paused conductor",
                     "active_while_paused",
                     {{"leader", s.leads},
-                     fix_fact("if that is not intended, run conductorctl sequencer stop; kona-node needs "
-                              "KONA_NODE_SEQUENCER_STOPPED=true")}});
+                     fix_field("if that is not intended, run conductorctl sequencer stop; kona-node needs "
+                               "KONA_NODE_SEQUENCER_STOPPED=true")}});
     if (s.sequencing() && !s.paused && s.in_cluster && s.started_by == StartedBy::other && !s.hears_leader)
         remind({}, {Level::warn,
                     "the sequencer was started by hand, it keeps running until a leader is known",
                     "started_by_hand",
-                    {fix_fact("run conductorctl override on before other members return, so that their leader "
-                              "waits for its blocks")}});
+                    {fix_field("run conductorctl override on before other members return, so that their leader "
+                               "waits for its blocks")}});
 
     if (!s.in_cluster)
         remind(settling_time,
                {Level::warn,
                 "this conductor is in no cluster, it starts and stops no sequencer",
                 "no_cluster",
-                {fix_fact("conductorctl member add, or conductorctl bootstrap for a new cluster")}});
+                {fix_field("conductorctl member add, or conductorctl bootstrap for a new cluster")}});
     if (!facts.address_mismatch.empty() && (!s.leads || !s.peers.rows.empty()))
         remind(settling_time,
                {Level::warn,
                 "the cluster lists this member under another address",
                 "address_mismatch",
                 {{"err", facts.address_mismatch},
-                 fix_fact("restore the listed address in consensus.advertised; or run conductorctl member add "
-                          "with the new one; or, if a majority has moved, conductorctl recover")}});
+                 fix_field("restore the listed address in consensus.advertised; or run conductorctl member add "
+                           "with the new one; or, if a majority has moved, conductorctl recover")}});
     return lines;
 }
 
@@ -122,8 +123,8 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
 void Reminders::compare_heads(const Situation& situation, const ReminderFacts& facts) {
     const bool stored_moved = std::exchange(stored_head_, facts.stored_head) != facts.stored_head;
     const bool sequences = situation.leads && situation.ready && situation.sequencing();
-    const bool level = facts.node_head && stored_head_ && facts.node_head->number <= stored_head_->number;
-    if (stored_moved || !sequences || level) {
+    const bool not_ahead = facts.node_head && stored_head_ && facts.node_head->number <= stored_head_->number;
+    if (stored_moved || !sequences || not_ahead) {
         ahead_from_.reset();
         publishes_unstored_ = false;
     } else if (facts.node_head) {
@@ -141,7 +142,7 @@ std::optional<Line> Reminders::at_shutdown(const Situation& situation, bool rest
                 "stopping the last member that is not paused, no other is known to take over",
                 "last_unpaused",
                 {{"restarts_paused", restarts_paused},
-                 fix_fact("conductorctl resume --all; remove OP_CONDUCTOR_PAUSED=true from all members")}};
+                 fix_field("conductorctl resume --all; remove OP_CONDUCTOR_PAUSED=true from all members")}};
 }
 
 }  // namespace conductor::control

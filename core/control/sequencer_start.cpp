@@ -45,7 +45,7 @@ const peer_status::PeerEntry* highest_voter_above(const peer_status::View& peers
 StartStep SequencerStart::begin(const StartInputs& inputs) {
     replicated_.reset();
     postable_from_.reset();
-    const auto held = withheld(inputs);
+    const auto held = peer_obstacle(inputs);
     return {held ? refuse(*held) : confirm(), {}};
 }
 
@@ -95,7 +95,7 @@ void SequencerStart::reset() {
 // because both may have changed meanwhile.
 StartAction SequencerStart::confirm() {
     phase_ = Phase::confirming;
-    return Task{ConfirmLead{}};
+    return Task{ConfirmLeadership{}};
 }
 
 StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& inputs) {
@@ -108,7 +108,7 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
         return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
     replicated_ = confirmed.head;
     postable_from_ = confirmed.postable_from;
-    if (!replicated_ && !settings_.empty_rule)
+    if (!replicated_ && !settings_.starts_on_empty_log)
         return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
@@ -121,7 +121,7 @@ StartAction SequencerStart::head_read(Instant now, const Answer& answer, const S
                                failed->text,
                        .alarm = failed->kind == FailureKind::bad_config});
     node_ = result_in<HeadIs>(answer).head;
-    if (settings_.peers_withhold) warn_unknown(inputs);
+    if (settings_.waits_for_peers) warn_unknown(inputs);
     return replicated_ ? compare(now, inputs) : from_empty(now, inputs);
 }
 
@@ -136,7 +136,7 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
     // A voter can be above the replicated head only after an override, and those blocks must not be lost
     // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
     // itself.
-    if (settings_.peers_withhold && !inputs.waived) {
+    if (settings_.waits_for_peers && !inputs.waived) {
         if (const auto* highest = highest_voter_above(inputs.peers, std::max(head.number, node_.number))) {
             const StartFailure because{
                 .why = StartRefusal::peer_ahead,
@@ -225,7 +225,7 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
     // If the node refuses a payload, leadership is transferred at once. Otherwise gossip gets
     // `control.catchup-timeout` first.
     if (overdue || !node_accepts) {
-        if (auto hand_over = to_level_voter(now, inputs, because)) return *hand_over;
+        if (auto hand_over = to_voter_at_head(now, inputs, because)) return *hand_over;
         if (auto hand_over = to_nearer_voter(now, inputs, because)) return *hand_over;
         if (can_post_all) return post_next(next);
     }
@@ -339,7 +339,7 @@ StartAction SequencerStart::on_fork() {
 
 StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
     // A member may have reported an override since this attempt began.
-    if (const auto held = withheld(inputs)) return refuse(*held);
+    if (const auto held = peer_obstacle(inputs)) return refuse(*held);
     if (inputs.newest && (!replicated_ || inputs.newest->number > replicated_->number)) return confirm();
     phase_ = Phase::starting;
     return Task{StartSequencer{head.hash}};
@@ -357,8 +357,8 @@ StartAction SequencerStart::started(const Answer& answer) {
 }
 
 // An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
-std::optional<StartFailure> SequencerStart::withheld(const StartInputs& inputs) const {
-    if (!settings_.peers_withhold) return std::nullopt;
+std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inputs) const {
+    if (!settings_.waits_for_peers) return std::nullopt;
     if (!inputs.peers.first_poll_ended())
         return StartFailure{.why = StartRefusal::no_first_poll,
                             .text = "peers have not been asked yet whether they are overridden",
@@ -389,8 +389,8 @@ void SequencerStart::warn_unknown(const StartInputs& inputs) {
                       {{"unknown", names}}});
 }
 
-std::optional<StartAction> SequencerStart::to_level_voter(Instant now, const StartInputs& inputs,
-                                                          const StartFailure& because) {
+std::optional<StartAction> SequencerStart::to_voter_at_head(Instant now, const StartInputs& inputs,
+                                                            const StartFailure& because) {
     std::vector<const peer_status::PeerEntry*> level;
     for (const auto& row : inputs.peers.rows)
         if (peer_status::candidate(row) && row.status.head == replicated_) level.push_back(&row);

@@ -19,10 +19,10 @@
 namespace conductor::control {
 
 struct StartSettings {
-    bool repairs{true};         ///< false: repair only a gap of one block, as op-conductor does
-    bool empty_rule{true};      ///< false: never start on an empty log
-    bool peers_withhold{true};  ///< a member that is overridden or ahead prevents the start
-    std::uint64_t depth{32};    ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
+    bool repairs{true};              ///< false: repair only a gap of one block, as op-conductor does
+    bool starts_on_empty_log{true};  ///< false: never start on an empty log
+    bool waits_for_peers{true};      ///< a member that is overridden or ahead prevents the start
+    std::uint64_t depth{32};         ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
     Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
     Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
     Duration poll_period{std::chrono::milliseconds{50}};
@@ -133,9 +133,9 @@ private:
     [[nodiscard]] StartAction on_fork();
     [[nodiscard]] StartAction post_next(BlockNumber number);
     [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
-    [[nodiscard]] std::optional<StartFailure> withheld(const StartInputs& inputs) const;
-    [[nodiscard]] std::optional<StartAction> to_level_voter(Instant now, const StartInputs& inputs,
-                                                            const StartFailure& because);
+    [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;
+    [[nodiscard]] std::optional<StartAction> to_voter_at_head(Instant now, const StartInputs& inputs,
+                                                              const StartFailure& because);
     [[nodiscard]] std::optional<StartAction> to_nearer_voter(Instant now, const StartInputs& inputs,
                                                              const StartFailure& because);
     [[nodiscard]] std::optional<StartAction> transfer_to(

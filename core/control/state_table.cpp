@@ -18,7 +18,7 @@ bool no_successor(const peer_status::View& view) {
 Choice as_follower(Instant now, const Situation& s, const LoopRules& rules) {
     if (s.active == Active::unknown) return {LoopAction::ask_active};
     if (s.active == Active::no)
-        return s.verdict.healthy ? Choice{LoopAction::follow} : Choice{LoopAction::follow_unhealthy};
+        return s.health.healthy ? Choice{LoopAction::follow} : Choice{LoopAction::follow_unhealthy};
     if (!s.in_cluster && s.started_by != StartedBy::loop) return {LoopAction::leave_running};
     if (s.started_by == StartedBy::other) {
         if (!s.hears_leader) return {LoopAction::leave_running};
@@ -55,44 +55,44 @@ Choice waiting(Instant now, const Situation& s, const LoopRules& rules) {
 }
 
 // A leader that was healthy and now lacks only its builder keeps sequencing, unless a healthy voter is known.
-bool lacks_builder_alone(const Situation& s, const LoopRules& rules) {
+bool only_builder_missing(const Situation& s, const LoopRules& rules) {
     return rules.hold_partial && s.prev == LoopState{.leader = true, .healthy = true, .active = true} &&
-           s.verdict.only_partial && !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
+           s.health.only_partial && !std::ranges::any_of(s.peers.rows, peer_status::healthy_candidate);
 }
 
 std::optional<Instant> cooling_until(Instant now, const Situation& s, const LoopRules& rules) {
-    if (!s.verdict.only_faults || !s.fault_transfer_at) return std::nullopt;
-    const auto until = *s.fault_transfer_at + s.verdict.fault_cooldown.value_or(rules.fault_cooldown_span);
+    if (!s.health.only_faults || !s.fault_transfer_at) return std::nullopt;
+    const auto until = *s.fault_transfer_at + s.health.fault_cooldown.value_or(rules.fault_cooldown_span);
     return now < until ? std::optional{until} : std::nullopt;
 }
 
 Choice unhealthy_and_stopped(Instant now, const Situation& s, const LoopRules& rules) {
-    const bool node_down = s.verdict.fault == FaultClass::node_down;
+    const bool node_down = s.health.fault == FaultClass::node_down;
     if (!s.prev.leader && !s.prev.active && !node_down) return {LoopAction::start_stalled};
-    if (s.verdict.only_stale && s.fell_idle) return {LoopAction::start_stalled};
-    if (s.verdict.only_stale && rules.start_after_failed_transfer && s.transfer_failed)
+    if (s.health.only_stale && s.needs_restart) return {LoopAction::start_stalled};
+    if (s.health.only_stale && rules.start_after_failed_transfer && s.transfer_failed)
         return {LoopAction::start_stalled};
-    if (s.fell_idle && lacks_builder_alone(s, rules))
-        return {.action = LoopAction::start_stalled, .as_before = true};
+    if (s.needs_restart && only_builder_missing(s, rules))
+        return {.action = LoopAction::start_stalled, .keeps_prev = true};
     if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
-    if (s.transfer_held_until) return {LoopAction::hold_lead, s.transfer_held_until};
+    if (s.transfer_held_until) return {LoopAction::hold_leadership, s.transfer_held_until};
     return {LoopAction::transfer};
 }
 
 Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& rules) {
-    const bool blocks_wait =
-        s.verdict.fault == FaultClass::node_down || s.verdict.fault == FaultClass::builder_partial;
+    const bool prevents_wait =
+        s.health.fault == FaultClass::node_down || s.health.fault == FaultClass::builder_partial;
     const bool started_unhealthy = s.prev == LoopState{.leader = true, .healthy = false, .active = false};
-    if (started_unhealthy && !blocks_wait && !s.wait_is_over) {
-        if (s.sibling && s.verdict.only_stale) return {LoopAction::stop_sibling};
+    if (started_unhealthy && !prevents_wait && !s.wait_is_over) {
+        if (s.sibling && s.health.only_stale) return {LoopAction::stop_sibling};
         return waiting(now, s, rules);
     }
-    if (lacks_builder_alone(s, rules)) {
-        if (s.sibling) return {.action = LoopAction::stop_sibling, .as_before = true};
+    if (only_builder_missing(s, rules)) {
+        if (s.sibling) return {.action = LoopAction::stop_sibling, .keeps_prev = true};
         return {LoopAction::hold_partial};
     }
     if (const auto until = cooling_until(now, s, rules)) return {LoopAction::hold_fault, until};
-    if (s.transfer_held_until) return {LoopAction::hold_lead, s.transfer_held_until};
+    if (s.transfer_held_until) return {LoopAction::hold_leadership, s.transfer_held_until};
     return {LoopAction::hand_over};
 }
 

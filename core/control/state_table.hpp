@@ -39,7 +39,7 @@ struct Situation {
     bool leads{false};         ///< as Raft reports it; the loop never assumes it
     bool leader_known{false};  ///< a leader has been known at some time since the start
     Term term;
-    HealthStatus verdict;
+    HealthStatus health;
     Active active{Active::unknown};
     StartedBy started_by{StartedBy::unknown};
     Instant active_since{};                 ///< when the node was first seen sequencing
@@ -56,7 +56,7 @@ struct Situation {
     Instant grace_from{};  ///< start of the startup grace period
 
     bool sibling{false};          ///< a conflicting payload at the head was refused
-    bool fell_idle{false};        ///< the node stopped by itself, or was stopped for `sibling`
+    bool needs_restart{false};    ///< the node stopped by itself, or was stopped for `sibling`
     bool transfer_failed{false};  ///< a transfer has failed since this leader became unhealthy
     bool wait_is_over{false};     ///< the wait for health has ended without success
     std::optional<Instant> waiting_since;
@@ -73,8 +73,8 @@ struct Situation {
     [[nodiscard]] LoopState loop_state() const {
         // Unknown counts as active if that leads to a stop, and as stopped if that leads to a start. Both calls
         // are harmless if the node is in that state already.
-        const bool presumed = !(leads && verdict.healthy);
-        return {leads, verdict.healthy, active == Active::yes || (active == Active::unknown && presumed)};
+        const bool presumed = !(leads && health.healthy);
+        return {leads, health.healthy, active == Active::yes || (active == Active::unknown && presumed)};
     }
 };
 
@@ -93,7 +93,7 @@ enum class LoopAction : std::uint8_t {
     wait,              ///< T-F-T after such a start: until health returns
     hold_partial,      ///< T-F-T after T-T-T: only the builder is missing, and no healthy voter is known
     hold_fault,        ///< T-F-?: checks give no result, and that caused a transfer recently
-    hold_lead,         ///< T-F-?: the rate limit on transfers applies
+    hold_leadership,   ///< T-F-?: the rate limit on transfers applies
     hand_over,         ///< T-F-T otherwise: stop and transfer
 };
 
@@ -101,7 +101,7 @@ struct Choice {
     LoopAction action{};
     std::optional<Instant> recheck_at{};  ///< when the choice may change without an event
     bool ends_wait{false};                ///< the wait for health has run out
-    bool as_before{false};                ///< the action does not change `prev`
+    bool keeps_prev{false};               ///< the action does not change `prev`
 };
 
 /// The action for this situation. The caller must check `paused` and `ready` first.

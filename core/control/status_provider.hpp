@@ -28,7 +28,7 @@ struct HealthReport {
         std::string plugin;             ///< its id
         std::optional<UnixTime> since;  ///< start of its state; empty before the first result
     };
-    HealthStatus verdict;
+    HealthStatus health;
     std::optional<UnixTime> since;  ///< empty before the first result
     std::vector<Check> checks;      ///< in configured order
 };

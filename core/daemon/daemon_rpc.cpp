@@ -8,7 +8,7 @@
 #include "core/daemon/startup/part_options.hpp"
 #include "core/rpc/conductor_methods.hpp"
 #include "core/rpc/operator_methods.hpp"
-#include "core/rpc/peer_methods.hpp"
+#include "core/rpc/status_methods.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -43,7 +43,7 @@ bool Daemon::start_rpc() {
     rpc::add_commit_method(methods_, commits_);
     rpc::add_control_methods(methods_, *overrides_);
     rpc::add_cluster_methods(methods_, control_->cluster_admin(), settings_.compat_go);
-    rpc::add_peer_methods(methods_, *control_);
+    rpc::add_status_methods(methods_, *control_);
     add_conductorctl_methods();
     if (settings_.values.flag("rpc.enable-admin")) {
         rpc::add_reload_method(methods_, *reloader_);

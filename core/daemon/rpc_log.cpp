@@ -11,7 +11,7 @@ constexpr std::size_t longest_params = 512;
 
 // Commits are routine, and proxied calls change the node rather than the conductor, so neither is audited.
 bool is_audited(const rpc::CallRecord& record) {
-    return record.changes && record.method.starts_with("conductor_") &&
+    return record.is_write && record.method.starts_with("conductor_") &&
            record.method != "conductor_commitUnsafePayload";
 }
 
@@ -41,7 +41,7 @@ void RpcLog::call_answered(const rpc::CallRecord& record) {
     const auto level = failed ? logging::Level::warn : logging::Level::debug;
     if (!logging::enabled(level)) return;
     const auto id = record.id.substr(0, longest_name);
-    const auto served = "Served " + std::string{record.asked.substr(0, longest_name)};
+    const auto served = "Served " + std::string{record.method_as_sent.substr(0, longest_name)};
     if (failed) {
         logging::warn(served,
                       {{"conn", record.peer}, {"reqid", id}, {"duration", record.took}, {"err", record.error}});

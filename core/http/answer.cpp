@@ -23,12 +23,12 @@ std::string normalized(std::string_view head) {
 
 }  // namespace
 
-Progress AnswerReader::malformed(std::string_view problem, std::string_view input) {
+Progress ResponseReader::malformed(std::string_view problem, std::string_view input) {
     error_ = std::string{problem} + " " + go_quote(input.substr(0, input.find_first_of("\r\n")).substr(0, 80));
     return Progress::malformed;
 }
 
-Progress AnswerReader::take_head() {
+Progress ResponseReader::take_head() {
     // A server of another protocol may send one line and then wait.
     if (!input_.starts_with("HTTP/1.") && input_.find('\n') != std::string::npos)
         return malformed("malformed HTTP response", input_);
@@ -56,7 +56,7 @@ Progress AnswerReader::take_head() {
     return Progress::done;
 }
 
-Progress AnswerReader::take(std::string_view bytes) {
+Progress ResponseReader::take(std::string_view bytes) {
     input_ += bytes;
     while (answer_.status < 200) {
         if (const auto progress = take_head(); progress != Progress::done) return progress;
@@ -70,7 +70,7 @@ Progress AnswerReader::take(std::string_view bytes) {
     return parser_->progress();
 }
 
-Progress AnswerReader::peer_closed() const {
+Progress ResponseReader::peer_closed() const {
     return parser_ && parser_->ends_with_connection() ? Progress::done : Progress::more;
 }
 

@@ -15,9 +15,9 @@ struct Answer {
     std::string body;
 };
 
-class AnswerReader {
+class ResponseReader {
 public:
-    explicit AnswerReader(std::size_t body_limit) : body_limit_{body_limit} {}
+    explicit ResponseReader(std::size_t body_limit) : body_limit_{body_limit} {}
 
     /// Call again only after `Progress::more`.
     Progress take(std::string_view bytes);

@@ -189,7 +189,7 @@ asio::awaitable<Result<Answer, Failure>> Client::attempt(ConnectionPtr connectio
     const auto request = request_text(call);
     const auto write_error = co_await connection->write(request);
     // Read even after a write error: a server may respond and close before it has read the whole request.
-    AnswerReader reader{call.answer_limit};
+    ResponseReader reader{call.answer_limit};
     std::string buffer(read_size, '\0');
     auto progress = Progress::more;
     for (bool first_read = true; progress == Progress::more; first_read = false) {

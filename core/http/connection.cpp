@@ -25,7 +25,7 @@ constexpr std::size_t head_step = 4096;
 std::string peer_of(const asio::ip::tcp::socket& socket) {
     error_code gone;
     const auto peer = socket.remote_endpoint(gone);
-    return gone ? std::string{} : host_and_port(plain(peer.address()).to_string(), peer.port());
+    return gone ? std::string{} : host_and_port(unmap_ipv4(peer.address()).to_string(), peer.port());
 }
 
 HttpResponse expectation_failed() {

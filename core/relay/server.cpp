@@ -105,7 +105,7 @@ asio::awaitable<void> Server::accept_clients() {
             co_await pause_for(100ms);
             continue;
         }
-        remote.address(plain(remote.address()));
+        remote.address(unmap_ipv4(remote.address()));
         const auto added = connections_.emplace(connections_.end(), std::move(socket), remote);
         tasks_.spawn(acceptor_.get_executor(), serve(added));
     }
@@ -206,7 +206,7 @@ void Server::publish(std::string_view payload, Opcode type, Instant arrived) {
     std::size_t dropped = 0;
     for (auto& client : connections_) {
         if (!client.subscribed || client.socket.channel().ending()) continue;
-        if (make_room(client)) {
+        if (apply_queue_limit(client)) {
             client.socket.channel().send(message.frame(client.socket.window_bits()), delivery);
         } else {
             ++dropped;
@@ -222,7 +222,7 @@ void Server::publish(std::string_view payload, Opcode type, Instant arrived) {
 }
 
 // Returns false if the client was dropped.
-bool Server::make_room(Connection& client) {
+bool Server::apply_queue_limit(Connection& client) {
     auto& channel = client.socket.channel();
     const auto waiting = channel.waiting();
     if (waiting < options_.client_queue && channel.waiting_bytes() < max_queue_bytes) return true;

@@ -59,7 +59,7 @@ private:
     void refuse(Connection& client, const Refusal& refusal);
     void subscribe(Connection& client);
     void release(Connection& client);
-    [[nodiscard]] bool make_room(Connection& client);
+    [[nodiscard]] bool apply_queue_limit(Connection& client);
     void watch_leadership();
     boost::asio::awaitable<void> poll_leadership();
 

@@ -58,8 +58,8 @@ asio::awaitable<Result<Answer>> Dispatcher::call(const Message& message, const C
     const auto* const method = methods_.find(message.method);
     if (auto error = unavailable(message, method)) co_return Answer{std::move(*error)};
     record.method = message.method;
-    record.changes = method->access == Access::write;
-    if (record.changes && !caller.trusted) co_return Answer{application_error("origin not allowed")};
+    record.is_write = method->access == Access::write;
+    if (record.is_write && !caller.trusted) co_return Answer{application_error("origin not allowed")};
     if (method->run_sync) co_return method->run_sync(message.params);
     auto running = method->run_async(message.params, caller.peer);
     co_return co_await within(caller.answer_by - now(), std::move(running));
@@ -69,7 +69,7 @@ asio::awaitable<RpcResponse> Dispatcher::handle(const Message& message, const Ca
     const auto started = now();
     CallRecord record;
     record.id = message.response_id();
-    record.asked = message.method;
+    record.method_as_sent = message.method;
     record.peer = caller.peer;
     if (message.params) record.params = message.params->raw;
     record.params_bytes = record.params.size();

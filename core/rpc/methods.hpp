@@ -4,7 +4,7 @@
 // To add a method, call MethodTable::add in one of these files, and list the method in
 // docs/design/rpc.md#methods:
 // - conductor_methods.cpp if it reads state that any thread may read,
-// - peer_methods.cpp if it reads state of the core thread,
+// - status_methods.cpp if it reads state of the core thread,
 // - operator_methods.cpp if it changes state.
 // core/daemon/daemon_rpc.cpp builds the table.
 #pragma once

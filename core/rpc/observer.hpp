@@ -17,12 +17,12 @@ namespace conductor::rpc {
 /// observer's call.
 struct CallRecord {
     std::string_view method;
-    std::string_view asked;   ///< the method as it was sent, of any length
-    std::string_view id;      ///< JSON as it was sent
-    std::string_view params;  ///< JSON as it was sent; empty if absent or for a commit
-    std::string_view error;   ///< empty on success
-    std::string_view peer;    ///< `host:port` of the client
-    bool changes{false};      ///< the method has Access::write
+    std::string_view method_as_sent;  ///< of any length
+    std::string_view id;              ///< JSON as it was sent
+    std::string_view params;          ///< JSON as it was sent; empty if absent or for a commit
+    std::string_view error;           ///< empty on success
+    std::string_view peer;            ///< `host:port` of the client
+    bool is_write{false};             ///< the method has Access::write
     Duration took{};
     std::size_t params_bytes{0};
     std::size_t result_bytes{0};

@@ -220,10 +220,10 @@ asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
 asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
                                                         http::HttpRequest& request, Instant started) {
     CallRecord record;
-    record.method = record.asked = "conductor_commitUnsafePayload";
+    record.method = record.method_as_sent = "conductor_commitUnsafePayload";
     record.id = id;
     record.peer = request.peer;
-    record.changes = true;
+    record.is_write = true;
     record.params_bytes = request.body.buffer().size();
     auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));

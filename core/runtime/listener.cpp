@@ -38,7 +38,7 @@ void open_outgoing(tcp::socket& socket, const tcp::endpoint& to) {
     socket.set_option(tcp::socket::reuse_address{true}, ignored);
 }
 
-ip::address plain(const ip::address& address) {
+ip::address unmap_ipv4(const ip::address& address) {
     if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address;
     return ip::make_address_v4(ip::v4_mapped, address.to_v6());
 }

@@ -21,6 +21,6 @@ namespace conductor {
 void open_outgoing(boost::asio::ip::tcp::socket& socket, const boost::asio::ip::tcp::endpoint& to);
 
 /// Converts an IPv4-mapped IPv6 address, as a dual-stack socket reports it, to IPv4.
-[[nodiscard]] boost::asio::ip::address plain(const boost::asio::ip::address& address);
+[[nodiscard]] boost::asio::ip::address unmap_ipv4(const boost::asio::ip::address& address);
 
 }  // namespace conductor

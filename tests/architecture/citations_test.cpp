@@ -56,7 +56,7 @@ std::vector<std::string> lost_citations(const SourceFile& file, const std::strin
     const auto add = [&](const std::string& text, const std::string& pattern) {
         for (const auto& match : matches(text, pattern)) found.push_back(match.text);
     };
-    if (is_code(file.path)) add(line, R"(\[(?:s?\d+(?:\.\d+)+|[PI]-\d+)\])");  // tags of tests
+    if (is_code(file.path)) add(line, R"(\[(?:[a-z-]*\d+(?:\.\d+)+|[PI]-\d+)\])");  // tags of tests
 
     const auto prose = prose_of(file, line);
     if (prose.find_first_of("0123456789") == std::string::npos && prose.find(".md") == std::string::npos)

@@ -56,7 +56,7 @@ double between(SequencingHost& host, const std::string& first, const std::string
 }
 
 void rest_and_stop(SequencingHost& host) {
-    if (!host.rest()) fail("the node does not rest");
+    if (!host.pause_and_stop()) fail("the node does not rest");
     if (host.daemon().stop() != 0) fail("the daemon does not stop");
 }
 

@@ -39,7 +39,7 @@ Body unchunked(std::string_view bytes, std::size_t step) {
 
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
     const std::string bytes{data, data + size};
-    (void)http::AnswerReader{1000}.take("HTTP/1.1 200 " + bytes);
+    (void)http::ResponseReader{1000}.take("HTTP/1.1 200 " + bytes);
     const auto length = http::head_length(bytes, 0);
     CONDUCTOR_CHECK(length <= bytes.size());
     for (std::size_t seen : {size / 3, size / 2})

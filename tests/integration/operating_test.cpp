@@ -154,7 +154,7 @@ TEST_CASE("a restarted member that finds its node sequencing and no leader stops
 
 TEST_CASE("a leader reports a node that publishes without committing, until the node is restarted",
           "[operating]") {
-    SequencingHost host{"unstored", measured()};
+    SequencingHost host{"unstored", with_metrics()};
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_paused", "true"));
     REQUIRE(start_by_hand(host.node()));
@@ -162,7 +162,7 @@ TEST_CASE("a leader reports a node that publishes without committing, until the 
     REQUIRE(host.ask("conductor_resume") == "null");
     REQUIRE(logs_event(host.daemon(), "publishes_unstored"));
     CHECK(report_of(host.daemon()).publishes_unstored);
-    CHECK(eventually(time_limit, [&] { return host.figure("unstored_publishing") == 1; }));
+    CHECK(eventually(time_limit, [&] { return host.metric("unstored_publishing") == 1; }));
     (void)host.node().sim("sim_restart", "[0]");
     CHECK(eventually(time_limit, [&] {
         const auto report = report_of(host.daemon());

@@ -91,7 +91,7 @@ std::string log_of_bootstrap(const std::string& format, const std::string& compa
 std::string log_of_member(const std::string& format, const std::string& level, const std::string& compat) {
     SequencingHost host{"member-" + format + "-" + compat, log_variables(format, level, compat)};
     REQUIRE(host.sequence_by_hand() == "");
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
     REQUIRE(host.start_daemon());
     REQUIRE(host.logs("started metrics server"));
@@ -99,7 +99,7 @@ std::string log_of_member(const std::string& format, const std::string& level, c
     CHECK(host.ask("conductor_paused") == "false");
     REQUIRE(host.logs("sequencer is healthy"));
     // The stop by hand makes the resume log the node's state. At the start, the election may come first.
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     CHECK(host.ask("conductor_resume") == "null");
     REQUIRE(host.produces(2));
     CHECK(host.daemon().stop() == 0);

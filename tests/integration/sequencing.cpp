@@ -37,7 +37,7 @@ DaemonSetup daemon_setup(const std::filesystem::path& work, const SimnodeProcess
 
 }  // namespace
 
-Variables measured(Variables more) {
+Variables with_metrics(Variables more) {
     more.emplace("OP_CONDUCTOR_METRICS_ENABLED", "true");
     more.emplace("OP_CONDUCTOR_METRICS_ADDR", "127.0.0.1");
     more.emplace("OP_CONDUCTOR_METRICS_PORT", "0");
@@ -93,7 +93,7 @@ SequencingHost::Sibling SequencingHost::sibling_of_head() {
     return sibling;
 }
 
-bool SequencingHost::rest() {
+bool SequencingHost::pause_and_stop() {
     if (ask("conductor_pause") != "null") return false;
     (void)node_.cl("admin_stopSequencer");
     return eventually(time_limit, [&] { return !node_.flag("active"); });
@@ -139,7 +139,7 @@ void SequencingHost::heal() {
     (void)node_.sim("sim_peerCount", "[1]");
 }
 
-std::optional<double> SequencingHost::figure(const std::string& series) {
+std::optional<double> SequencingHost::metric(const std::string& series) {
     const auto line = daemon_.process().line_with("started metrics server", time_limit);
     if (!line) return std::nullopt;
     const auto port = std::strtoul(line->c_str() + line->rfind(':') + 1, nullptr, 10);

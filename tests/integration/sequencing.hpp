@@ -18,8 +18,8 @@ namespace conductor::test {
 /// The whole environment of a daemon on loopback, with the node's addresses.
 using Variables = std::map<std::string, std::string>;
 
-/// `more`, and metrics on a free port: for SequencingHost::figure().
-[[nodiscard]] Variables measured(Variables more = {});
+/// `more`, and metrics on a free port: for SequencingHost::metric().
+[[nodiscard]] Variables with_metrics(Variables more = {});
 
 class SequencingHost {
 public:
@@ -50,7 +50,7 @@ public:
     /// Stalls the node (sim_stall) and moves it back to the parent of its head.
     [[nodiscard]] Sibling sibling_of_head();
     /// Pauses the daemon and stops the sequencer, so that the node's head is the replicated head.
-    [[nodiscard]] bool rest();
+    [[nodiscard]] bool pause_and_stop();
 
     /// The `result` of a call on the daemon, or its whole answer where it has none.
     [[nodiscard]] std::string ask(std::string_view method, std::string_view params = "[]");
@@ -64,7 +64,7 @@ public:
     /// The number of calls of `method` at the node, including refused ones.
     [[nodiscard]] std::uint64_t calls(const std::string& method);
     /// The value of a series, named with its labels and without `op_conductor_`. Empty if it is not served.
-    [[nodiscard]] std::optional<double> figure(const std::string& series);
+    [[nodiscard]] std::optional<double> metric(const std::string& series);
     [[nodiscard]] bool produces(std::uint64_t more = 1, std::chrono::milliseconds limit = time_limit);
     void fault(const std::string& surface, const std::string& spec) {
         (void)node_.sim("sim_fault", "[\"" + surface + "\"," + spec + "]");

@@ -15,9 +15,9 @@ namespace {
 /// A host whose disk can be made to hang or fail, with timeouts long enough for a hang.
 struct FaultyDiskHost {
     explicit FaultyDiskHost(const std::string& name)
-        : host{name, measured({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
-                               {"CONDUCTOR_DISK_FAULTS", (faults.path() / "fault").string()},
-                               {"OP_CONDUCTOR_STORAGE_STALL_TIMEOUT", "60s"}})} {}
+        : host{name, with_metrics({{"LD_PRELOAD", CONDUCTOR_DISK_FAULTS_LIBRARY},
+                                   {"CONDUCTOR_DISK_FAULTS", (faults.path() / "fault").string()},
+                                   {"OP_CONDUCTOR_STORAGE_STALL_TIMEOUT", "60s"}})} {}
     void hang(int seconds) const { std::ofstream{faults.path() / "fault"} << "hang " << seconds; }
     void fail() const { std::ofstream{faults.path() / "fault"} << "fail"; }
     [[nodiscard]] bool refused() const {
@@ -49,7 +49,7 @@ TEST_CASE("the sequencer restarts on a block whose commit was late, and its repl
         (void)node.sim("sim_stall", "[true]");
         const auto applied = static_cast<double>(held_up);
         REQUIRE(eventually(time_limit,
-                           [&] { return slow.host.figure("unsafe_head_number{source=\"fsm\"}") == applied; }));
+                           [&] { return slow.host.metric("unsafe_head_number{source=\"fsm\"}") == applied; }));
     }
     (void)node.sim("sim_fork", "[0,0]");  // the next block on this parent is another one
     (void)node.sim("sim_stall", "[false]");
@@ -82,7 +82,7 @@ TEST_CASE(
     CHECK(host.calls("admin_stopSequencer") == 0);
 
     // The next start posts the replicated block and builds on it.
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
     host.heal();
     const auto starts = host.calls("admin_startSequencer");
@@ -95,9 +95,9 @@ TEST_CASE(
 TEST_CASE(
     "the post of a too large block is not repeated, and the sequencer starts once gossip delivers the block",
     "[sequencing][S-75]") {
-    SequencingHost host{"too-large", measured(), {"--payload-bytes=4194304", "--block-time-ms=500"}};
+    SequencingHost host{"too-large", with_metrics(), {"--payload-bytes=4194304", "--block-time-ms=500"}};
     REQUIRE(host.sequence());
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
     const auto head = host.node().head_hash();
     const auto payload = host.node().sim("sim_payload", "[" + std::to_string(host.node().head_number()) + "]");
@@ -108,7 +108,7 @@ TEST_CASE(
     const std::string entry_error{"failed to post unsafe head payload envelope to op-node"};
     REQUIRE(host.logs(entry_error));
     CHECK(host.logs("413"));
-    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 1.0; }));
+    CHECK(eventually(time_limit, [&] { return host.metric("start_wedged") == 1.0; }));
     std::this_thread::sleep_for(1s);  // several retries of the start
     CHECK(host.logged(entry_error) == 1);
     CHECK(host.calls("admin_startSequencer") == starts);
@@ -122,7 +122,7 @@ TEST_CASE(
     REQUIRE(taken->status == 200);
     CHECK(host.produces(1, 15s));
     CHECK(host.logs("head=" + head));
-    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 0.0; }));
+    CHECK(eventually(time_limit, [&] { return host.metric("start_wedged") == 0.0; }));
 }
 
 TEST_CASE("a block of 10 MiB is committed as JSON and as SSZ within the default limits", "[sequencing][S-51]") {

@@ -11,13 +11,13 @@ using namespace std::chrono_literals;
 namespace {
 
 bool above_zero(SequencingHost& host, const std::string& series) {
-    return eventually(time_limit, [&] { return host.figure(series).value_or(0) > 0; });
+    return eventually(time_limit, [&] { return host.metric(series).value_or(0) > 0; });
 }
 
 }  // namespace
 
 TEST_CASE("every metric that applies to a single member has a value", "[sequencing][metrics]") {
-    SequencingHost host{"metrics", measured()};
+    SequencingHost host{"metrics", with_metrics()};
     REQUIRE(host.start_daemon());
     REQUIRE(host.returns("conductor_paused", "true"));
     CHECK(above_zero(host, "time_without_active_sequencer_seconds_total"));
@@ -51,22 +51,22 @@ TEST_CASE("every metric that applies to a single member has a value", "[sequenci
         INFO(series);
         CHECK(above_zero(host, series));
     }
-    CHECK(host.figure("unsafe_head_age_seconds").has_value());
+    CHECK(host.metric("unsafe_head_age_seconds").has_value());
 }
 
 TEST_CASE("metrics show a failing check, and omit values that no check reads from the node",
           "[sequencing][metrics]") {
-    SequencingHost host{"metrics-unhealthy", measured()};
+    SequencingHost host{"metrics-unhealthy", with_metrics()};
     REQUIRE(host.sequence());
     host.make_head_stale(true);
     CHECK(host.returns("conductor_sequencerHealthy", "false"));
     CHECK(eventually(time_limit, [&] {
-        return host.figure("health_check_ok{check=\"op-node-sync\"}") == 0.0 &&
-               host.figure("health_check_ok{check=\"op-node-peers\"}") == 1.0 &&
-               host.figure("unsafe_head_age_seconds").value_or(0) > 1000;
+        return host.metric("health_check_ok{check=\"op-node-sync\"}") == 0.0 &&
+               host.metric("health_check_ok{check=\"op-node-peers\"}") == 1.0 &&
+               host.metric("unsafe_head_age_seconds").value_or(0) > 1000;
     }));
     CHECK(above_zero(host, "sequencer_stops_count{success=\"true\"}"));
     CHECK(above_zero(host, "action_failures_total{action=\"transfer\",reason=\"failed\"}"));
     host.node().kill();
-    CHECK(eventually(time_limit, [&] { return !host.figure("unsafe_head_number{source=\"el\"}"); }));
+    CHECK(eventually(time_limit, [&] { return !host.metric("unsafe_head_number{source=\"el\"}"); }));
 }

@@ -37,7 +37,7 @@ void start_unhealthy(SequencingHost& host) {
 /// Produces blocks, then stops sequencer and daemon. The node stays at the replicated head.
 void leave_chain(SequencingHost& host, std::uint64_t blocks = 2) {
     REQUIRE(host.sequence(blocks));
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
 }
 
@@ -299,7 +299,7 @@ TEST_CASE("a leader whose node is ahead commits the node's head before it starts
 
 TEST_CASE("a node that is ahead with a wrong block hash is neither committed nor started",
           "[sequencing][S-65]") {
-    SequencingHost host{"false-blocks", measured()};
+    SequencingHost host{"false-blocks", with_metrics()};
     leave_chain(host);
     const auto replicated = static_cast<double>(host.node().head_number());
     (void)host.node().sim("sim_fork", "[0,1]");
@@ -310,9 +310,9 @@ TEST_CASE("a node that is ahead with a wrong block hash is neither committed nor
     std::this_thread::sleep_for(some_rounds);
     CHECK(host.calls(start_call) == starts);
     CHECK(host.logged("started sequencer") == 0);
-    CHECK(eventually(time_limit, [&] { return host.figure("start_wedged") == 1.0; }));
-    CHECK(host.figure("unsafe_head_number{source=\"fsm\"}") == replicated);
-    CHECK(host.figure("commit_total{result=\"success\"}").value_or(0) == 0.0);
+    CHECK(eventually(time_limit, [&] { return host.metric("start_wedged") == 1.0; }));
+    CHECK(host.metric("unsafe_head_number{source=\"fsm\"}") == replicated);
+    CHECK(host.metric("commit_total{result=\"success\"}").value_or(0) == 0.0);
 }
 
 TEST_CASE("a node on a fork at the replicated height is not started", "[sequencing]") {
@@ -345,7 +345,7 @@ TEST_CASE("an operator can reset the head to another branch, but only to the nod
     CHECK(host.produces(2));
     CHECK(host.logs("head=" + head));
     // The reset outlives a restart, as any entry does.
-    REQUIRE(host.rest());
+    REQUIRE(host.pause_and_stop());
     REQUIRE(host.daemon().stop() == 0);
     REQUIRE(host.start_daemon());
     CHECK(host.produces(1));

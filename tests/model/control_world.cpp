@@ -12,11 +12,11 @@ const ServerId self{"a"};
 const ServerId other{"b"};
 constexpr auto least_wait = 1s;
 
-PolicySettings settings(const Origin& origin) {
+PolicySettings settings(const InitialState& initial) {
     PolicySettings made;
     made.self = self;
-    made.paused = origin.paused;
-    made.active = peer_status::tristate(origin.producing);
+    made.paused = initial.paused;
+    made.active = peer_status::tristate(initial.producing);
     made.rules.startup_grace_span = 2s;
     made.rules.recovery_grace = 4s;
     made.rules.recovery_settle = 1s;
@@ -38,11 +38,11 @@ PolicySettings settings(const Origin& origin) {
     made.shutdown_limit = 2s;
     made.wedged_after = 2s;
     made.target_memory = 2s;
-    if (origin.go) {
+    if (initial.go) {
         apply_go_compat(made);
         made.transfer_rate.first = made.transfer_rate.most = 1s;
     }
-    switch (origin.planted) {
+    switch (initial.planted) {
         case Planted::none:
             break;
         case Planted::no_backoff:
@@ -51,11 +51,11 @@ PolicySettings settings(const Origin& origin) {
         case Planted::no_bound:
             made.confirm_limit = 1h;
             break;
-        case Planted::deaf_to_override:
-            made.start.peers_withhold = false;
+        case Planted::ignores_override:
+            made.start.waits_for_peers = false;
             break;
-        case Planted::deaf_to_silence:
-            made.start.empty_rule = false;
+        case Planted::ignores_silence:
+            made.start.starts_on_empty_log = false;
             break;
         case Planted::no_repair:
             made.start.repairs = false;
@@ -64,16 +64,16 @@ PolicySettings settings(const Origin& origin) {
     return made;
 }
 
-HealthStatus verdict_of(Fitness fitness) {
-    HealthStatus verdict;
-    if (fitness == Fitness::well) return verdict;
-    verdict.healthy = false;
-    verdict.fault = fitness == Fitness::stale  ? FaultClass::stale
-                    : fitness == Fitness::hard ? FaultClass::hard
-                                               : FaultClass::node_down;
-    verdict.only_stale = fitness == Fitness::stale;
-    verdict.text = identity(verdict.fault, "");
-    return verdict;
+HealthStatus health_of(NodeHealth node_health) {
+    HealthStatus health;
+    if (node_health == NodeHealth::healthy) return health;
+    health.healthy = false;
+    health.fault = node_health == NodeHealth::stale  ? FaultClass::stale
+                   : node_health == NodeHealth::hard ? FaultClass::hard
+                                                     : FaultClass::node_down;
+    health.only_stale = node_health == NodeHealth::stale;
+    health.text = error_text(health.fault, "");
+    return health;
 }
 
 Head block(std::uint64_t number, bool forked) {
@@ -84,49 +84,49 @@ Head block(std::uint64_t number, bool forked) {
 
 bool is_call(Turn::Kind kind) {
     return kind == Turn::Kind::answer || kind == Turn::Kind::refuse || kind == Turn::Kind::lose_answer ||
-           kind == Turn::Kind::hollow;
+           kind == Turn::Kind::false_success;
 }
 
 }  // namespace
 
 std::string to_text(const Turn& turn) {
-    constexpr const char* names[] = {"time",   "cycle",       "answer", "refuse", "lose-answer",
-                                     "hollow", "late-effect", "elect",  "depose", "health",
-                                     "peers",  "crash",       "revive", "block",  "sibling",
-                                     "pause",  "resume",      "waive",  "stop"};
+    constexpr const char* names[] = {"time",          "cycle",       "answer", "refuse", "lose-answer",
+                                     "false-success", "late-effect", "elect",  "depose", "health",
+                                     "peers",         "crash",       "revive", "block",  "sibling",
+                                     "pause",         "resume",      "waive",  "stop"};
     std::string text = names[static_cast<std::size_t>(turn.kind)];
     if (is_call(turn.kind)) text += turn.callee == CallTarget::node ? " node" : " cluster";
-    constexpr const char* health[] = {"well", "stale", "hard", "node-down"};
+    constexpr const char* health[] = {"healthy", "stale", "hard", "node-down"};
     constexpr const char* peers[] = {"unasked", "silent", "fine", "stalled", "overridden"};
     if (turn.kind == Turn::Kind::health) text += std::string{" "} + health[turn.argument];
     if (turn.kind == Turn::Kind::peers) text += std::string{" "} + peers[turn.argument];
     return text;
 }
 
-World::World(const Origin& origin)
-    : policy_{settings(origin), now_},
-      producing_{origin.producing},
-      paused_{origin.paused},
-      empty_{origin.empty},
-      postable_{origin.postable},
-      go_{origin.go} {
-    switch (origin.stand) {
-        case Stand::level:
+World::World(const InitialState& initial)
+    : policy_{settings(initial), now_},
+      producing_{initial.producing},
+      paused_{initial.paused},
+      empty_{initial.empty},
+      postable_{initial.postable},
+      go_{initial.go} {
+    switch (initial.node_head) {
+        case NodeHead::at_head:
             break;
-        case Stand::one_behind:
+        case NodeHead::one_behind:
             el_number_ = 4;
             break;
-        case Stand::two_behind:
+        case NodeHead::two_behind:
             el_number_ = 3;
             break;
-        case Stand::ahead:
+        case NodeHead::ahead:
             el_number_ = 6;
             break;
-        case Stand::forked:
+        case NodeHead::forked:
             forked_ = true;
             break;
     }
-    see_peers(origin.peers);
+    see_peers(initial.peers);
 }
 
 Head World::fsm() const {
@@ -136,7 +136,7 @@ Head World::el() const {
     return block(el_number_, forked_);
 }
 
-const Action* World::flight(CallTarget callee) const {
+const Action* World::pending(CallTarget callee) const {
     for (const auto& action : in_flight_)
         if (target_of(action.task) == callee) return &action;
     return nullptr;
@@ -148,7 +148,7 @@ std::vector<Turn> World::turns() const {
     if (finished_) return turns;
     if (policy_.next_deadline()) turns.push_back({Kind::time});
     for (const auto callee : {CallTarget::node, CallTarget::raft}) {
-        const auto* action = flight(callee);
+        const auto* action = pending(callee);
         if (!action) continue;
         turns.push_back({Kind::answer, callee});
         // A fault of a call is an external event and uses up budget.
@@ -156,19 +156,19 @@ std::vector<Turn> World::turns() const {
         turns.push_back({Kind::refuse, callee});
         const auto& task = action->task;
         if (std::holds_alternative<StartSequencer>(task) || std::holds_alternative<StopSequencer>(task) ||
-            std::holds_alternative<CommitPayload>(task) || std::holds_alternative<TransferLead>(task))
+            std::holds_alternative<CommitPayload>(task) || std::holds_alternative<TransferLeadership>(task))
             turns.push_back({Kind::lose_answer, callee});
-        if (std::holds_alternative<TransferLead>(task)) turns.push_back({Kind::hollow, callee});
+        if (std::holds_alternative<TransferLeadership>(task)) turns.push_back({Kind::false_success, callee});
     }
     turns.push_back({Kind::cycle});
-    if (ghost_) turns.push_back({Kind::late_effect});
+    if (abandoned_call_) turns.push_back({Kind::late_effect});
     if (budget <= 0) return turns;
 
     turns.push_back({leads_ ? Kind::depose : Kind::elect});
     if (leads_) turns.push_back({Kind::elect});  // deposed and elected again, unseen
-    for (std::uint8_t fitness = 0; fitness < 4; ++fitness)
-        if (fitness != static_cast<std::uint8_t>(fitness_))
-            turns.push_back({Kind::health, CallTarget::node, fitness});
+    for (std::uint8_t node_health = 0; node_health < 4; ++node_health)
+        if (node_health != static_cast<std::uint8_t>(node_health_))
+            turns.push_back({Kind::health, CallTarget::node, node_health});
     for (std::uint8_t peers = 1; peers < 5; ++peers)
         if (peers != static_cast<std::uint8_t>(peers_)) turns.push_back({Kind::peers, CallTarget::node, peers});
     turns.push_back({up_ ? Kind::crash : Kind::revive});
@@ -194,23 +194,23 @@ void World::take(const Turn& turn) {
                 now_ = *due;
                 at_this_instant_ = 0;
             }
-            return give(Tick{});
+            return send(Tick{});
         }
         case Kind::cycle:
-            return give(HealthReported{verdict_of(fitness_)});
+            return send(HealthReported{health_of(node_health_)});
         case Kind::answer:
             return carry_out(turn.callee, true, true);
         case Kind::refuse:
             return carry_out(turn.callee, false, false);
         case Kind::lose_answer:
             return carry_out(turn.callee, true, false);
-        case Kind::hollow: {
-            const auto call = flight(turn.callee)->call;
+        case Kind::false_success: {
+            const auto call = pending(turn.callee)->call;
             std::erase_if(in_flight_, [&](const Action& action) { return action.call == call; });
-            return give(Answered{call, Done{}});
+            return send(Answered{call, Done{}});
         }
         case Kind::late_effect: {
-            const auto task = *std::exchange(ghost_, std::nullopt);
+            const auto task = *std::exchange(abandoned_call_, std::nullopt);
             (void)perform(task);
             return;
         }
@@ -220,17 +220,17 @@ void World::take(const Turn& turn) {
             yields_ = 0;
             waived_ = false;
             forget_failures();
-            return give(RoleChanged{true, term_, true});
+            return send(RoleChanged{true, term_, true});
         case Kind::depose:
             leads_ = false;
             waived_ = false;
             term_ = term_.next();
             forget_failures();
-            return give(RoleChanged{false, term_, true});
+            return send(RoleChanged{false, term_, true});
         case Kind::health:
-            fitness_ = static_cast<Fitness>(turn.argument);
+            node_health_ = static_cast<NodeHealth>(turn.argument);
             forget_failures();
-            return give(HealthReported{verdict_of(fitness_)});
+            return send(HealthReported{health_of(node_health_)});
         case Kind::peers:
             return see_peers(static_cast<Peers>(turn.argument));
         case Kind::crash:
@@ -242,25 +242,25 @@ void World::take(const Turn& turn) {
         case Kind::block:
             el_number_ = ++fsm_number_;
             empty_ = forked_ = false;
-            return give(HeadMoved{fsm()});
+            return send(HeadMoved{fsm()});
         case Kind::sibling:
-            return give(SiblingRefused{});
+            return send(SiblingRefused{});
         case Kind::pause:
             paused_ = true;
             asked_to_resume_ = false;
             forget_failures();
-            return give(PauseRequest{OperatorRequestId{1}});
+            return send(PauseRequest{OperatorRequestId{1}});
         case Kind::resume:
             asked_to_resume_ = true;
-            return give(ResumeRequest{OperatorRequestId{2}});
+            return send(ResumeRequest{OperatorRequestId{2}});
         case Kind::waive:
             waived_ = true;
             forget_failures();
-            return give(WaivePeerCheckRequest{OperatorRequestId{3}});
+            return send(WaivePeerCheckRequest{OperatorRequestId{3}});
         case Kind::stop:
             stopping_ = true;
             forget_failures();
-            return give(StopRequest{});
+            return send(StopRequest{});
     }
 }
 
@@ -288,7 +288,7 @@ Answer World::perform(const Task& task) {
         const bool was = std::exchange(producing_, false);
         return Done{!was, el().hash};
     }
-    if (std::holds_alternative<ConfirmLead>(task)) {
+    if (std::holds_alternative<ConfirmLeadership>(task)) {
         if (!leads_) return Failed{FailureKind::not_leader, "node is not the leader"};
         confirmed_term_ = term_;
         confirmed_head_ = empty_ ? std::nullopt : std::optional{fsm()};
@@ -310,7 +310,7 @@ Answer World::perform(const Task& task) {
 }
 
 void World::carry_out(CallTarget callee, bool effect, bool respond) {
-    const auto action = *flight(callee);
+    const auto action = *pending(callee);
     std::erase_if(in_flight_, [&](const Action& other_action) { return other_action.call == action.call; });
     const bool led = leads_;
     Answer answer = Failed{FailureKind::remote_error, "refused"};
@@ -319,7 +319,7 @@ void World::carry_out(CallTarget callee, bool effect, bool respond) {
     if (effect && !respond) answer = Failed{FailureKind::timed_out, "lost"};
 
     const auto* failed = std::get_if<Failed>(&answer);
-    if (failed && std::holds_alternative<ConfirmLead>(action.task)) failed_confirm_ = now_;
+    if (failed && std::holds_alternative<ConfirmLeadership>(action.task)) failed_confirm_ = now_;
     if (failed && std::holds_alternative<StopSequencer>(action.task)) failed_stop_ = now_;
     if (std::holds_alternative<StartSequencer>(action.task) && !failed) waived_ = false;
     if (const auto* reported = std::get_if<ActiveIs>(&answer)) {
@@ -327,10 +327,10 @@ void World::carry_out(CallTarget callee, bool effect, bool respond) {
     }
     if (led && !leads_) {
         forget_failures();
-        give(RoleChanged{false, term_, true});
+        send(RoleChanged{false, term_, true});
     }
-    if (fsm_number_ != head_before) give(HeadMoved{fsm()});
-    give(Answered{action.call, answer});
+    if (fsm_number_ != head_before) send(HeadMoved{fsm()});
+    send(Answered{action.call, answer});
 }
 
 void World::see_peers(Peers peers) {
@@ -347,7 +347,7 @@ void World::see_peers(Peers peers) {
         row.status.head = block(3, false);
     }
     forget_failures();
-    give(PeersSeen{{{row}}});
+    send(PeersSeen{{{row}}});
 }
 
 void World::forget_failures() {
@@ -355,22 +355,22 @@ void World::forget_failures() {
     failed_stop_.reset();
 }
 
-void World::give(const Event& event) {
-    look_at(policy_.step(now_, event));
+void World::send(const Event& event) {
+    check_invariants(policy_.step(now_, event));
 }
 
 void World::violate(const std::string& what) {
-    if (broken_.empty()) broken_ = what;
+    if (violation_.empty()) violation_ = what;
 }
 
-void World::look_at(const Decision& decision) {
+void World::check_invariants(const Decision& decision) {
     for (const auto call : decision.abandon) {
         const auto found = std::find_if(in_flight_.begin(), in_flight_.end(),
                                         [&](const Action& action) { return action.call == call; });
         if (found == in_flight_.end()) continue;
         if (std::holds_alternative<StartSequencer>(found->task) ||
             std::holds_alternative<StopSequencer>(found->task))
-            ghost_ = found->task;
+            abandoned_call_ = found->task;
         in_flight_.erase(found);
     }
     for (const auto& reply : decision.replies)
@@ -380,7 +380,7 @@ void World::look_at(const Decision& decision) {
         }
     if (policy_.situation().paused != paused_) violate("the conductor is paused against its orders");
     for (const auto& action : decision.actions) {
-        look_at(action);
+        check_invariants(action);
         in_flight_.push_back(action);
     }
     finished_ = finished_ || decision.finished;
@@ -397,11 +397,11 @@ void World::look_at(const Decision& decision) {
     if (at_this_instant_ > 60) violate("work without end in one instant");
 }
 
-void World::look_at(const Action& action) {
+void World::check_invariants(const Action& action) {
     const auto& task = action.task;
     const bool starts = std::holds_alternative<StartSequencer>(task);
     const bool stops = std::holds_alternative<StopSequencer>(task);
-    const bool transfers = std::holds_alternative<TransferLead>(task);
+    const bool transfers = std::holds_alternative<TransferLeadership>(task);
 
     if (action.limit > 2s) violate("a call without a bound");
     if (paused_ && (starts || stops)) violate("quiet pause: start or stop while paused");
@@ -420,12 +420,13 @@ void World::look_at(const Action& action) {
         if (!go_ && peers_ == Peers::unasked) violate("a start before the peers were asked");
         if (empty_ && (go_ || (peers_ == Peers::silent && !waived_)))
             violate("silence is not consent: an empty cluster was started without reports from all voters");
-        if (fitness_ == Fitness::node_down) violate("a start although the node is known to be down");
+        if (node_health_ == NodeHealth::node_down) violate("a start although the node is known to be down");
     }
-    if (stops && leads_ && fitness_ == Fitness::well && !stopping_ && !policy_.situation().sibling)
+    if (stops && leads_ && node_health_ == NodeHealth::healthy && !stopping_ && !policy_.situation().sibling)
         violate("a healthy leader was stopped");
     // No failing action is repeated before its back-off has passed.
-    if (std::holds_alternative<ConfirmLead>(task) && failed_confirm_ && now_ - *failed_confirm_ < least_wait)
+    if (std::holds_alternative<ConfirmLeadership>(task) && failed_confirm_ &&
+        now_ - *failed_confirm_ < least_wait)
         violate("back-off: leadership is confirmed again at once");
     if (stops && failed_stop_ && now_ - *failed_stop_ < least_wait)
         violate("back-off: the sequencer is stopped again at once");
@@ -439,15 +440,15 @@ bool World::settled(bool as_leader) const {
     return !producing_ && s.active == Active::no && s.prev == LoopState{false, true, false};
 }
 
-std::string World::unsettled(bool as_leader) const {
+std::string World::liveness_error(bool as_leader) const {
     auto calm = *this;
     calm.budget = 1000000;
     calm.up_ = true;
     calm.forked_ = false;
-    calm.ghost_.reset();
+    calm.abandoned_call_.reset();
     if (calm.el_number_ < calm.fsm_number_ && !calm.postable_) calm.el_number_ = calm.fsm_number_;  // gossip
     if (calm.go_) calm.el_number_ = calm.fsm_number_;
-    calm.take({Turn::Kind::health, CallTarget::node, static_cast<std::uint8_t>(Fitness::well)});
+    calm.take({Turn::Kind::health, CallTarget::node, static_cast<std::uint8_t>(NodeHealth::healthy)});
     calm.see_peers(Peers::fine);
     if (as_leader != calm.leads_) calm.take({as_leader ? Turn::Kind::elect : Turn::Kind::depose});
     if (calm.paused_ && !calm.asked_to_resume_ && !calm.stopping_) calm.take({Turn::Kind::resume});
@@ -456,9 +457,9 @@ std::string World::unsettled(bool as_leader) const {
     auto cycle_at = calm.now_ + 1s;
     for (int guard = 0; guard < 2000 && calm.now_ < until; ++guard) {
         if (calm.settled(as_leader)) return {};
-        if (calm.flight(CallTarget::node))
+        if (calm.pending(CallTarget::node))
             calm.take({Turn::Kind::answer, CallTarget::node});
-        else if (calm.flight(CallTarget::raft))
+        else if (calm.pending(CallTarget::raft))
             calm.take({Turn::Kind::answer, CallTarget::raft});
         else if (const auto due = calm.policy_.next_deadline(); due && *due < cycle_at)
             calm.take({Turn::Kind::time});
@@ -470,7 +471,7 @@ std::string World::unsettled(bool as_leader) const {
         }
         // A pending transfer may still succeed once. The cluster then elects this member again.
         if (as_leader && !calm.leads_ && !calm.stopping_) calm.take({Turn::Kind::elect});
-        if (!calm.broken_.empty()) return calm.broken_;
+        if (!calm.violation_.empty()) return calm.violation_;
     }
     return calm.settled(as_leader) ? std::string{} : "progress: " + calm.fingerprint();
 }
@@ -480,11 +481,11 @@ std::string World::fingerprint() const {
     for (const bool flag : {leads_, up_, producing_, paused_, asked_to_resume_, empty_, stopping_, finished_,
                             waived_, forked_, confirmed_term_ == term_, yields_ > 0})
         text += flag ? '1' : '0';
-    for (const auto value : {fsm_number_, el_number_, static_cast<std::uint64_t>(fitness_),
+    for (const auto value : {fsm_number_, el_number_, static_cast<std::uint64_t>(node_health_),
                              static_cast<std::uint64_t>(peers_), static_cast<std::uint64_t>(budget)})
         text += std::to_string(value) + ",";
     if (confirmed_head_) text += std::to_string(confirmed_head_->number.value());
-    if (ghost_) text += name_of(*ghost_);
+    if (abandoned_call_) text += name_of(*abandoned_call_);
     for (const auto& failed : {failed_confirm_, failed_stop_})
         text += failed && now_ - *failed < least_wait ? 'f' : '-';
     return text;

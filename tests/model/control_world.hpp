@@ -12,16 +12,16 @@
 
 namespace conductor::control::model {
 
-enum class Fitness : std::uint8_t { well, stale, hard, node_down };
+enum class NodeHealth : std::uint8_t { healthy, stale, hard, node_down };
 enum class Peers : std::uint8_t { unasked, silent, fine, stalled, overridden };
-enum class Stand : std::uint8_t { level, one_behind, two_behind, ahead, forked };
+enum class NodeHead : std::uint8_t { at_head, one_behind, two_behind, ahead, forked };
 
 /// A deliberate fault, which shows that the search can find violations.
-enum class Planted : std::uint8_t { none, no_backoff, no_bound, deaf_to_override, deaf_to_silence, no_repair };
+enum class Planted : std::uint8_t { none, no_backoff, no_bound, ignores_override, ignores_silence, no_repair };
 
 /// The initial state.
-struct Origin {
-    Stand stand{Stand::level};
+struct InitialState {
+    NodeHead node_head{NodeHead::at_head};
     bool producing{false};
     bool paused{false};
     bool empty{false};  ///< nothing was ever committed
@@ -34,13 +34,13 @@ struct Origin {
 /// One thing that may happen next.
 struct Turn {
     enum class Kind : std::uint8_t {
-        time,         ///< the next deadline comes
-        cycle,        ///< a round of health checks ends with an unchanged status
-        answer,       ///< the call succeeds
-        refuse,       ///< the call fails without effect
-        lose_answer,  ///< the call takes effect, but its response is lost
-        hollow,       ///< a transfer reports success, but this member still leads
-        late_effect,  ///< an abandoned call takes effect
+        time,           ///< the next deadline comes
+        cycle,          ///< a round of health checks ends with an unchanged status
+        answer,         ///< the call succeeds
+        refuse,         ///< the call fails without effect
+        lose_answer,    ///< the call takes effect, but its response is lost
+        false_success,  ///< a transfer reports success, but this member still leads
+        late_effect,    ///< an abandoned call takes effect
         elect,
         depose,
         health,   ///< becomes `argument`
@@ -48,7 +48,7 @@ struct Turn {
         crash,    ///< the node is gone
         revive,   ///< the node is back, stopped
         block,    ///< the sequencer commits a block
-        sibling,  ///< a payload beside the head is refused
+        sibling,  ///< a conflicting payload at the head is refused
         pause,
         resume,
         waive,
@@ -62,30 +62,30 @@ struct Turn {
 
 class World {
 public:
-    explicit World(const Origin& origin);
+    explicit World(const InitialState& initial);
 
     /// All possible next turns. External events use up budget.
     [[nodiscard]] std::vector<Turn> turns() const;
     void take(const Turn& turn);
     /// The first violated invariant on the path to this state; empty if there is none.
-    [[nodiscard]] const std::string& broken() const { return broken_; }
+    [[nodiscard]] const std::string& violation() const { return violation_; }
     [[nodiscard]] std::string fingerprint() const;
     /// Checks liveness: ends all faults, makes this or another member leader, and answers every call. Returns
     /// an error unless the sequencer reaches the right state within a time limit.
-    [[nodiscard]] std::string unsettled(bool as_leader) const;
+    [[nodiscard]] std::string liveness_error(bool as_leader) const;
 
     int budget{0};
 
 private:
-    void give(const Event& event);
-    void look_at(const Decision& decision);
-    void look_at(const Action& action);
+    void send(const Event& event);
+    void check_invariants(const Decision& decision);
+    void check_invariants(const Action& action);
     void carry_out(CallTarget callee, bool effect, bool respond);
     [[nodiscard]] Answer perform(const Task& task);
     void see_peers(Peers peers);
     void violate(const std::string& what);
     void forget_failures();
-    [[nodiscard]] const Action* flight(CallTarget callee) const;
+    [[nodiscard]] const Action* pending(CallTarget callee) const;
     [[nodiscard]] Head fsm() const;
     [[nodiscard]] Head el() const;
     [[nodiscard]] bool settled(bool as_leader) const;
@@ -93,7 +93,7 @@ private:
     Instant now_{Duration{std::chrono::hours{1}}};
     Policy policy_;
     std::vector<Action> in_flight_;
-    std::optional<Task> ghost_;  ///< an abandoned call that may still reach the node
+    std::optional<Task> abandoned_call_;  ///< an abandoned call that may still reach the node
 
     Term term_{1};
     bool leads_{false};
@@ -110,7 +110,7 @@ private:
     std::uint64_t fsm_number_{5};
     std::uint64_t el_number_{5};
     bool forked_{false};
-    Fitness fitness_{Fitness::well};
+    NodeHealth node_health_{NodeHealth::healthy};
     Peers peers_{Peers::unasked};
 
     std::optional<Term> confirmed_term_;
@@ -119,7 +119,7 @@ private:
     std::optional<Instant> failed_confirm_;
     std::optional<Instant> failed_stop_;
     int at_this_instant_{0};
-    std::string broken_;
+    std::string violation_;
 };
 
 }  // namespace conductor::control::model

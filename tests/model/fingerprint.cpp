@@ -15,14 +15,14 @@ std::string Policy::fingerprint(Instant now) const {
     const auto since = [&](const std::optional<Instant>& when, Duration cap) {
         text += when ? std::to_string(std::min(now - *when, cap).count()) + "," : "-,";
     };
-    const auto& rows = settings_.rules;
+    const auto& rules = settings_.rules;
     for (const bool flag : {s_.leads,
                             s_.leader_known,
                             s_.in_cluster,
-                            s_.verdict.healthy,
-                            s_.verdict.only_stale,
-                            s_.verdict.only_partial,
-                            s_.verdict.only_faults,
+                            s_.health.healthy,
+                            s_.health.only_stale,
+                            s_.health.only_partial,
+                            s_.health.only_faults,
                             s_.prev.leader,
                             s_.prev.healthy,
                             s_.prev.active,
@@ -30,7 +30,7 @@ std::string Policy::fingerprint(Instant now) const {
                             s_.ready,
                             s_.stopping,
                             s_.sibling,
-                            s_.fell_idle,
+                            s_.needs_restart,
                             s_.transfer_failed,
                             s_.wait_is_over,
                             finished_,
@@ -47,20 +47,20 @@ std::string Policy::fingerprint(Instant now) const {
                             entry_.healthy,
                             entry_.active})
         text += flag ? '1' : '0';
-    put(static_cast<int>(s_.verdict.fault));
+    put(static_cast<int>(s_.health.fault));
     put(static_cast<int>(s_.active));
     put(static_cast<int>(s_.started_by));
     put(static_cast<int>(plan_));
     put(static_cast<int>(action_));
     put(backoff_.tries());
-    if (!s_.leader_known) since(s_.grace_from, rows.startup_grace_span);
-    since(s_.waiting_since, rows.recovery_grace);
-    if (s_.waiting_since) since(s_.progress_at, rows.progress_span);
-    since(s_.fault_transfer_at, s_.verdict.fault_cooldown.value_or(rows.fault_cooldown_span));
-    for (const auto* flight : {&node_, &raft_}) {
-        if (!*flight) continue;
-        text += name_of((*flight)->task);
-        until((*flight)->deadline);
+    if (!s_.leader_known) since(s_.grace_from, rules.startup_grace_span);
+    since(s_.waiting_since, rules.recovery_grace);
+    if (s_.waiting_since) since(s_.progress_at, rules.progress_span);
+    since(s_.fault_transfer_at, s_.health.fault_cooldown.value_or(rules.fault_cooldown_span));
+    for (const auto* pending : {&node_, &raft_}) {
+        if (!*pending) continue;
+        text += name_of((*pending)->task);
+        until((*pending)->deadline);
     }
     until(start_wait_);
     until(retry_at_);
@@ -91,10 +91,10 @@ std::string Policy::fingerprint(Instant now) const {
 std::string HandOverRun::fingerprint(Instant now) const {
     std::string text = "H" + std::to_string(static_cast<int>(stop_)) +
                        std::to_string(static_cast<int>(transfer_)) +
-                       std::to_string(static_cast<int>(order_.cause)) + (order_.stop ? "s" : "") +
-                       (ranked_ ? "r" : "") + (fallback_ ? "f" : "") + std::to_string(at_);
-    for (const auto& target : order_.targets) text += "," + target.text();
-    if (next_deadline()) text += std::to_string((soft_until_ - now).count());
+                       std::to_string(static_cast<int>(request_.cause)) + (request_.stop ? "s" : "") +
+                       (ranked_ ? "r" : "") + (fallback_ ? "f" : "") + std::to_string(target_index_);
+    for (const auto& target : request_.targets) text += "," + target.text();
+    if (next_deadline()) text += std::to_string((stop_soft_deadline_ - now).count());
     return text;
 }
 

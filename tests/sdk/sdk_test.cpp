@@ -9,7 +9,7 @@
 #include "tests/support/conductor_daemon.hpp"
 
 #define CONDUCTOR_TEST_PLUGINS ::conductor::test::examples()
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor;
 using namespace conductor::plugin;
@@ -47,7 +47,7 @@ bool installed(const std::string& command) {
 
 /// An opened instance of one example plugin.
 struct Example {
-    World world;
+    PluginHostFixture world;
     std::unique_ptr<Instance> instance;
 
     Example(const std::string& library, const std::string& id, std::vector<TomlEntry> options)

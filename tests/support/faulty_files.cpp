@@ -89,7 +89,7 @@ bool FaultyFiles::is_unreadable(const std::string& path, std::uint64_t offset, s
     });
 }
 
-std::size_t FaultyFiles::struck() const {
+std::size_t FaultyFiles::injected() const {
     const std::lock_guard lock{mutex_};
     return struck_;
 }

@@ -28,9 +28,9 @@ public:
     void plan(Fault fault);
     /// Makes this 4096-byte block unreadable in each file whose path contains `path_part`.
     void make_unreadable(std::string path_part, std::uint64_t block);
-    void clear();                              ///< removes all faults and unreadable blocks
-    [[nodiscard]] std::size_t struck() const;  ///< the number of injected failures
-    void count(std::string operation);         ///< starts to count this operation for counted()
+    void clear();                                ///< removes all faults and unreadable blocks
+    [[nodiscard]] std::size_t injected() const;  ///< the number of injected failures
+    void count(std::string operation);           ///< starts to count this operation for counted()
     [[nodiscard]] std::size_t counted() const;
     void write_at_most(std::size_t bytes);  ///< each write call; 0: no limit
     void hang_syncs(const std::string& path_part);

@@ -34,7 +34,7 @@ std::string Parameter::label() const {
 }
 
 std::string Parameter::description() const {
-    return help + (fallback.empty() ? "" : " Default: " + fallback + ".") +
+    return help + (default_value.empty() ? "" : " Default: " + default_value + ".") +
            (variable.empty() ? "" : " Variable: " + variable + ".");
 }
 

@@ -22,7 +22,7 @@ struct Parameter {
     std::string placeholder{};  ///< of an option's value; for a choice the alternatives: `table|json`
     std::string help{};
     Count count{Count::optional};
-    std::string fallback{};
+    std::string default_value{};
     std::string variable{};  ///< environment variable that sets it
     std::string alias{};     ///< `-o`
 

@@ -30,7 +30,7 @@ Facts defaults() {
     Facts out;
     for (const auto& option : config::options())
         out.emplace("policy." + std::string{option.name},
-                    option.need == config::Need::required ? "" : std::string{option.fallback});
+                    option.need == config::Need::required ? "" : std::string{option.default_value});
     return out;
 }
 

@@ -76,10 +76,10 @@ void ClusterPort::make(const control::Action& action, Done done) {
     if (const auto* task = std::get_if<control::RankTargets>(&action.task))
         return rank(*task, action.limit, std::move(done));
     if (raft_node_ == nullptr) return done(Failed{FailureKind::not_leader, "node is not the leader"});
-    if (std::holds_alternative<control::ConfirmLead>(action.task)) return confirm(std::move(done));
+    if (std::holds_alternative<control::ConfirmLeadership>(action.task)) return confirm(std::move(done));
     if (const auto* task = std::get_if<control::CommitPayload>(&action.task))
         return commit(task->block, std::move(done));
-    const auto* task = std::get_if<control::TransferLead>(&action.task);
+    const auto* task = std::get_if<control::TransferLeadership>(&action.task);
     CONDUCTOR_CHECK(task != nullptr);  // all other tasks go to NodePort
     transfer(*task, std::move(done));
 }
@@ -106,7 +106,7 @@ void ClusterPort::commit(const peer_status::Head& block, Done done) {
                        });
 }
 
-void ClusterPort::transfer(const control::TransferLead& task, Done done) {
+void ClusterPort::transfer(const control::TransferLeadership& task, Done done) {
     raft_node_->transfer(task.target,
                          [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
                              if (result) return done(control::Done{});

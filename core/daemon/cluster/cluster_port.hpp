@@ -40,7 +40,7 @@ private:
     void confirm(Done done);
     void commit(const peer_status::Head& block, Done done);
     void rank(const control::RankTargets& task, Duration limit, Done done);
-    void transfer(const control::TransferLead& task, Done done);
+    void transfer(const control::TransferLeadership& task, Done done);
     [[nodiscard]] plugin::TransferRequest request_of(const control::RankTargets& task) const;
 
     ServerId self_;

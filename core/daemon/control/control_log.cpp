@@ -36,9 +36,9 @@ void ControlLog::write_log(const control::Line& line) {
     auto& logger = logging::global();
     if (!logger.enabled(line.level)) return;
     std::vector<logging::Field> fields;
-    fields.reserve(line.facts.size() + 1);
-    for (const auto& fact : line.facts)
-        std::visit([&](const auto& value) { fields.push_back({fact.key, value}); }, fact.value);
+    fields.reserve(line.fields.size() + 1);
+    for (const auto& field : line.fields)
+        std::visit([&](const auto& value) { fields.push_back({field.key, value}); }, field.value);
     if (*line.event != '\0') fields.push_back({"event", line.event});
     logger.log(line.level, line.message, fields);
 }
@@ -66,10 +66,10 @@ void ControlLog::check_ended(std::size_t check, Duration took, const control::Fi
         {{"check", name}, {"reason", found.reason}, {"detail", found.detail}, {"event", "check_unhealthy"}});
 }
 
-void ControlLog::round_ended(const control::HealthStatus& verdict) {
-    metrics_.health_checked(verdict.text);
-    const bool was_healthy = std::exchange(was_healthy_, verdict.healthy);
-    if (!verdict.healthy) return;
+void ControlLog::round_ended(const control::HealthStatus& health) {
+    metrics_.health_checked(health.text);
+    const bool was_healthy = std::exchange(was_healthy_, health.healthy);
+    if (!health.healthy) return;
     logging::log(compat_ || !was_healthy ? logging::Level::info : logging::Level::debug,
                  "sequencer is healthy");
 }

@@ -22,9 +22,9 @@ public:
 
     void write_log(const control::Line& line) override;
     void count(const control::Count& counted) override;
-    void round_ended(const control::HealthStatus& verdict) override;
+    void round_ended(const control::HealthStatus& health) override;
     void check_ended(std::size_t check, Duration took, const control::Finding& found) override;
-    void turned(Duration took) override { metrics_.loop_time.observe(took); }
+    void turn_ended(Duration took) override { metrics_.loop_time.observe(took); }
 
 private:
     bool compat_;

@@ -109,8 +109,8 @@ peer_status::Status ControlRuntime::status_with(const std::optional<peer_status:
     out.version = deps_.version;
     out.lease_timeout = settings_.raft.lease_timeout;
     // The loop assumes health until the first check has ended. Other members must see "unknown" instead.
-    if (control_loop_.verdict_since())
-        out.health = control::own_health(situation.verdict, el_head, stored_head());
+    if (control_loop_.health_since())
+        out.health = control::own_health(situation.health, el_head, stored_head());
     out.paused = peer_status::tristate(situation.paused);
     out.overridden = peer_status::tristate(situation.overridden);
     if (situation.active == control::Active::no || situation.sequencing()) out.active = situation.active;
@@ -127,8 +127,8 @@ control::HealthReport ControlRuntime::health_report() const {
         return wall - (now - *at);
     };
     control::HealthReport out;
-    out.verdict = control_loop_.policy().situation().verdict;
-    out.since = to_unix_time(control_loop_.verdict_since());
+    out.health = control_loop_.policy().situation().health;
+    out.since = to_unix_time(control_loop_.health_since());
     auto reports = control_loop_.health_report();
     const auto plugin_ids = deps_.plugins.check_plugin_ids();
     CONDUCTOR_CHECK(reports.size() == plugin_ids.size());

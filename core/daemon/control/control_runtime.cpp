@@ -42,7 +42,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
           health_scheduler_settings(settings, deps_.plugins.plans()),
           {core_loop_, node_, cluster_port_, log_, deps_.plugins.checks(),
            [this](const control::Eligibility& eligibility) { cluster_port_.set_eligibility(eligibility); },
-           deps_.request_stop, [this] { return leader_contact(); }}},
+           deps_.request_exit, [this] { return leader_contact(); }}},
       peers_{deps_.core, settings, std::move(deps_.peers),
              [this](peer_status::View view) {
                  if (settings_.raft.fast_failover) cluster_port_.peers_seen(view, settings_.raft.lease_timeout);
@@ -196,7 +196,7 @@ void ControlRuntime::update_gauges() {
     const auto& policy = control_loop_.policy();
     const auto& situation = policy.situation();
     deps_.metrics.leader.set(situation.leads);
-    deps_.metrics.healthy.set(situation.verdict.healthy);
+    deps_.metrics.healthy.set(situation.health.healthy);
     deps_.metrics.active.set(situation.sequencing());
     deps_.metrics.ready.set(!control_loop_.stopped() && readiness_.not_ready().empty());
     deps_.metrics.unstored_publishing.set(reminders_.publishes_unstored());

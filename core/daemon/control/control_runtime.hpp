@@ -41,7 +41,7 @@ public:
         ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
-        std::function<void()> request_stop;                 ///< an operator asks the process to stop
+        std::function<void()> request_exit;                 ///< an operator asks the process to stop
         std::function<void(bool)> save_started_by_hand;     ///< keeps that fact across a restart
     };
     /// `settings` and all references in `deps` outlive this object.

@@ -40,7 +40,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
     out.backoff.seed = seed;
     out.yield_when_idle = values.flag("paused.yield-leadership");
     out.transfer_at_shutdown = values.flag("shutdown.transfer-leadership");
-    out.fencing = values.flag("control.warn-active-sequencer");
+    out.warn_active_sequencer = values.flag("control.warn-active-sequencer");
     out.stop_soft_timeout = values.duration("control.stop-soft-timeout");
     out.node_limit = settings.node.timeout;
     out.refresh_limit = std::min(out.refresh_limit, settings.node.timeout);
@@ -52,7 +52,7 @@ control::PolicySettings policy_settings(const config::Settings& settings, std::u
 control::HealthSchedulerSettings health_scheduler_settings(const config::Settings& settings,
                                                            std::vector<control::CheckPlan> plans) {
     control::HealthSchedulerSettings out;
-    out.beat = settings.health.interval;
+    out.round_interval = settings.health.interval;
     out.wall_tolerance = std::max<Duration>(settings.health.unsafe_interval, 1s);
     out.checks = std::move(plans);
     return out;

@@ -8,7 +8,7 @@ namespace conductor::daemon {
 namespace {
 
 std::string error_of_line(const control::Line& line) {
-    for (const auto& fact : line.facts) {
+    for (const auto& fact : line.fields) {
         const auto* value = std::get_if<std::string>(&fact.value);
         if (value != nullptr && std::string_view{fact.key} == "err") return *value;
     }
@@ -20,7 +20,7 @@ std::string reason_to_give_up(const control::Situation& situation) {
     if (!situation.leads) return "it is not the leader";
     if (situation.paused) return "it is paused";
     if (!situation.ready) return "it is not ready";
-    return situation.verdict.text;
+    return situation.health.text;
 }
 
 }  // namespace
@@ -57,7 +57,7 @@ void LeadershipHistory::operator_transfer(const ServerId& target) {
 
 void LeadershipHistory::observe(const control::Line& line, const control::Situation& situation) {
     const std::string_view event{line.event};
-    const auto& health = situation.verdict;
+    const auto& health = situation.health;
     if (event == "health_changed" && situation.leads && !health.healthy) {
         add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
     } else if (event == "lead_handed_on" || event == "seq_start_failed") {

@@ -117,7 +117,7 @@ asio::awaitable<void> Acceptor::accept() {
 void Acceptor::refused(const asio::ip::address& from) {
     if (refused_.size() >= max_logged_refusals || !refused_.insert(from).second) return;
     logging::warn("raft connection refused, it comes from outside raft.allow-cidr",
-                  {{"from", plain(from).to_string()}, {"event", "raft_not_allowed"}});
+                  {{"from", unmap_ipv4(from).to_string()}, {"event", "raft_not_allowed"}});
 }
 
 asio::awaitable<void> Acceptor::serve(Peer peer) {

@@ -20,7 +20,7 @@ Result<AllowList, ErrorText> AllowList::parse(const std::vector<std::string>& ne
 
 bool AllowList::admits(const ip::address& address) const {
     if (networks_.empty()) return true;
-    const auto from = plain(address);
+    const auto from = unmap_ipv4(address);
     return std::ranges::any_of(networks_, [&](const IpNetwork& network) {
         return from.is_v4() ? network.contains(from.to_v4().to_bytes())
                             : network.contains(from.to_v6().to_bytes());

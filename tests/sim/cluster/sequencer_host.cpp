@@ -147,7 +147,7 @@ void SequencerHost::write_log(const control::Line& line) {
     if (!env_.trace.enabled()) return;
     std::ostringstream text;
     text << node_.sender().id << " logs: " << line.message;
-    for (const auto& fact : line.facts) {
+    for (const auto& fact : line.fields) {
         text << ' ' << fact.key << '=';
         std::visit([&](const auto& value) { text << value; }, fact.value);
     }
@@ -215,7 +215,7 @@ void SequencerHost::cluster_call(const control::Action& action, std::function<vo
         later({}, [done, what = std::move(what)] { done(what); });
     };
     if (std::holds_alternative<control::RankTargets>(action.task)) return answer(control::Ranked{});
-    if (std::holds_alternative<control::ConfirmLead>(action.task)) {
+    if (std::holds_alternative<control::ConfirmLeadership>(action.task)) {
         const auto out = env_.checker.newest_block();
         return node_.confirm([this, out, answer](std::optional<control::Confirmed> confirmed) {
             if (!confirmed) return answer(failed(control::FailureKind::not_leader, "node is not the leader"));
@@ -223,7 +223,7 @@ void SequencerHost::cluster_call(const control::Action& action, std::function<vo
             answer(*confirmed);
         });
     }
-    if (const auto* request = std::get_if<control::TransferLead>(&action.task)) {
+    if (const auto* request = std::get_if<control::TransferLeadership>(&action.task)) {
         return node_.transfer(request->target, [this, answer](bool handed) {
             if (handed) note_transfer();
             if (handed) return answer(control::Done{});

@@ -120,25 +120,25 @@ private:
         if (crashes) faulty.plan({"", "", EIO, pick(0, 1) == 0 ? pick(0, 60) : pick(0, 400), false});
         auto store = LogStore::open(faulty, CrashRun::options());
         if (!store) {
-            if (faulty.struck() == 0) fault_ = "open: " + store.error().text;
+            if (faulty.injected() == 0) fault_ = "open: " + store.error().text;
             return false;
         }
-        if (faulty.struck() > 0) return false;  // injected read errors make its report unreliable
+        if (faulty.injected() > 0) return false;  // injected read errors make its report unreliable
         check_recovery(**store);
         if (!fault_.empty()) {
-            if (faulty.struck() > 0) fault_.clear();
+            if (faulty.injected() > 0) fault_.clear();
             return false;
         }
-        if (faulty.struck() > 0) return false;
+        if (faulty.injected() > 0) return false;
         for (auto steps = pick(0, 12); steps > 0; --steps) {
             const auto done = pick(0, 7) == 0 ? (*store)->idle() : write(**store);
             if (done) continue;
-            if (faulty.struck() == 0) fault_ = "write: " + done.error().text;
+            if (faulty.injected() == 0) fault_ = "write: " + done.error().text;
             return false;
         }
         const auto sealed = (*store)->idle().has_value();
-        if (!sealed && faulty.struck() == 0) fault_ = "idle";
-        return sealed && faulty.struck() == 0;
+        if (!sealed && faulty.injected() == 0) fault_ = "idle";
+        return sealed && faulty.injected() == 0;
     }
 
     // ---- checks after a start ----

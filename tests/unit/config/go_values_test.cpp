@@ -105,9 +105,9 @@ TEST_CASE("log levels are known by both spellings in any case", "[config]") {
 
 TEST_CASE("the default of every option parses and is written back unchanged", "[config]") {
     for (const auto& option : options()) {
-        if (option.fallback.empty()) continue;
+        if (option.default_value.empty()) continue;
         CAPTURE(option.name);
-        for (const auto text : {option.fallback, option.go_fallback.value_or(option.fallback)}) {
+        for (const auto text : {option.default_value, option.go_default.value_or(option.default_value)}) {
             const auto value = parse_value(option, text);
             REQUIRE(value.has_value());
             const auto written = write_value(option, *value);

@@ -76,7 +76,7 @@ std::string description(const Option& option) {
     auto out = conductor::text::join(conductor::text::split(option.help, '\n'), " ");
     if (!out.ends_with('.')) out += '.';
     if (const auto note = notes.find(option.name); note != notes.end()) out += note->second;
-    if (option.go_fallback) out += " Default under compat=go: " + std::string{*option.go_fallback} + ".";
+    if (option.go_default) out += " Default under compat=go: " + std::string{*option.go_default} + ".";
     if (!option.no_effect.empty()) out += " No effect: " + std::string{option.no_effect} + ".";
     return out;
 }
@@ -97,8 +97,8 @@ std::string toml_sample(const Option& option) {
         {"pprof.type", "cpu"},
         {"raft.server.id", "seq-1"},
         {"raft.storage.dir", "/var/lib/conductord"}};
-    auto sample =
-        without_default.contains(option.name) ? without_default.at(option.name) : std::string{option.fallback};
+    auto sample = without_default.contains(option.name) ? without_default.at(option.name)
+                                                        : std::string{option.default_value};
     if (option.type == Type::list)
         return sample.empty()
                    ? "[]"
@@ -133,10 +133,10 @@ std::string example_file() {
 }
 
 std::string reference_row(const Option& option) {
-    std::string fallback =
-        "`" + conductor::text::join(conductor::text::split(option.fallback, ','), "`, `") + "`";
-    if (option.fallback.empty() || !option.alias_of.empty()) fallback = "–";
-    if (option.need == Need::required) fallback = "required";
+    std::string default_value =
+        "`" + conductor::text::join(conductor::text::split(option.default_value, ','), "`, `") + "`";
+    if (option.default_value.empty() || !option.alias_of.empty()) default_value = "–";
+    if (option.need == Need::required) default_value = "required";
     std::string names = "`--" + std::string{option.name} + "`";
     if (option.has_variable) names += "<br>`" + variable_of(option) + "`";
     std::string meaning;
@@ -145,7 +145,7 @@ std::string reference_row(const Option& option) {
         meaning += " Not a TOML key.";
     else if (file_key_of(option) != option.name)
         meaning += " TOML key: `" + file_key_of(option) + "`.";
-    return "| " + names + " | " + type_name(option) + " | " + fallback + " | " + meaning + " |\n";
+    return "| " + names + " | " + type_name(option) + " | " + default_value + " | " + meaning + " |\n";
 }
 
 std::string reference_page() {
@@ -164,7 +164,7 @@ std::string environment() {
         if (variable_of(option).empty()) continue;
         const bool shown = option.need != Need::required;
         out += "\n" + wrapped(help_of(option), "# ", 110) + "#" + variable_of(option) + "=" +
-               (shown ? std::string{option.fallback} : "") + "\n";
+               (shown ? std::string{option.default_value} : "") + "\n";
     }
     return out;
 }
@@ -192,8 +192,8 @@ std::string man_page_options() {
         out += ".TP\n\\fB\\-\\-" + roff(std::string{option.name}) + "\\fR" +
                (option.type == Type::boolean ? "" : " \\fIvalue\\fR") + "\n";
         out += roff(wrapped(help_of(option), "", 100));
-        if (option.need != Need::required && !option.fallback.empty())
-            out += ".br\nDefault: \\fB" + roff(std::string{option.fallback}) + "\\fR.\n";
+        if (option.need != Need::required && !option.default_value.empty())
+            out += ".br\nDefault: \\fB" + roff(std::string{option.default_value}) + "\\fR.\n";
         if (const auto variable = variable_of(option); !variable.empty())
             out += ".br\nVariable: \\fB" + variable + "\\fR.\n";
     }

@@ -54,10 +54,10 @@ TEST_CASE("jitter only ever adds, by less than a quarter, and the same seed give
 TEST_CASE("every task has a target and a name", "[control][action]") {
     CHECK(target_of(Task{AskActive{}}) == CallTarget::node);
     CHECK(target_of(Task{StopSequencer{}}) == CallTarget::node);
-    CHECK(target_of(Task{ConfirmLead{}}) == CallTarget::raft);
-    CHECK(target_of(Task{TransferLead{}}) == CallTarget::raft);
+    CHECK(target_of(Task{ConfirmLeadership{}}) == CallTarget::raft);
+    CHECK(target_of(Task{TransferLeadership{}}) == CallTarget::raft);
     CHECK(std::string{name_of(Task{FetchPayload{}})} == "fetch");
-    CHECK(std::string{name_of(Task{TransferLead{}})} == "transfer");
+    CHECK(std::string{name_of(Task{TransferLeadership{}})} == "transfer");
     CHECK(std::string{name_of(FailureKind::other)} == "other");
     CHECK(std::string{name_of(StartRefusal::start_failed)} == "start_failed");
 }

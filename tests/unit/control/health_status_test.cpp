@@ -22,26 +22,26 @@ const Instant t0 = start_of_time;
 
 }  // namespace
 
-TEST_CASE("before any check has answered the sequencer counts as healthy", "[control][verdict]") {
-    CHECK(HealthAggregator{{gate("a"), gate("b")}}.verdict(t0).healthy);
-    CHECK(HealthAggregator{{}}.verdict(t0).healthy);
+TEST_CASE("before any check has answered the sequencer counts as healthy", "[control][health]") {
+    CHECK(HealthAggregator{{gate("a"), gate("b")}}.health(t0).healthy);
+    CHECK(HealthAggregator{{}}.health(t0).healthy);
 }
 
-TEST_CASE("each fault class has op-conductor's error text", "[control][verdict]") {
-    CHECK(identity(FaultClass::stale, "x") == "sequencer is not healthy");
-    CHECK(identity(FaultClass::hard, "") == "sequencer is not healthy");
-    CHECK(identity(FaultClass::hard, "disk") == "sequencer is not healthy: disk");
-    CHECK(identity(FaultClass::node_down, "") == "cannot connect to sequencer rpc endpoints");
-    CHECK(identity(FaultClass::supervisor_down, "") == "cannot connect to supervisor rpc endpoint");
-    CHECK(identity(FaultClass::builder_unreachable, "") == "cannot connect to rollup boost rpc endpoints");
-    CHECK(identity(FaultClass::builder_down, "") == "rollup boost is not healthy");
-    CHECK(identity(FaultClass::builder_partial, "") ==
+TEST_CASE("each fault class has op-conductor's error text", "[control][health]") {
+    CHECK(error_text(FaultClass::stale, "x") == "sequencer is not healthy");
+    CHECK(error_text(FaultClass::hard, "") == "sequencer is not healthy");
+    CHECK(error_text(FaultClass::hard, "disk") == "sequencer is not healthy: disk");
+    CHECK(error_text(FaultClass::node_down, "") == "cannot connect to sequencer rpc endpoints");
+    CHECK(error_text(FaultClass::supervisor_down, "") == "cannot connect to supervisor rpc endpoint");
+    CHECK(error_text(FaultClass::builder_unreachable, "") == "cannot connect to rollup boost rpc endpoints");
+    CHECK(error_text(FaultClass::builder_down, "") == "rollup boost is not healthy");
+    CHECK(error_text(FaultClass::builder_partial, "") ==
           "rollup boost is partially healthy, meaning that rbuilder is not healthy but the execution client is "
           "healthy");
 }
 
 TEST_CASE("the first failing gate in configured order gives the text, whichever answered first",
-          "[control][verdict]") {
+          "[control][health]") {
     HealthAggregator fold{{gate("node"), gate("builder")}};
     CHECK(fold.record(t0, 1, bad(FaultClass::builder_down)).text == "rollup boost is not healthy");
     const auto both = fold.record(t0, 0, bad(FaultClass::node_down));
@@ -51,7 +51,7 @@ TEST_CASE("the first failing gate in configured order gives the text, whichever 
     CHECK(fold.record(t0, 1, good).healthy);
 }
 
-TEST_CASE("an advice check does not affect the status", "[control][verdict]") {
+TEST_CASE("an advice check does not affect the status", "[control][health]") {
     auto advice = gate("hint");
     advice.role = CheckRole::advice;
     HealthAggregator fold{{advice}};
@@ -60,14 +60,14 @@ TEST_CASE("an advice check does not affect the status", "[control][verdict]") {
     CHECK(fold.report(t0)[0].reason == "x");
 }
 
-TEST_CASE("a degraded gate makes the status healthy and degraded", "[control][verdict]") {
+TEST_CASE("a degraded gate makes the status healthy and degraded", "[control][health]") {
     HealthAggregator fold{{gate("a")}};
-    const auto verdict = fold.record(t0, 0, {.status = CheckStatus::degraded, .reason = {}, .detail = {}});
-    CHECK(verdict.healthy);
-    CHECK(verdict.degraded);
+    const auto health = fold.record(t0, 0, {.status = CheckStatus::degraded, .reason = {}, .detail = {}});
+    CHECK(health.healthy);
+    CHECK(health.degraded);
 }
 
-TEST_CASE("the status changes only after the configured number of equal results", "[control][verdict]") {
+TEST_CASE("the status changes only after the configured number of equal results", "[control][health]") {
     auto check = gate("a");
     check.failures_to_unhealthy = 3;
     check.successes_to_healthy = 2;
@@ -84,13 +84,13 @@ TEST_CASE("the status changes only after the configured number of equal results"
     CHECK(fold.record(t0, 0, good).healthy);
 }
 
-TEST_CASE("by default one sample decides, as in Go", "[control][verdict]") {
+TEST_CASE("by default one sample decides, as in Go", "[control][health]") {
     HealthAggregator fold{{gate("a")}};
     CHECK_FALSE(fold.record(t0, 0, bad(FaultClass::stale)).healthy);
     CHECK(fold.record(t0, 0, good).healthy);
 }
 
-TEST_CASE("a failing gate that changes its reason changes the text at once", "[control][verdict]") {
+TEST_CASE("a failing gate that changes its reason changes the text at once", "[control][health]") {
     auto check = gate("a");
     check.failures_to_unhealthy = 3;
     HealthAggregator fold{{check}};
@@ -98,27 +98,26 @@ TEST_CASE("a failing gate that changes its reason changes the text at once", "[c
     CHECK(fold.record(t0, 0, bad(FaultClass::node_down)).fault == FaultClass::node_down);
 }
 
-TEST_CASE("the status has the longest cooldown of the failing gates", "[control][verdict][plugin-abi-7.4]") {
+TEST_CASE("the status has the longest cooldown of the failing gates", "[control][health]") {
     auto quick = gate("quick");
     quick.fault_cooldown = 10s;
     auto slow = gate("slow");
     slow.fault_cooldown = 90s;
     HealthAggregator fold{{quick, slow, gate("usual")}};
-    CHECK_FALSE(fold.verdict(t0).fault_cooldown.has_value());
+    CHECK_FALSE(fold.health(t0).fault_cooldown.has_value());
     CHECK(fold.record(t0, 0, bad(FaultClass::hard)).fault_cooldown == 10s);
     CHECK(fold.record(t0, 2, bad(FaultClass::hard)).fault_cooldown == 60s);
     CHECK(fold.record(t0, 1, bad(FaultClass::hard)).fault_cooldown == 90s);
 }
 
-TEST_CASE("a check without a result keeps its last one for hold_for, then fails",
-          "[control][verdict][plugin-abi-7.4]") {
+TEST_CASE("a check without a result keeps its last one for hold_for, then fails", "[control][health]") {
     const bool was_good = GENERATE(true, false);
     HealthAggregator fold{{gate("disk")}};
     (void)fold.record(t0, 0, was_good ? good : bad(FaultClass::stale));
     CHECK(fold.record(t0 + 1s, 0, cannot_look).healthy == was_good);
     CHECK(fold.next_deadline(t0 + 1s) == t0 + 4s);
     CHECK(fold.record(t0 + 2s, 0, cannot_look).healthy == was_good);
-    const auto late = fold.verdict(t0 + 4s);
+    const auto late = fold.health(t0 + 4s);
     CHECK_FALSE(late.healthy);
     CHECK(late.only_faults);
     CHECK(late.fault == FaultClass::hard);
@@ -128,17 +127,17 @@ TEST_CASE("a check without a result keeps its last one for hold_for, then fails"
     CHECK_FALSE(fold.next_deadline(t0 + 5s).has_value());
 }
 
-TEST_CASE("a missing result can be configured to fail at once or never", "[control][verdict][plugin-abi-7.4]") {
+TEST_CASE("a missing result can be configured to fail at once or never", "[control][health]") {
     auto check = gate("a");
     check.on_unknown = OnUnknown::unhealthy;
     CHECK_FALSE(HealthAggregator{{check}}.record(t0, 0, cannot_look).healthy);
     check.on_unknown = OnUnknown::healthy;
     HealthAggregator fold{{check}};
     (void)fold.record(t0, 0, cannot_look);
-    CHECK(fold.verdict(t0 + 1h).healthy);
+    CHECK(fold.health(t0 + 1h).healthy);
 }
 
-TEST_CASE("op-conductor's checks add no reason to the error text", "[control][verdict][S-47]") {
+TEST_CASE("op-conductor's checks add no reason to the error text", "[control][health][S-47]") {
     auto check = gate("op-node");
     check.names_reason = false;
     HealthAggregator fold{{check}};
@@ -146,32 +145,35 @@ TEST_CASE("op-conductor's checks add no reason to the error text", "[control][ve
 }
 
 TEST_CASE("the status tells whether staleness, the builder or missing results are the only cause",
-          "[control][verdict]") {
+          "[control][health]") {
     HealthAggregator fold{{gate("a"), gate("b")}};
-    auto verdict = fold.record(t0, 0, bad(FaultClass::stale));
-    CHECK(verdict.only_stale);
-    CHECK_FALSE(verdict.only_partial);
-    CHECK_FALSE(verdict.only_faults);
-    verdict = fold.record(t0, 1, bad(FaultClass::builder_partial));
-    CHECK_FALSE(verdict.only_stale);
-    CHECK_FALSE(verdict.only_partial);
+    auto health = fold.record(t0, 0, bad(FaultClass::stale));
+    CHECK(health.only_stale);
+    CHECK_FALSE(health.only_partial);
+    CHECK_FALSE(health.only_faults);
+    health = fold.record(t0, 1, bad(FaultClass::builder_partial));
+    CHECK_FALSE(health.only_stale);
+    CHECK_FALSE(health.only_partial);
     CHECK(fold.record(t0, 0, good).only_partial);
 }
 
-TEST_CASE("the health reported to other members follows from status and heads", "[control][verdict]") {
-    HealthStatus verdict;
-    CHECK(own_health(verdict, block(7), block(7)) == peer_status::Health::healthy);
-    verdict.degraded = true;
-    CHECK(own_health(verdict, block(7), block(7)) == peer_status::Health::degraded);
-    CHECK(own_health(sick(FaultClass::builder_partial), block(7), block(7)) == peer_status::Health::degraded);
-    CHECK(own_health(sick(FaultClass::stale), block(7), block(7)) == peer_status::Health::stalled);
-    CHECK(own_health(sick(FaultClass::stale), block(6), block(7)) == peer_status::Health::unhealthy);
-    CHECK(own_health(sick(FaultClass::stale), std::nullopt, std::nullopt) == peer_status::Health::unhealthy);
-    CHECK(own_health(sick(FaultClass::hard), block(7), block(7)) == peer_status::Health::unhealthy);
+TEST_CASE("the health reported to other members follows from status and heads", "[control][health]") {
+    HealthStatus health;
+    CHECK(own_health(health, block(7), block(7)) == peer_status::Health::healthy);
+    health.degraded = true;
+    CHECK(own_health(health, block(7), block(7)) == peer_status::Health::degraded);
+    CHECK(own_health(unhealthy_status(FaultClass::builder_partial), block(7), block(7)) ==
+          peer_status::Health::degraded);
+    CHECK(own_health(unhealthy_status(FaultClass::stale), block(7), block(7)) == peer_status::Health::stalled);
+    CHECK(own_health(unhealthy_status(FaultClass::stale), block(6), block(7)) ==
+          peer_status::Health::unhealthy);
+    CHECK(own_health(unhealthy_status(FaultClass::stale), std::nullopt, std::nullopt) ==
+          peer_status::Health::unhealthy);
+    CHECK(own_health(unhealthy_status(FaultClass::hard), block(7), block(7)) == peer_status::Health::unhealthy);
 }
 
-TEST_CASE("a jump of the wall clock drops one result per check", "[control][verdict]") {
-    WallWatch watch{3s};
+TEST_CASE("a jump of the wall clock drops one result per check", "[control][health]") {
+    ClockJumpDetector watch{3s};
     CHECK_FALSE(watch.jumped(t0, 1000s));
     CHECK_FALSE(watch.jumped(t0 + 10s, 1010s));
     CHECK_FALSE(watch.jumped(t0 + 11s, 1014s));
@@ -187,7 +189,7 @@ TEST_CASE("a jump of the wall clock drops one result per check", "[control][verd
 }
 
 TEST_CASE("the report lists every check in configured order with the time of its last change",
-          "[control][verdict]") {
+          "[control][health]") {
     HealthAggregator fold{{gate("a"), gate("b")}};
     (void)fold.record(t0, 0, good);
     (void)fold.record(t0 + 1s, 0, bad(FaultClass::stale, "age"));

@@ -19,9 +19,9 @@ PolicySettings paused_settings() {
 
 TEST_CASE("a resume is refused where the node does not answer, and the conductor stays paused",
           "[control][policy]") {
-    Loop loop{paused_settings()};
+    PolicyDriver loop{paused_settings()};
     loop.refreshed(false);
-    loop.give(ResumeRequest{OperatorRequestId{1}});
+    loop.send(ResumeRequest{OperatorRequestId{1}});
     loop.fail("active", FailureKind::unreachable, "connection refused");
     REQUIRE(loop.replies.size() == 1);
     CHECK(loop.replies[0].error ==
@@ -30,17 +30,17 @@ TEST_CASE("a resume is refused where the node does not answer, and the conductor
 }
 
 TEST_CASE("a resume does not wait longer than the limit for a node that hangs", "[control][policy]") {
-    Loop loop{paused_settings()};
-    loop.give(ResumeRequest{OperatorRequestId{1}});
+    PolicyDriver loop{paused_settings()};
+    loop.send(ResumeRequest{OperatorRequestId{1}});
     loop.pass(5s);
     REQUIRE(loop.replies.size() == 1);
     CHECK_FALSE(loop.replies[0].error.empty());
 }
 
 TEST_CASE("a pause that overtakes a resume wins", "[control][policy]") {
-    Loop loop{paused_settings()};
-    loop.give(ResumeRequest{OperatorRequestId{1}});
-    loop.give(PauseRequest{OperatorRequestId{2}});
+    PolicyDriver loop{paused_settings()};
+    loop.send(ResumeRequest{OperatorRequestId{1}});
+    loop.send(PauseRequest{OperatorRequestId{2}});
     REQUIRE(loop.replies.size() == 2);
     CHECK(loop.replies[0].request_id == OperatorRequestId{2});
     CHECK_FALSE(loop.replies[1].error.empty());
@@ -49,18 +49,18 @@ TEST_CASE("a pause that overtakes a resume wins", "[control][policy]") {
 }
 
 TEST_CASE("a pause abandons any call in flight", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     const bool transferring = GENERATE(true, false);
     if (transferring) {
         loop.answer("stop", Done{});
         loop.answer("rank", Ranked{});
-        CHECK(loop.is_flying("transfer"));
+        CHECK(loop.is_pending("transfer"));
     }
-    loop.give(PauseRequest{OperatorRequestId{1}});
-    CHECK_FALSE(loop.is_flying("stop"));
-    CHECK_FALSE(loop.is_flying("transfer"));
+    loop.send(PauseRequest{OperatorRequestId{1}});
+    CHECK_FALSE(loop.is_pending("stop"));
+    CHECK_FALSE(loop.is_pending("transfer"));
     loop.called.clear();
     loop.refreshed(true);
     loop.pass(60s);
@@ -69,10 +69,10 @@ TEST_CASE("a pause abandons any call in flight", "[control][policy]") {
 
 TEST_CASE("a leader elected while paused yields once, to a member known healthy and unpaused",
           "[control][policy][S-64]") {
-    Loop loop{paused_settings(), {silent_peer(peer_b), peer(peer_c)}};
+    PolicyDriver loop{paused_settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.refreshed(false);
     loop.lead();
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_c);
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
     loop.fail("transfer");
     loop.pass(60s);
     loop.see({peer(peer_b), peer(peer_c)});
@@ -89,21 +89,21 @@ TEST_CASE("a leader elected while paused stays leader with a warning if no succe
           "[control][policy][S-25]") {
     auto paused_b = peer(peer_b);
     paused_b.status.paused = peer_status::Tristate::yes;
-    Loop loop{paused_settings(), {paused_b, silent_peer(peer_c)}};
+    PolicyDriver loop{paused_settings(), {paused_b, silent_peer(peer_c)}};
     loop.refreshed(false);
     loop.lead();
     loop.pass(10s);
     CHECK(loop.count_of("transfer") == 0);
-    CHECK(loop.fact("leading while paused, and no other member is known to be able to take over", "server") ==
+    CHECK(loop.field("leading while paused, and no other member is known to be able to take over", "server") ==
           "seq-0");
     loop.see({peer(peer_b), silent_peer(peer_c)});
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_b);
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_b);
 }
 
 TEST_CASE("a successor is chosen by health, then by head", "[control][policy]") {
     auto high = peer(peer_c);
     high.status.head = block(11);
-    Loop loop{paused_settings(), {peer(peer_b), high}};
+    PolicyDriver loop{paused_settings(), {peer(peer_b), high}};
     loop.refreshed(false);
     SECTION("by head") {
         loop.lead();
@@ -112,21 +112,21 @@ TEST_CASE("a successor is chosen by health, then by head", "[control][policy]") 
         loop.see({peer(peer_b, peer_status::Health::stalled), peer(peer_c)});
         loop.lead();
     }
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_c);
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
 }
 
 TEST_CASE("a leader does not yield for a pause that came later, for a sequencer run by hand, or in compat=go",
           "[control][policy][S-4]") {
     SECTION("paused while leading") {
-        Loop loop;
+        PolicyDriver loop;
         loop.sequence();
-        loop.give(PauseRequest{OperatorRequestId{1}});
+        loop.send(PauseRequest{OperatorRequestId{1}});
         loop.refreshed(false);
         loop.pass(10s);
         CHECK(loop.count_of("transfer") == 0);
     }
     SECTION("run by hand") {
-        Loop loop{paused_settings()};
+        PolicyDriver loop{paused_settings()};
         loop.refreshed(true);
         loop.lead();
         loop.pass(10s);
@@ -135,7 +135,7 @@ TEST_CASE("a leader does not yield for a pause that came later, for a sequencer 
     SECTION("compat=go") {
         auto with = go_settings();
         with.paused = true;
-        Loop loop{with};
+        PolicyDriver loop{with};
         loop.refreshed(false);
         loop.lead();
         loop.pass(10s);
@@ -147,27 +147,27 @@ TEST_CASE("before the node has answered its probe there is no start and no stop"
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
-    Loop loop{with, {}};
+    PolicyDriver loop{with, {}};
     loop.lead();
     loop.fail("active", FailureKind::unreachable);
     loop.pass(60s);
     CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
-    loop.give(NodeReady{});
+    loop.send(NodeReady{});
     loop.answer("active", ActiveIs{false});
-    CHECK(loop.is_flying("confirm"));
+    CHECK(loop.is_pending("confirm"));
 }
 
 TEST_CASE("a new process asks whether the node sequences before it acts as leader", "[control][policy]") {
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
-    Loop loop{with, {}};
+    PolicyDriver loop{with, {}};
     loop.fail("active", FailureKind::timed_out);  // the driver is still being created
     const bool elected_first = GENERATE(false, true);
     if (elected_first) loop.lead();
-    loop.give(NodeReady{});
+    loop.send(NodeReady{});
     if (!elected_first) loop.lead();
-    REQUIRE(loop.flying_names() == "active ");
+    REQUIRE(loop.pending_names() == "active ");
 
     SECTION("a running sequencer is left alone") {
         loop.answer("active", ActiveIs{true});
@@ -175,18 +175,18 @@ TEST_CASE("a new process asks whether the node sequences before it acts as leade
         CHECK(loop.count_of("confirm") + loop.count_of("stop") == 0);
     }
     SECTION("on a stalled chain a stopped sequencer is started") {
-        loop.judge(sick());
+        loop.report_health(unhealthy_status());
         loop.answer("active", ActiveIs{false});
-        CHECK(loop.is_flying("confirm"));
+        CHECK(loop.is_pending("confirm"));
         CHECK(loop.count_of("stop") + loop.count_of("rank") == 0);
     }
     SECTION("a failed query ends the wait") {
         loop.fail("active");
-        CHECK(loop.is_flying("confirm"));
+        CHECK(loop.is_pending("confirm"));
     }
     SECTION("a hanging query ends the wait at its time limit") {
         loop.pass(with.refresh_limit);
-        CHECK(loop.is_flying("confirm"));
+        CHECK(loop.is_pending("confirm"));
     }
 }
 
@@ -194,81 +194,81 @@ TEST_CASE("the startup grace period begins only when the node is ready", "[contr
     auto with = settings();
     with.ready = false;
     with.active = Active::unknown;
-    Loop loop{with};
+    PolicyDriver loop{with};
     loop.refreshed(true);
     loop.pass(10s);
-    loop.give(NodeReady{});
+    loop.send(NodeReady{});
     loop.refreshed(true);
     loop.pass(2999ms);
     CHECK(loop.count_of("stop") == 0);
     loop.pass(1ms);
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a follower and a paused leader ignore a refused sibling", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     SECTION("follower") {
         loop.follow();
     }
     SECTION("paused") {
         loop.sequence();
-        loop.give(PauseRequest{OperatorRequestId{1}});
+        loop.send(PauseRequest{OperatorRequestId{1}});
     }
-    loop.give(SiblingRefused{});
+    loop.send(SiblingRefused{});
     CHECK_FALSE(loop.policy.situation().sibling);
     CHECK(loop.count_of("stop") == 0);
 }
 
 TEST_CASE("after a start with unknown outcome a transfer also stops the sequencer", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.lead();
     loop.answer_until_start();
     loop.pass(10s);
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
     CHECK(loop.line("failed to start sequencer, transferring leadership instead") != nullptr);
 }
 
 TEST_CASE("a waiver ends with the term or with the next successful start", "[control][policy]") {
-    Loop loop{settings(), {silent_peer(peer_b)}};
-    loop.give(WaivePeerCheckRequest{OperatorRequestId{1}});
+    PolicyDriver loop{settings(), {silent_peer(peer_b)}};
+    loop.send(WaivePeerCheckRequest{OperatorRequestId{1}});
     CHECK(loop.replies.back().error == "node is not the leader");
     loop.lead();
     loop.confirm(std::nullopt);
     loop.answer("head", HeadIs{block(7)});
     CHECK(loop.policy.start_refusal()->why == StartRefusal::no_unsafe_head);
     CHECK(loop.policy.start_wedged(loop.now));
-    loop.give(WaivePeerCheckRequest{OperatorRequestId{2}});
+    loop.send(WaivePeerCheckRequest{OperatorRequestId{2}});
     CHECK(loop.replies.back().error.empty());
     loop.confirm(std::nullopt);
     loop.answer("head", HeadIs{block(7)});
     loop.answer("start", Done{});
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.answer("active", ActiveIs{false});
     loop.confirm(std::nullopt);
     loop.answer("head", HeadIs{block(7)});
-    CHECK_FALSE(loop.is_flying("start"));
+    CHECK_FALSE(loop.is_pending("start"));
 }
 
 TEST_CASE("a member's own override changes only its reports", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.give(OverrideSet{true});
+    loop.send(OverrideSet{true});
     loop.pass(10s);
     CHECK(loop.called.empty());
     CHECK(loop.policy.situation().overridden);
     loop.follow();
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a leader's shutdown stops the sequencer and transfers leadership", "[control][policy][S-26]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    CHECK_FALSE(loop.give(StopRequest{}).finished);
+    CHECK_FALSE(loop.send(StopRequest{}).finished);
     loop.answer("stop", Done{});
-    CHECK(std::get<RankTargets>(loop.flying("rank").task).cause == Cause::shutdown);
+    CHECK(std::get<RankTargets>(loop.pending("rank").task).cause == Cause::shutdown);
     loop.answer("rank", Ranked{{peer_b}});
     loop.answer("transfer", Done{});
     CHECK(loop.finished);
@@ -276,11 +276,11 @@ TEST_CASE("a leader's shutdown stops the sequencer and transfers leadership", "[
 }
 
 TEST_CASE("a shutdown takes at most 5 s", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.give(StopRequest{});
+    loop.send(StopRequest{});
     loop.pass(1s);
-    if (loop.is_flying("rank")) loop.answer("rank", Ranked{{peer_b}});
+    if (loop.is_pending("rank")) loop.answer("rank", Ranked{{peer_b}});
     loop.pass(3999ms);
     CHECK_FALSE(loop.finished);
     loop.pass(1ms);
@@ -289,9 +289,9 @@ TEST_CASE("a shutdown takes at most 5 s", "[control][policy]") {
 
 TEST_CASE("if leadership is lost during a shutdown, it completes when the sequencer has stopped",
           "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.give(StopRequest{});
+    loop.send(StopRequest{});
     loop.follow();
     CHECK_FALSE(loop.finished);
     loop.answer("stop", Done{});
@@ -310,34 +310,34 @@ TEST_CASE("a shutdown without a transfer leaves the sequencer running", "[contro
     SECTION("compat=go") {
         with = go_settings();
     }
-    Loop loop{with, rows};
+    PolicyDriver loop{with, rows};
     loop.sequence();
-    CHECK(loop.give(StopRequest{}).finished);
+    CHECK(loop.send(StopRequest{}).finished);
     CHECK(loop.called.empty());
 }
 
 TEST_CASE("a follower shuts down at once", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
-    CHECK(loop.give(StopRequest{}).finished);
+    CHECK(loop.send(StopRequest{}).finished);
 }
 
 TEST_CASE("a shutdown right after the loss of leadership stops the sequencer first", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     loop.follow();
     SECTION("while the sequencer is being stopped") {
-        CHECK_FALSE(loop.give(StopRequest{}).finished);
+        CHECK_FALSE(loop.send(StopRequest{}).finished);
         CHECK(loop.count_of("stop") == 1);
     }
     SECTION("while a stop that failed waits for its next try") {
         loop.fail("stop");
         loop.refreshed(true);
-        CHECK_FALSE(loop.give(StopRequest{}).finished);
+        CHECK_FALSE(loop.send(StopRequest{}).finished);
         CHECK(loop.count_of("stop") == 2);
     }
     SECTION("with a node that hangs") {
-        loop.give(StopRequest{});
+        loop.send(StopRequest{});
         loop.pass(4999ms);
         CHECK_FALSE(loop.finished);
         loop.pass(1ms);
@@ -351,10 +351,10 @@ TEST_CASE("a shutdown right after the loss of leadership stops the sequencer fir
 
 TEST_CASE("a shutdown retries a refused stop", "[control][policy]") {
     const bool leads = GENERATE(true, false);
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     if (!leads) loop.follow();
-    loop.give(StopRequest{});
+    loop.send(StopRequest{});
     loop.fail("stop");
     if (leads) {
         loop.answer("rank", Ranked{{peer_b}});
@@ -370,7 +370,7 @@ TEST_CASE("a shutdown retries a refused stop", "[control][policy]") {
     }
     SECTION("until the time limit") {
         while (loop.now < start_of_time + 4990ms) {
-            if (loop.is_flying("stop")) loop.fail("stop");
+            if (loop.is_pending("stop")) loop.fail("stop");
             loop.pass(10ms);
         }
         CHECK_FALSE(loop.finished);
@@ -381,19 +381,19 @@ TEST_CASE("a shutdown retries a refused stop", "[control][policy]") {
 }
 
 TEST_CASE("lines that operators alert on keep their keys", "[control][policy][S-57]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
-    CHECK(loop.fact("Leadership status changed", "server") == "seq-0");
-    CHECK(loop.fact("Leadership status changed", "leader") == "true");
+    CHECK(loop.field("Leadership status changed", "server") == "seq-0");
+    CHECK(loop.field("Leadership status changed", "leader") == "true");
     loop.answer_until_start();
-    CHECK(loop.fact("starting sequencer", "active") == "false");
-    CHECK(loop.fact("comparing unsafe head", "consensus") == "10");
+    CHECK(loop.field("starting sequencer", "active") == "false");
+    CHECK(loop.field("comparing unsafe head", "consensus") == "10");
     loop.answer("start", Done{});
-    CHECK(loop.fact("state changed", "new_state") == "leader: true, healthy: true, active: true");
-    loop.judge(sick());
-    CHECK(loop.fact("Health state changed", "old") == "true");
-    CHECK(loop.fact("Sequencer is unhealthy", "err") == "sequencer is not healthy");
-    CHECK(loop.fact("stopping sequencer", "healthy") == "false");
+    CHECK(loop.field("state changed", "new_state") == "leader: true, healthy: true, active: true");
+    loop.report_health(unhealthy_status());
+    CHECK(loop.field("Health state changed", "old") == "true");
+    CHECK(loop.field("Sequencer is unhealthy", "err") == "sequencer is not healthy");
+    CHECK(loop.field("stopping sequencer", "healthy") == "false");
     loop.answer("stop", Done{});
-    CHECK(loop.fact("transferring leadership", "server") == "seq-0");
+    CHECK(loop.field("transferring leadership", "server") == "seq-0");
 }

@@ -11,23 +11,23 @@ using namespace conductor::control::test;
 TEST_CASE("a follower retries admin_sequencerActive with backoff", "[control][policy]") {
     auto with = settings();
     with.active = Active::unknown;
-    Loop loop{with};
+    PolicyDriver loop{with};
     loop.follow();
     for (int i = 0; i < 6; ++i) {
         loop.fail("active", FailureKind::unreachable);
         const auto failed_at = loop.now;
-        CHECK_FALSE(loop.is_flying("active"));
-        while (!loop.is_flying("active") && loop.now < failed_at + 11s) loop.pass(100ms);
+        CHECK_FALSE(loop.is_pending("active"));
+        while (!loop.is_pending("active") && loop.now < failed_at + 11s) loop.pass(100ms);
         CHECK(loop.now - failed_at >= 2s);
     }
     loop.answer("active", ActiveIs{true});
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a refused sibling leads to stop, post and start on the replicated head", "[control][policy][S-67]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.give(SiblingRefused{});
+    loop.send(SiblingRefused{});
     loop.answer("stop", Done{});
     loop.confirm(block(11));
     loop.answer("head", HeadIs{block(10)});
@@ -35,7 +35,7 @@ TEST_CASE("a refused sibling leads to stop, post and start on the replicated hea
     loop.answer("head", HeadIs{block(11)});
     loop.confirm(block(11));
     loop.answer("head", HeadIs{block(11)});
-    CHECK(std::get<StartSequencer>(loop.flying("start").task).head == block(11).hash);
+    CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(11).hash);
     loop.answer("start", Done{});
     loop.refreshed(true);
     loop.pass(10s);
@@ -44,15 +44,15 @@ TEST_CASE("a refused sibling leads to stop, post and start on the replicated hea
 }
 
 TEST_CASE("a refused sibling is also repaired during the wait for health", "[control][policy][S-67]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.lead();
     loop.answer_until_start();
     loop.answer("start", Done{});
     loop.refreshed(true);
-    loop.give(SiblingRefused{});
+    loop.send(SiblingRefused{});
     loop.answer("stop", Done{});
     loop.confirm(block(11));
     loop.answer("head", HeadIs{block(11)});
@@ -65,11 +65,11 @@ TEST_CASE("a refused sibling is also repaired during the wait for health", "[con
 
 TEST_CASE("a refused sibling is also repaired without a builder, if no healthy voter is known",
           "[control][policy]") {
-    Loop loop{settings(), {peer(peer_b, peer_status::Health::degraded)}};
+    PolicyDriver loop{settings(), {peer(peer_b, peer_status::Health::degraded)}};
     loop.sequence();
-    loop.judge(sick(FaultClass::builder_partial));
+    loop.report_health(unhealthy_status(FaultClass::builder_partial));
     loop.refreshed(true);
-    loop.give(SiblingRefused{});
+    loop.send(SiblingRefused{});
     loop.answer("stop", Done{});
     loop.confirm(block(11));
     loop.answer("head", HeadIs{block(11)});
@@ -85,21 +85,21 @@ TEST_CASE("after a reset of the head a voter on the abandoned branch does not ge
           "[control][policy]") {
     auto on_dead_branch = peer(peer_b);
     on_dead_branch.status.head = block(13);
-    Loop loop{settings(), {on_dead_branch, peer(peer_c)}};
-    loop.give(HeadMoved{block(12)});
+    PolicyDriver loop{settings(), {on_dead_branch, peer(peer_c)}};
+    loop.send(HeadMoved{block(12)});
     loop.lead();
     const auto reset_to = GENERATE(block(10), Head{BlockNumber{12}, hash(99)});
-    loop.give(HeadMoved{reset_to});
+    loop.send(HeadMoved{reset_to});
     loop.confirm(reset_to);
     loop.answer("head", HeadIs{reset_to});
-    CHECK(std::get<StartSequencer>(loop.flying("start").task).head == reset_to.hash);
+    CHECK(std::get<StartSequencer>(loop.pending("start").task).head == reset_to.hash);
 }
 
 TEST_CASE("each health cycle asks whether the node produces", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     for (int i = 0; i < 5; ++i) {
-        loop.judge(well());
+        loop.report_health(healthy_status());
         loop.refreshed(true);
         loop.pass(1s);
     }
@@ -107,47 +107,47 @@ TEST_CASE("each health cycle asks whether the node produces", "[control][policy]
 }
 
 TEST_CASE("a hanging query is abandoned for an action", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(well());
-    CHECK(loop.is_flying("active"));
-    loop.judge(sick(FaultClass::hard));
-    CHECK_FALSE(loop.is_flying("active"));
-    CHECK(loop.is_flying("stop"));
+    loop.report_health(healthy_status());
+    CHECK(loop.is_pending("active"));
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    CHECK_FALSE(loop.is_pending("active"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a failed query keeps the last known state", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.fail("active");
     CHECK(loop.policy.situation().active == Active::yes);
     CHECK(loop.in_flight.empty());
 }
 
 TEST_CASE("a sequencer that was started by hand beside a follower is stopped", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.answer("active", ActiveIs{true});
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a stop that the node does not confirm is made again", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     loop.follow();
     loop.answer("stop", Done{});
     loop.answer("active", ActiveIs{true});
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a node that keeps sequencing after a stop is stopped again at once, then with backoff",
           "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     loop.follow();
-    for (int i = 0; i < 100 && loop.is_flying("stop"); ++i) {
+    for (int i = 0; i < 100 && loop.is_pending("stop"); ++i) {
         loop.answer("stop", Done{});
         loop.refreshed(true);
     }
@@ -156,24 +156,24 @@ TEST_CASE("a node that keeps sequencing after a stop is stopped again at once, t
     CHECK(loop.count_of("stop") == 3);
     loop.answer("stop", Done{});
     loop.refreshed(false);
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.refreshed(true);  // it was started by hand
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a stop that hangs does not delay the transfer beyond the soft time-out", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.pass(999ms);
-    CHECK_FALSE(loop.is_flying("rank"));
+    CHECK_FALSE(loop.is_pending("rank"));
     loop.pass(1ms);
     loop.answer("rank", Ranked{{peer_c}});
-    CHECK(loop.is_flying("stop"));
-    CHECK(loop.is_flying("transfer"));
+    CHECK(loop.is_pending("stop"));
+    CHECK(loop.is_pending("transfer"));
     loop.answer("transfer", Done{});
     loop.follow();
-    CHECK(loop.is_flying("stop"));  // goes on in the background
+    CHECK(loop.is_pending("stop"));  // goes on in the background
     loop.pass(9s);
     CHECK(loop.count_of("stop") >= 1);
     loop.pass(20s);
@@ -181,14 +181,14 @@ TEST_CASE("a stop that hangs does not delay the transfer beyond the soft time-ou
 }
 
 TEST_CASE("leadership that returns while a stop hangs does not wait for the stop", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     loop.follow();
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
     loop.lead();
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
     loop.pass(1s);
-    CHECK_FALSE(loop.is_flying("stop"));
+    CHECK_FALSE(loop.is_pending("stop"));
     loop.pass(50ms);
     loop.refreshed(true);
     CHECK(loop.loop_state() == LoopState{true, true, true});
@@ -196,15 +196,15 @@ TEST_CASE("leadership that returns while a stop hangs does not wait for the stop
 
 TEST_CASE("a leader whose chain counts as stalled before its start is answered may make its first block",
           "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.confirm(block(10));
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.answer("head", HeadIs{block(10)});
     loop.answer("start", Done{});
     loop.refreshed(true);
     CHECK(loop.count_of("stop") == 0);
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.refreshed(true);
     CHECK(loop.loop_state() == LoopState{true, true, true});
     CHECK(loop.count_of("transfer") == 0);
@@ -212,59 +212,59 @@ TEST_CASE("a leader whose chain counts as stalled before its start is answered m
 
 TEST_CASE("a loss of leadership ends a start attempt, and a start in flight counts as unknown",
           "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     const bool starting = GENERATE(true, false);
     if (starting) loop.answer_until_start();
     loop.follow();
-    CHECK_FALSE(loop.is_flying("start"));
-    CHECK_FALSE(loop.is_flying("confirm"));
-    CHECK(loop.is_flying("active") == starting);
+    CHECK_FALSE(loop.is_pending("start"));
+    CHECK_FALSE(loop.is_pending("confirm"));
+    CHECK(loop.is_pending("active") == starting);
     if (!starting) return;
     loop.answer("active", ActiveIs{true});
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("leadership that is lost and regained between two events restarts the attempt", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
-    const auto stale = loop.flying("confirm").call;
+    const auto stale = loop.pending("confirm").call;
     loop.lead();
-    const auto fresh = loop.flying("confirm").call;
+    const auto fresh = loop.pending("confirm").call;
     CHECK(stale != fresh);
-    loop.give(Answered{stale, Confirmed{loop.term, block(10), BlockNumber{1}}});
-    CHECK_FALSE(loop.is_flying("head"));
+    loop.send(Answered{stale, Confirmed{loop.term, block(10), BlockNumber{1}}});
+    CHECK_FALSE(loop.is_pending("head"));
 }
 
 TEST_CASE("a loss of health ends a start attempt if the state table asks for a transfer", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.answer("active", ActiveIs{false});
-    CHECK(loop.is_flying("confirm"));
-    loop.judge(sick(FaultClass::node_down));
-    CHECK_FALSE(loop.is_flying("confirm"));
-    CHECK(loop.is_flying("rank"));
+    CHECK(loop.is_pending("confirm"));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
+    CHECK_FALSE(loop.is_pending("confirm"));
+    CHECK(loop.is_pending("rank"));
 }
 
 TEST_CASE("a start that fails is tried again first after 50 ms", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.answer_until_start();
     loop.fail("start", FailureKind::remote_error, "sequencer is not the leader, aborting");
     CHECK(loop.in_flight.empty());
     loop.pass(49ms);
-    CHECK_FALSE(loop.is_flying("confirm"));
+    CHECK_FALSE(loop.is_pending("confirm"));
     loop.pass(1ms);
-    CHECK(loop.is_flying("confirm"));
+    CHECK(loop.is_pending("confirm"));
 }
 
 TEST_CASE("a start that fails for more than 10 s is wedged, and one that works is not", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     const auto began = loop.now;
     while (loop.now < began + 11s) {
-        if (loop.is_flying("confirm")) loop.fail("confirm");
+        if (loop.is_pending("confirm")) loop.fail("confirm");
         loop.pass(10ms);
         if (loop.now == began + 9s) CHECK_FALSE(loop.policy.start_wedged(loop.now));
     }
@@ -279,55 +279,55 @@ TEST_CASE("a start that fails for more than 10 s is wedged, and one that works i
 }
 
 TEST_CASE("the strategy's targets are tried in order, then consensus chooses", "[control][policy][S-23]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{{peer_c, peer_b}});
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_c);
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
     loop.fail("transfer");
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_b);
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_b);
     loop.fail("transfer");
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target.empty());
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target.empty());
     CHECK(loop.line("all strategy targets failed, falling back to default leader transfer") != nullptr);
     loop.fail("transfer");
     CHECK(loop.counted(Counter::transfers, false) == 1);
     loop.refreshed(false);
     loop.pass(50ms);
-    const auto& failed = std::get<RankTargets>(loop.flying("rank").task).failed;
+    const auto& failed = std::get<RankTargets>(loop.pending("rank").task).failed;
     REQUIRE(failed.size() == 2);
     CHECK(failed[0] == FailedTarget{peer_b, 50ms});
 }
 
 TEST_CASE("round-robin logs op-conductor's lines for each attempt", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{{peer_b, peer_c}, RoundRobin{{"10.0.0.2:50050", "10.0.0.3:50050"}, 3}});
     const auto* attempt = loop.line("round-robin transferring leadership");
     REQUIRE(attempt != nullptr);
-    CHECK(attempt->facts == std::vector<Fact>{{"from", settings().self.text()},
-                                              {"to", peer_b.text()},
-                                              {"targetAddr", "10.0.0.2:50050"},
-                                              {"attempt", std::uint64_t{1}},
-                                              {"totalVoters", std::uint64_t{3}}});
+    CHECK(attempt->fields == std::vector<LogField>{{"from", settings().self.text()},
+                                                   {"to", peer_b.text()},
+                                                   {"targetAddr", "10.0.0.2:50050"},
+                                                   {"attempt", std::uint64_t{1}},
+                                                   {"totalVoters", std::uint64_t{3}}});
     loop.fail("transfer");
     const auto* failed = loop.line("failed to transfer leadership to voter, trying next");
     REQUIRE(failed != nullptr);
-    CHECK(failed->facts.front() == Fact{"target", peer_b.text()});
-    CHECK(failed->facts.back() == Fact{"attempt", std::uint64_t{1}});
+    CHECK(failed->fields.front() == LogField{"target", peer_b.text()});
+    CHECK(failed->fields.back() == LogField{"attempt", std::uint64_t{1}});
     loop.fail("transfer");
     CHECK(loop.line("round-robin transfer failed for all voters, falling back to default leader transfer") !=
           nullptr);
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target.empty());
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target.empty());
 }
 
 TEST_CASE("a transfer counts as done if one is in progress or this member is not the leader",
           "[control][policy][S-23]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
     loop.fail("transfer", GENERATE(FailureKind::transfer_in_progress, FailureKind::not_leader));
@@ -336,100 +336,100 @@ TEST_CASE("a transfer counts as done if one is in progress or this member is not
 }
 
 TEST_CASE("a successful transfer is repeated if this member still leads", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
     loop.refreshed(false);
     CHECK(loop.policy.situation().leads);  // only Raft's events change it
-    CHECK_FALSE(loop.is_flying("rank"));
+    CHECK_FALSE(loop.is_pending("rank"));
     loop.pass(1s);
-    CHECK(loop.is_flying("rank"));
+    CHECK(loop.is_pending("rank"));
 }
 
 TEST_CASE("a target that gave leadership back is remembered for 30 s", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{{peer_c}});
     loop.answer("transfer", Done{});
     loop.follow();
     loop.refreshed(false);
     loop.pass(1s);
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.refreshed(false);
     loop.lead();
-    const auto& failed = std::get<RankTargets>(loop.flying("rank").task).failed;
+    const auto& failed = std::get<RankTargets>(loop.pending("rank").task).failed;
     REQUIRE(failed.size() == 1);
     CHECK(failed[0].id == peer_c);
 }
 
 TEST_CASE("a strategy that hangs is given up after half a second", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.pass(500ms);
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target.empty());
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target.empty());
 }
 
 TEST_CASE("a start that another member prevents causes no useless transfer", "[control][policy]") {
     auto overridden = peer(peer_c, peer_status::Health::stalled);
     overridden.status.overridden = peer_status::Tristate::yes;
-    Loop loop{settings(), {peer(peer_b, peer_status::Health::stalled), overridden}};
+    PolicyDriver loop{settings(), {peer(peer_b, peer_status::Health::stalled), overridden}};
     loop.follow();
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.lead();
     CHECK(loop.policy.start_refusal()->why == StartRefusal::peer_overridden);
     loop.pass(5s);
     CHECK(loop.count_of("rank") + loop.count_of("confirm") == 0);
     loop.see({peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)});
-    CHECK(loop.is_flying("confirm"));  // at once, not when the back-off ends
+    CHECK(loop.is_pending("confirm"));  // at once, not when the back-off ends
 }
 
 TEST_CASE("a new leader logs and counts another active sequencer, and does not wait for it",
           "[control][policy]") {
     auto active = peer(peer_b);
     active.status.active = peer_status::Tristate::yes;
-    Loop loop{settings(), {active}};
+    PolicyDriver loop{settings(), {active}};
     loop.lead();
     CHECK(loop.counted(Counter::two_active, true) == 1);
-    CHECK(loop.fact("another sequencer is still active", "peer") == "seq-1");
-    CHECK(loop.is_flying("confirm"));
+    CHECK(loop.field("another sequencer is still active", "peer") == "seq-1");
+    CHECK(loop.is_pending("confirm"));
 
     auto silent = settings();
-    silent.fencing = false;
-    Loop other{silent, {active}};
+    silent.warn_active_sequencer = false;
+    PolicyDriver other{silent, {active}};
     other.lead();
     CHECK(other.counted(Counter::two_active, true) == 0);
     CHECK(other.line("another sequencer is still active") == nullptr);
 }
 
 TEST_CASE("late and unknown answers change nothing", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     const auto before = loop.policy.fingerprint(loop.now);
-    loop.give(Answered{Call{999}, Failed{}});
-    loop.give(Answered{Call{1}, Done{}});
+    loop.send(Answered{Call{999}, Failed{}});
+    loop.send(Answered{Call{1}, Done{}});
     CHECK(loop.policy.fingerprint(loop.now) == before);
     CHECK(loop.in_flight.empty());
 }
 
 TEST_CASE("a port that never responds does not block the policy", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.pass(60s);
     CHECK(loop.count_of("confirm") >= 8);
-    CHECK(loop.fact("failed to execute step, queueing another one to retry", "err") ==
+    CHECK(loop.field("failed to execute step, queueing another one to retry", "err") ==
           "unable to retrieve unsafe head from consensus: failed to apply barrier: context deadline exceeded");
 }
 
 TEST_CASE("each change of state is counted with the state in which its action began", "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.answer_until_start();
     loop.answer("start", Done{});
@@ -441,7 +441,7 @@ TEST_CASE("each change of state is counted with the state in which its action be
 
 TEST_CASE("already started or stopped counts as success=false, and a failure is counted separately",
           "[control][policy]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.answer_until_start();
     loop.answer("start", Done{true, {}});

@@ -9,7 +9,7 @@ using namespace conductor::control::test;
 
 namespace {
 
-struct Reminded {
+struct RemindersFixture {
     /// Checks once a second for `span`, and returns the lines with this event.
     std::vector<Line> during(Duration span, std::string_view event) {
         std::vector<Line> lines;
@@ -27,23 +27,23 @@ struct Reminded {
 }  // namespace
 
 TEST_CASE("the status line appears once a minute, with null for an unknown head", "[control][reminders]") {
-    Reminded member;
+    RemindersFixture member;
     member.situation.leads = true;
     member.facts = {.term = Term{7}, .leader = peer_b, .stored_head = block(41)};
     CHECK(member.during(60s, "status").empty());
     const auto lines = member.during(10min, "status");
     REQUIRE(lines.size() == 10);
-    CHECK(lines[0].facts ==
-          std::vector<Fact>{{"status", std::string{"leader: true, healthy: true, active: false"}},
-                            {"paused", false},
-                            {"consensus_num", std::uint64_t{41}},
-                            {"node_num", nullptr},
-                            {"term", std::uint64_t{7}},
-                            {"leader_id", peer_b.text()}});
+    CHECK(lines[0].fields ==
+          std::vector<LogField>{{"status", std::string{"leader: true, healthy: true, active: false"}},
+                                {"paused", false},
+                                {"consensus_num", std::uint64_t{41}},
+                                {"node_num", nullptr},
+                                {"term", std::uint64_t{7}},
+                                {"leader_id", peer_b.text()}});
 }
 
 TEST_CASE("a paused leader warns every minute while its node is stopped or silent", "[control][reminders]") {
-    Reminded member;
+    RemindersFixture member;
     member.situation.leads = member.situation.paused = true;
     member.situation.active = Active::no;
     CHECK(member.during(3s, "paused_leader_idle").empty());
@@ -55,7 +55,7 @@ TEST_CASE("a paused leader warns every minute while its node is stopped or silen
 }
 
 TEST_CASE("a paused leader warns about an active node only if it has not started it", "[control][reminders]") {
-    Reminded member;
+    RemindersFixture member;
     member.situation.leads = member.situation.paused = true;
     member.situation.active = Active::yes;
     member.situation.started_by = StartedBy::loop;
@@ -65,7 +65,7 @@ TEST_CASE("a paused leader warns about an active node only if it has not started
 }
 
 TEST_CASE("a node runs ahead only if its head grows while the replicated head stays", "[control][reminders]") {
-    Reminded member;
+    RemindersFixture member;
     member.situation.leads = true;
     member.situation.active = Active::yes;
     const auto errors = [&](std::uint64_t node, std::uint64_t stored) {

@@ -51,7 +51,7 @@ TEST_CASE("a start without a member's report names that member once per term", "
     const auto warnings = [&] {
         return std::count_if(attempt.lines.begin(), attempt.lines.end(), [](const Line& line) {
             return line.level == Level::warn && std::string{line.event} == "peers_unknown" &&
-                   std::get<std::string>(line.facts[0].value) == "seq-2";
+                   std::get<std::string>(line.fields[0].value) == "seq-2";
         });
     };
     attempt.compare(block(10), block(10));
@@ -162,5 +162,5 @@ TEST_CASE("a first payload that appears during the attempt is confirmed before t
     attempt.answer(Confirmed{Term{5}, std::nullopt, std::nullopt});
     attempt.newest = block(11);
     attempt.answer(HeadIs{block(10)});
-    CHECK(attempt.asks<ConfirmLead>());
+    CHECK(attempt.asks<ConfirmLeadership>());
 }

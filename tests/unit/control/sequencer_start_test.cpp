@@ -59,7 +59,7 @@ TEST_CASE("a gap within the depth is closed in ascending order", "[control][star
         attempt.answer(Done{});
         attempt.answer(HeadIs{block(number)});
     }
-    REQUIRE(attempt.asks<ConfirmLead>());  // not before leadership and head are confirmed once more
+    REQUIRE(attempt.asks<ConfirmLeadership>());  // not before leadership and head are confirmed once more
     attempt.answer(Confirmed{Term{5}, block(100), BlockNumber{1}});
     attempt.answer(HeadIs{block(100)});
     CHECK(attempt.start_head() == block(100).hash);
@@ -140,7 +140,7 @@ TEST_CASE("blocks that no other voter has are posted from the log without a limi
         attempt.answer(Done{});
         attempt.answer(HeadIs{block(number)});
     }
-    CHECK(attempt.asks<ConfirmLead>());
+    CHECK(attempt.asks<ConfirmLeadership>());
 }
 
 // Otherwise a lagging leader would spend minutes posting blocks that another member has.
@@ -302,7 +302,7 @@ TEST_CASE("a node ahead of the replicated head has its head committed before the
     attempt.answer(Done{});
     CHECK(std::get<CommitPayload>(std::get<Task>(attempt.action)).block == block(60));
     attempt.answer(Done{});
-    REQUIRE(attempt.asks<ConfirmLead>());
+    REQUIRE(attempt.asks<ConfirmLeadership>());
     attempt.answer(Confirmed{Term{5}, block(60), BlockNumber{60}});
     attempt.answer(HeadIs{block(60)});
     CHECK(attempt.start_head() == block(60).hash);
@@ -422,7 +422,7 @@ TEST_CASE("a head that moved since it was confirmed is confirmed again before th
     attempt.answer(Confirmed{Term{5}, block(10), BlockNumber{1}});
     attempt.newest = block(11);
     attempt.answer(HeadIs{block(10)});
-    REQUIRE(attempt.asks<ConfirmLead>());
+    REQUIRE(attempt.asks<ConfirmLeadership>());
     attempt.answer(Confirmed{Term{5}, block(11), BlockNumber{1}});
     attempt.answer(HeadIs{block(10)});
     CHECK(attempt.asks<PostPayload>());

@@ -25,7 +25,7 @@ struct StartAttempt {
     void compare(std::optional<Head> replicated, Head node,
                  std::optional<BlockNumber> postable = BlockNumber{1}) {
         begin();
-        REQUIRE(asks<ConfirmLead>());
+        REQUIRE(asks<ConfirmLeadership>());
         answer(Confirmed{term, replicated, replicated ? postable : std::nullopt});
         REQUIRE(asks<AskHead>());
         answer(HeadIs{node});

@@ -27,17 +27,17 @@ inline Head block(std::uint64_t number) {
     return {BlockNumber{number}, hash(static_cast<std::uint8_t>(number))};
 }
 
-inline HealthStatus well() {
+inline HealthStatus healthy_status() {
     return {};
 }
-inline HealthStatus sick(FaultClass fault = FaultClass::stale) {
-    HealthStatus verdict;
-    verdict.healthy = false;
-    verdict.fault = fault;
-    verdict.text = identity(fault, "");
-    verdict.only_stale = fault == FaultClass::stale;
-    verdict.only_partial = fault == FaultClass::builder_partial;
-    return verdict;
+inline HealthStatus unhealthy_status(FaultClass fault = FaultClass::stale) {
+    HealthStatus health;
+    health.healthy = false;
+    health.fault = fault;
+    health.text = error_text(fault, "");
+    health.only_stale = fault == FaultClass::stale;
+    health.only_partial = fault == FaultClass::builder_partial;
+    return health;
 }
 
 inline peer_status::PeerEntry peer(const ServerId& id,
@@ -82,15 +82,15 @@ inline PolicySettings go_settings() {
 }
 
 /// A policy with its calls in flight and its output so far.
-class Loop {
+class PolicyDriver {
 public:
-    explicit Loop(PolicySettings with = settings(),
-                  std::vector<peer_status::PeerEntry> rows = {peer(peer_b), peer(peer_c)})
+    explicit PolicyDriver(PolicySettings with = settings(),
+                          std::vector<peer_status::PeerEntry> rows = {peer(peer_b), peer(peer_c)})
         : policy{std::move(with), start_of_time} {
         see(std::move(rows));
     }
 
-    Decision give(const Event& event) {
+    Decision send(const Event& event) {
         auto decision = policy.step(now, event);
         for (const auto call : decision.abandon)
             std::erase_if(in_flight, [&](const Action& action) { return action.call == call; });
@@ -111,44 +111,44 @@ public:
             const auto due = policy.next_deadline();
             if (!due || *due > until) break;
             now = std::max(now, *due);
-            give(Tick{});
+            send(Tick{});
         }
         now = until;
-        give(Tick{});
+        send(Tick{});
     }
-    void see(std::vector<peer_status::PeerEntry> rows) { give(PeersSeen{{std::move(rows)}}); }
-    void lead() { give(RoleChanged{true, term = term.next(), true}); }
-    void follow() { give(RoleChanged{false, term = term.next(), true}); }
-    void judge(const HealthStatus& verdict) { give(HealthReported{verdict}); }
+    void see(std::vector<peer_status::PeerEntry> rows) { send(PeersSeen{{std::move(rows)}}); }
+    void lead() { send(RoleChanged{true, term = term.next(), true}); }
+    void follow() { send(RoleChanged{false, term = term.next(), true}); }
+    void report_health(const HealthStatus& health) { send(HealthReported{health}); }
 
     /// The only call of this kind in flight; fails the test if there is none.
-    const Action& flying(const std::string& name) const {
+    const Action& pending(const std::string& name) const {
         const auto found = std::find_if(in_flight.begin(), in_flight.end(),
                                         [&](const Action& action) { return name_of(action.task) == name; });
-        INFO("expected in flight: " << name << ", is: " << flying_names());
+        INFO("expected in flight: " << name << ", is: " << pending_names());
         REQUIRE(found != in_flight.end());
         return *found;
     }
-    [[nodiscard]] bool is_flying(const std::string& name) const {
+    [[nodiscard]] bool is_pending(const std::string& name) const {
         return std::any_of(in_flight.begin(), in_flight.end(),
                            [&](const Action& action) { return name_of(action.task) == name; });
     }
-    std::string flying_names() const {
+    std::string pending_names() const {
         std::string names;
         for (const auto& action : in_flight) names += std::string{name_of(action.task)} + " ";
         return names;
     }
     Decision answer(const std::string& name, Answer with) {
-        const auto call = flying(name).call;
+        const auto call = pending(name).call;
         std::erase_if(in_flight, [&](const Action& action) { return action.call == call; });
-        return give(Answered{call, std::move(with)});
+        return send(Answered{call, std::move(with)});
     }
     Decision fail(const std::string& name, FailureKind kind = FailureKind::remote_error,
                   std::string text = "boom") {
         return answer(name, Failed{kind, std::move(text)});
     }
     void refreshed(bool active) {
-        if (is_flying("active")) answer("active", ActiveIs{active});
+        if (is_pending("active")) answer("active", ActiveIs{active});
     }
 
     Decision confirm(std::optional<Head> head, std::optional<BlockNumber> postable_from = BlockNumber{1}) {
@@ -158,7 +158,7 @@ public:
     void answer_until_start() {
         confirm(block(10));
         answer("head", HeadIs{block(10)});
-        REQUIRE(is_flying("start"));
+        REQUIRE(is_pending("start"));
     }
     /// T-T-T, by an election in good health.
     void sequence() {
@@ -179,10 +179,10 @@ public:
                                         [&](const Line& logged) { return logged.message == message; });
         return found == lines.rend() ? nullptr : &*found;
     }
-    [[nodiscard]] std::string fact(const std::string& message, const std::string& key) const {
+    [[nodiscard]] std::string field(const std::string& message, const std::string& key) const {
         const auto* logged = line(message);
         if (!logged) return "(no such line)";
-        for (const auto& pair : logged->facts) {
+        for (const auto& pair : logged->fields) {
             if (pair.key != key) continue;
             if (const auto* text = std::get_if<std::string>(&pair.value)) return *text;
             if (const auto* flag = std::get_if<bool>(&pair.value)) return *flag ? "true" : "false";

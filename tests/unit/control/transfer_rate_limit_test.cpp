@@ -10,21 +10,21 @@ using namespace conductor::control::test;
 namespace {
 
 // Elected on a stalled chain. All nodes lack more blocks than can be posted.
-void elected_far_behind(Loop& loop) {
+void elected_far_behind(PolicyDriver& loop) {
     loop.lead();
     loop.confirm(block(100), BlockNumber{90});
     loop.answer("head", HeadIs{block(10)});
 }
-void passes_on(Loop& loop) {
+void passes_on(PolicyDriver& loop) {
     loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
     loop.follow();
 }
-Loop far_behind(PolicySettings with = settings()) {
-    Loop loop{std::move(with),
-              {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
+PolicyDriver far_behind(PolicySettings with = settings()) {
+    PolicyDriver loop{std::move(with),
+                      {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
     loop.follow();
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     return loop;
 }
@@ -79,9 +79,9 @@ TEST_CASE("after one transfer per other voter the leader keeps leadership and re
     const auto last = loop.now;
 
     elected_far_behind(loop);
-    CHECK_FALSE(loop.is_flying("rank"));
+    CHECK_FALSE(loop.is_pending("rank"));
     while (loop.count_of("rank") < 3 && loop.now < last + 20s) {
-        if (loop.is_flying("confirm")) {
+        if (loop.is_pending("confirm")) {
             loop.confirm(block(100), BlockNumber{90});
             loop.answer("head", HeadIs{block(10)});
         }
@@ -101,34 +101,34 @@ TEST_CASE("a member that leadership has come back to starts as soon as it can", 
         passes_on(loop);
     }
     elected_far_behind(loop);
-    while (!loop.is_flying("confirm")) loop.pass(5ms);
+    while (!loop.is_pending("confirm")) loop.pass(5ms);
     loop.confirm(block(100), BlockNumber{90});
     loop.answer("head", HeadIs{block(100)});  // gossip has closed the gap
-    CHECK(loop.is_flying("start"));
+    CHECK(loop.is_pending("start"));
     CHECK(loop.count_of("rank") == 2);
 }
 
 TEST_CASE("a member that cannot reach its node tries each other voter at once, then waits 2 s",
           "[control][pace][policy]") {
-    Loop loop{settings(), {peer(peer_b)}};
+    PolicyDriver loop{settings(), {peer(peer_b)}};
     loop.follow();
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.refreshed(false);
     loop.lead();
     passes_on(loop);
     loop.pass(5ms);
     loop.lead();
     loop.pass(1990ms);
-    CHECK_FALSE(loop.is_flying("rank"));
+    CHECK_FALSE(loop.is_pending("rank"));
     loop.pass(10ms);
-    CHECK(loop.is_flying("rank"));
+    CHECK(loop.is_pending("rank"));
 }
 
 // Seed 8001232 of tests/sim: the other could not start and brought leadership back within milliseconds.
 TEST_CASE("the rate limit also applies to a paused leader", "[control][pace][policy]") {
-    Loop loop{settings(), {peer(peer_b), peer(peer_c)}};
+    PolicyDriver loop{settings(), {peer(peer_b), peer(peer_c)}};
     loop.follow();
-    loop.give(PauseRequest{OperatorRequestId{1}});
+    loop.send(PauseRequest{OperatorRequestId{1}});
     for (long yields = 1; yields <= 2; ++yields) {
         loop.lead();
         REQUIRE(loop.count_of("transfer") == yields);
@@ -138,69 +138,69 @@ TEST_CASE("the rate limit also applies to a paused leader", "[control][pace][pol
     loop.lead();
     CHECK(loop.count_of("transfer") == 2);
     loop.pass(2s);
-    loop.judge(well());
+    loop.report_health(healthy_status());
     CHECK(loop.count_of("transfer") == 3);
 }
 
 TEST_CASE("a new block allows the next transfer at once", "[control][pace][policy]") {
-    Loop loop{settings(), {peer(peer_b)}};
+    PolicyDriver loop{settings(), {peer(peer_b)}};
     loop.follow();
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.refreshed(false);
     loop.lead();
     passes_on(loop);
-    loop.give(HeadMoved{block(11)});
+    loop.send(HeadMoved{block(11)});
     loop.lead();
-    CHECK(loop.is_flying("rank"));
+    CHECK(loop.is_pending("rank"));
 }
 
 TEST_CASE("a leader that has been healthy transfers at once, regardless of earlier transfers",
           "[control][pace][policy][S-39]") {
-    Loop loop{settings(), {peer(peer_b)}};
+    PolicyDriver loop{settings(), {peer(peer_b)}};
     loop.sequence();
     for (int i = 0; i < 3; ++i) {
-        loop.judge(sick(FaultClass::hard));
+        loop.report_health(unhealthy_status(FaultClass::hard));
         loop.answer("stop", Done{});
         passes_on(loop);
         loop.refreshed(false);
-        loop.judge(well());
+        loop.report_health(healthy_status());
         loop.refreshed(false);
         loop.sequence();
     }
-    loop.judge(sick(FaultClass::hard));
-    CHECK(loop.is_flying("stop"));
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a transfer after which this member still leads does not count", "[control][pace][policy]") {
-    Loop loop{settings(), {peer(peer_b)}};
+    PolicyDriver loop{settings(), {peer(peer_b)}};
     loop.follow();
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.refreshed(false);
     loop.lead();
     loop.answer("rank", Ranked{});
     SECTION("failed") {
         loop.fail("transfer", FailureKind::other, "leadership transfer timeout");
         loop.pass(100ms);
-        CHECK(loop.is_flying("rank"));
+        CHECK(loop.is_pending("rank"));
     }
     SECTION("answered") {
         loop.answer("transfer", Done{});
         loop.pass(1s);
-        CHECK(loop.is_flying("rank"));
+        CHECK(loop.is_pending("rank"));
     }
 }
 
 // Three sick members with compat=go passed leadership round 240 times a second.
 TEST_CASE("under compat=go an unhealthy leader always transfers again after 100 ms",
           "[control][pace][policy]") {
-    Loop loop{go_settings(), {peer(peer_b), peer(peer_c)}};
+    PolicyDriver loop{go_settings(), {peer(peer_b), peer(peer_c)}};
     loop.follow();
-    loop.judge(sick(FaultClass::node_down));
+    loop.report_health(unhealthy_status(FaultClass::node_down));
     loop.refreshed(false);
     for (long times = 1; times <= 20; ++times) {
         const auto last = loop.now;
         loop.lead();
-        while (!loop.is_flying("rank") && loop.now < last + 1s) loop.pass(5ms);
+        while (!loop.is_pending("rank") && loop.now < last + 1s) loop.pass(5ms);
         REQUIRE(loop.count_of("rank") == times);
         CHECK(loop.now - last == (times <= 2 ? 0ms : 100ms));
         passes_on(loop);

@@ -12,14 +12,14 @@
 namespace conductor::daemon::test {
 
 using namespace std::chrono_literals;
+using plugin::test::PluginHostFixture;
 using plugin::test::recorded;
 using plugin::test::ScriptedNodes;
-using plugin::test::World;
 
 /// The core thread of the plugin tests, as a CoreLoop. Ports set no alarm.
 class WorldLoop final : public control::CoreLoop {
 public:
-    explicit WorldLoop(World& world) : post_{world.core.post()} {}
+    explicit WorldLoop(PluginHostFixture& world) : post_{world.core.post()} {}
     Instant now() const override { return conductor::now(); }
     std::chrono::nanoseconds wall() const override { return wall_clock().time_since_epoch(); }
     void post(std::function<void()> work) override { post_(std::move(work)); }

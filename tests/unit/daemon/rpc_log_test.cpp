@@ -12,10 +12,10 @@ namespace {
 
 rpc::CallRecord call_of(std::string_view method, bool changes) {
     rpc::CallRecord record;
-    record.method = record.asked = method;
+    record.method = record.method_as_sent = method;
     record.id = "7";
     record.peer = "10.0.0.9:4711";
-    record.changes = changes;
+    record.is_write = changes;
     record.took = 2ms;
     return record;
 }
@@ -70,7 +70,7 @@ TEST_CASE("text from a client is truncated in the log", "[daemon][rpc-log]") {
     daemon::RpcLog rpc_log;
     const std::string long_text(100'000, 'x');
     auto record = call_of("conductor_stop", true);
-    record.asked = record.id = record.params = long_text;
+    record.method_as_sent = record.id = record.params = long_text;
     rpc_log.call_answered(record);
     for (const auto& line : log.lines()) CHECK(line.size() < 1000);
 }

@@ -8,8 +8,8 @@
 using conductor::http::read_rpc_answer;
 using conductor::http::read_url;
 using RpcKind = conductor::http::RpcFailure::Kind;
-using conductor::http::AnswerReader;
 using conductor::http::Progress;
+using conductor::http::ResponseReader;
 
 namespace {
 
@@ -17,7 +17,7 @@ constexpr std::string_view chunked =
     "HTTP/1.1 100 Continue\r\n\r\nHTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n"
     "3;x=y\r\nabc\r\n2\r\nde\r\n0\r\nTrailer: t\r\n\r\n";
 
-Progress read_all(AnswerReader& reader, std::string_view text, std::size_t step) {
+Progress read_all(ResponseReader& reader, std::string_view text, std::size_t step) {
     auto progress = Progress::more;
     while (!text.empty() && progress == Progress::more) {
         progress = reader.take(text.substr(0, step));
@@ -30,13 +30,13 @@ Progress read_all(AnswerReader& reader, std::string_view text, std::size_t step)
 
 TEST_CASE("a response is parsed the same however its bytes are split", "[runtime][http]") {
     const std::size_t step = GENERATE(1U, 2U, 7U, 4096U);
-    AnswerReader reader{100};
+    ResponseReader reader{100};
     CHECK(read_all(reader, chunked, step) == Progress::done);
     CHECK(reader.answer().status == 200);
     CHECK(reader.answer().body == "abcde");
     CHECK(reader.reusable());
 
-    AnswerReader sized{100};
+    ResponseReader sized{100};
     CHECK(read_all(sized, "HTTP/1.1 500\r\nContent-Length: 4\r\n\r\nbody", step) == Progress::done);
     CHECK(sized.answer().status == 500);
     CHECK(sized.answer().body == "body");
@@ -44,7 +44,7 @@ TEST_CASE("a response is parsed the same however its bytes are split", "[runtime
 }
 
 TEST_CASE("a body without length ends with its connection", "[runtime][http]") {
-    AnswerReader reader{100};
+    ResponseReader reader{100};
     CHECK(reader.take("HTTP/1.0 200 OK\n\nall of it") == Progress::more);
     CHECK(reader.peer_closed() == Progress::done);
     CHECK(reader.answer().body == "all of it");
@@ -57,7 +57,7 @@ TEST_CASE("a connection is not reused if the server closes it or sends extra byt
                  "HTTP/1.0 200 OK\r\nContent-Length: 0\r\n\r\n",
                  "HTTP/1.1 200 OK\r\nContent-Length: 0\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n",
                  "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\nHTTP/1.1 200 OK\r\n");
-    AnswerReader reader{100};
+    ResponseReader reader{100};
     CHECK(reader.take(text) == Progress::done);
     CHECK_FALSE(reader.reusable());
 }
@@ -78,14 +78,14 @@ TEST_CASE("a malformed response is rejected with the reason", "[runtime][http]")
         {"HTTP/1.1 101 Switching\r\n\r\n", "unexpected HTTP status"},
         {std::string(65'537, 'a'), "header too long"},
     }));
-    AnswerReader reader{100};
+    ResponseReader reader{100};
     INFO(text.substr(0, 80));
     CHECK(reader.take(text) == Progress::malformed);
     CHECK(reader.error().find(why) != std::string::npos);
 }
 
 TEST_CASE("the size limit of a head applies to all its lines together", "[runtime][http]") {
-    AnswerReader reader{100};
+    ResponseReader reader{100};
     auto progress = reader.take("HTTP/1.1 200 OK\r\n");
     for (int line = 0; line < 100 && progress == Progress::more; ++line)
         progress = reader.take("X: " + std::string(1000, 'x') + "\r\n");
@@ -99,10 +99,10 @@ TEST_CASE("a body beyond its limit is refused as soon as it is known", "[runtime
                  "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n5\r\n",
                  "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n3\r\nabc\r\n2\r\n",
                  "HTTP/1.1 200 OK\r\n\r\nabcde");
-    AnswerReader reader{4};
+    ResponseReader reader{4};
     CHECK(reader.take(text) == Progress::too_large);
 
-    AnswerReader fits{4};
+    ResponseReader fits{4};
     CHECK(fits.take("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nabcd") == Progress::done);
 }
 

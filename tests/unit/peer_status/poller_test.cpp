@@ -85,14 +85,14 @@ const std::map<std::string, std::string> as_go{{"conductor_sequencerHealthy", "t
                                                {"conductor_leaderOverridden", "false"}};
 
 /// A poller whose event loop the test runs.
-class Watch {
+class PollerFixture {
 public:
-    explicit Watch(PollerSettings settings = {300ms, 300ms}, Duration counts = 10s) : counts_{counts} {
+    explicit PollerFixture(PollerSettings settings = {300ms, 300ms}, Duration counts = 10s) : counts_{counts} {
         poller.emplace(
             core, self, settings, table,
             Poller::Callbacks{[this](const Note& note) { notes.push_back(note); }, [this] { ++rounds; }});
     }
-    ~Watch() {
+    ~PollerFixture() {
         bool stopped = false;
         boost::asio::co_spawn(core, poller->stop(), [&](const std::exception_ptr&) { stopped = true; });
         until([&] { return stopped; });
@@ -134,7 +134,7 @@ public:
 
 TEST_CASE("a conductord reports its whole status in one call", "[peers][poller]") {
     RpcDouble member{as_ours};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url(), Reach::configured, "secret");
     REQUIRE(watch.rounds_end());
     const auto row = watch.row();
@@ -154,7 +154,7 @@ TEST_CASE("a conductord reports its whole status in one call", "[peers][poller]"
 TEST_CASE("an op-conductor is polled with its own methods, and rarely with conductor_peerStatus",
           "[peers][poller][S-63]") {
     RpcDouble member{as_go};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.until([&] { return watch.row().known; }));
     REQUIRE(watch.rounds_end(3));
@@ -171,7 +171,7 @@ TEST_CASE("an op-conductor is polled with its own methods, and rarely with condu
 
 TEST_CASE("an upgrade from op-conductor to conductord is recognized", "[peers][poller]") {
     RpcDouble member{as_go};
-    Watch watch{{50ms, 50ms}};
+    PollerFixture watch{{50ms, 50ms}};
     watch.meet(member.url());
     REQUIRE(watch.until([&] { return watch.row().status.protocol == Protocol::go; }));
     auto both = as_go;  // conductord has both sets of methods, so no poll fails
@@ -182,7 +182,7 @@ TEST_CASE("an upgrade from op-conductor to conductord is recognized", "[peers][p
 
 TEST_CASE("a method that an older op-conductor lacks leaves only that fact unknown", "[peers][poller][S-63]") {
     RpcDouble member{{{"conductor_sequencerHealthy", "false"}}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.rounds_end());
     const auto row = watch.row();
@@ -195,7 +195,7 @@ TEST_CASE("a method that an older op-conductor lacks leaves only that fact unkno
 
 TEST_CASE("a server with none of the methods is unknown", "[peers][poller][S-63]") {
     RpcDouble member{{}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.rounds_end());
     CHECK_FALSE(watch.row().known);
@@ -210,7 +210,7 @@ TEST_CASE("an unreadable response counts as silence", "[peers][poller]") {
                  R"({"id":"seq-1","protocol":"conductord","leaseTimeoutMs":-1})");
     INFO(nonsense);
     RpcDouble member{{{"conductor_peerStatus", nonsense}}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.rounds_end());
     CHECK(watch.row().asked);
@@ -221,7 +221,7 @@ TEST_CASE("an unreadable response counts as silence", "[peers][poller]") {
 TEST_CASE("a hanging member is unknown after the timeout and delays no other", "[peers][poller][S-63]") {
     const BlackHole hole;
     RpcDouble member{as_ours};
-    Watch watch{{100ms, 100ms}};
+    PollerFixture watch{{100ms, 100ms}};
     const ServerId hanging{"seq-2"};
     watch.poller->set_contacts({{{hanging, true, Reach::configured}, {"127.0.0.1", hole.port(), "/", {}}, {}},
                                 {{other, true, Reach::configured}, member.url(), {}}});
@@ -236,7 +236,7 @@ TEST_CASE("a hanging member is unknown after the timeout and delays no other", "
 
 TEST_CASE("a dead host is unknown, and known again once it answers", "[peers][poller][S-63]") {
     const auto port = test::free_port();
-    Watch watch;
+    PollerFixture watch;
     watch.meet({"127.0.0.1", port, "/", {}});
     REQUIRE(watch.rounds_end());
     CHECK_FALSE(watch.row().known);
@@ -256,7 +256,7 @@ TEST_CASE("a member behind TLS is known if its certificate is trusted, and other
                                                ",\"result\":" + ours_text + "}");
                            }};
     const http::Url url{"127.0.0.1", member.port(), "/", {}};
-    Watch watch{{100ms, 5s}};
+    PollerFixture watch{{100ms, 5s}};
     watch.poller->set_contacts(
         {{{other, true, Reach::configured}, url, "secret", *TlsTrust::make(other_ca.file())}});
     REQUIRE(watch.rounds_end());
@@ -274,7 +274,7 @@ TEST_CASE("a member behind TLS is known if its certificate is trusted, and other
 
 TEST_CASE("the status of a silent member expires", "[peers][poller]") {
     auto member = std::make_unique<RpcDouble>(as_ours);
-    Watch watch{{50ms, 50ms}, 400ms};
+    PollerFixture watch{{50ms, 50ms}, 400ms};
     watch.meet(member->url());
     REQUIRE(watch.until([&] { return watch.row().known; }));
     member->answer({{"conductor_peerStatus", "null"}});
@@ -289,7 +289,7 @@ TEST_CASE("an answer under another id is unknown", "[peers][poller][S-63]") {
     auto text = ours_text;
     text.replace(text.find("seq-1"), 5, "seq-9");
     RpcDouble member{{{"conductor_peerStatus", text}}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.rounds_end(3));
     CHECK_FALSE(watch.row().known);
@@ -300,7 +300,7 @@ TEST_CASE("a guessed address that leads to this member is dropped without a warn
     auto text = ours_text;
     text.replace(text.find("seq-1"), 5, "seq-0");
     RpcDouble member{{{"conductor_peerStatus", text}}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url(), Reach::guessed);
     REQUIRE(watch.rounds_end(3));
     CHECK(watch.row().member.reach == Reach::none);
@@ -313,7 +313,7 @@ TEST_CASE("a different lease timeout is noted once", "[peers][poller]") {
     auto text = ours_text;
     text.replace(text.find(":500,"), 5, ":200,");
     RpcDouble member{{{"conductor_peerStatus", text}}};
-    Watch watch;
+    PollerFixture watch;
     watch.meet(member.url());
     REQUIRE(watch.rounds_end(3));
     CHECK(watch.row().known);
@@ -322,7 +322,7 @@ TEST_CASE("a different lease timeout is noted once", "[peers][poller]") {
 
 TEST_CASE("a removed member is no longer polled, and a new one is polled at once", "[peers][poller]") {
     RpcDouble member{as_ours};
-    Watch watch{{60s, 2s}};
+    PollerFixture watch{{60s, 2s}};
     watch.poller->set_contacts({});
     REQUIRE(watch.rounds_end(1));
     watch.meet(member.url());

@@ -9,7 +9,7 @@
 #include <thread>
 
 #include "core/plugin/process_guard.hpp"
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -58,7 +58,7 @@ constexpr bool sanitized = false;
 
 void check_in_mode(const std::string& mode, const fs::path& mark) {
     (void)install_crash_handler(mark);
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample(mode);
     (void)world.judge(*instance);
 }
@@ -155,7 +155,7 @@ TEST_CASE("a plugin that closes descriptors which are not its own is named, mark
     const auto ended = in_child([&] {
         (void)install_crash_handler(mark);
         arm_process_guard([](const std::string&) {});
-        World world;
+        PluginHostFixture world;
         const auto instance = world.sample("close-descriptors");
         (void)world.judge(*instance);
     });
@@ -222,7 +222,7 @@ TEST_CASE("a replaced signal handler is restored, and the plugin is named", "[pl
         (void)install_crash_handler(directory.path() / "crashes");
         ::signal(SIGTERM, SIG_DFL);
         arm_process_guard([](const std::string& line) { std::fprintf(stderr, "%s\n", line.c_str()); });
-        World world;
+        PluginHostFixture world;
         const auto instance = world.sample("take-handler");
         const bool healthy = world.judge(*instance).status == CheckStatus::healthy;
         world.close(*instance);  // the worker checks the handlers after delivering the result

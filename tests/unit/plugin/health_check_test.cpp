@@ -1,6 +1,6 @@
 #include "core/plugin/health_check.hpp"
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -8,7 +8,7 @@ using namespace conductor::plugin::test;
 namespace {
 
 Finding finding_in_mode(const std::string& mode, std::vector<TomlEntry> more = {}) {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample(mode, std::move(more));
     auto finding = world.judge(*instance);
     world.close(*instance);
@@ -16,7 +16,7 @@ Finding finding_in_mode(const std::string& mode, std::vector<TomlEntry> more = {
 }
 
 CallError open_error(const std::string& file, const std::string& id, std::vector<TomlEntry> options = {}) {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make(file, id, std::move(options));
     const auto opened = world.open(*instance);
     REQUIRE_FALSE(opened);
@@ -72,7 +72,7 @@ TEST_CASE("an exception from judge gives an unknown result", "[plugin][health]")
     CHECK(finding_in_mode("throw").status == CheckStatus::unknown);
     CHECK(finding_in_mode("throw-int").detail == "unknown exception");
 
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make("throws-in-judge", raw_id("throws_in_judge"), {});
     REQUIRE(world.open(*instance));
     const auto finding = world.judge(*instance);
@@ -83,7 +83,7 @@ TEST_CASE("an exception from judge gives an unknown result", "[plugin][health]")
 }
 
 TEST_CASE("a check that hangs is abandoned at its deadline while other checks continue", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto hanging = world.sample("hang", {raw("release", release)}, {.grace = 5ms});
@@ -103,7 +103,7 @@ TEST_CASE("a check that hangs is abandoned at its deadline while other checks co
 }
 
 TEST_CASE("a check that polls cancel_fd returns at its deadline", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample("wait", {}, {.grace = 1s, .abandoned_in_row = 1});
     CHECK(check_failed(world.judge(*instance, 200ms)));
     while (instance->busy()) std::this_thread::sleep_for(1ms);
@@ -130,7 +130,7 @@ TEST_CASE("missing or short function tables are rejected before use", "[plugin][
 }
 
 TEST_CASE("a hanging create times out", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto instance = world.make("sample", "org.example.sample",
@@ -145,14 +145,14 @@ TEST_CASE("a hanging create times out", "[plugin][health]") {
 
 TEST_CASE("an instance may be closed without having been opened, and calls after that fail",
           "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto never = world.make("sample", "org.example.sample", {});
     world.close(*never);
     CHECK(check_failed(world.judge(*never)));
 }
 
 TEST_CASE("two instances of one library live side by side", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto a = world.sample("healthy");
     const auto b = world.sample("unhealthy");
     CHECK(world.judge(*a).status == CheckStatus::healthy);
@@ -163,7 +163,7 @@ TEST_CASE("two instances of one library live side by side", "[plugin][health]") 
 }
 
 TEST_CASE("closing an instance cancels its running call, then stops and destroys it", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample("wait");
     std::optional<Finding> found;
     HealthCheck{*instance}.judge(60s, [&](std::optional<Finding> finding) { found = std::move(finding); });
@@ -176,7 +176,7 @@ TEST_CASE("closing an instance cancels its running call, then stops and destroys
 }
 
 TEST_CASE("closing an instance with a hanging call reports that it has not ended", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto instance = world.sample("hang", {raw("release", release)}, {.grace = 5ms});
@@ -190,7 +190,7 @@ TEST_CASE("closing an instance with a hanging call reports that it has not ended
 }
 
 TEST_CASE("two instances of the same name can be swapped between calls", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto slot = world.sample("healthy");
     const auto other = world.sample("unhealthy");
     slot->swap(*other);
@@ -204,7 +204,7 @@ TEST_CASE("two instances of the same name can be swapped between calls", "[plugi
 TEST_CASE("a hanging start, stop or destroy times out", "[plugin][health]") {
     const std::string mode = GENERATE("hang-in-start", "hang-in-stop", "hang-in-destroy");
     CAPTURE(mode);
-    World world;
+    PluginHostFixture world;
     const TemporaryDirectory directory;
     const auto release = (directory.path() / "release").string();
     const auto instance = world.make("sample", "org.example.sample",
@@ -221,7 +221,7 @@ TEST_CASE("a hanging start, stop or destroy times out", "[plugin][health]") {
 }
 
 TEST_CASE("after a failed start the plugin is stopped before it is destroyed", "[plugin][health]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make("sample", "org.example.sample", {raw("mode", "throw-in-start")});
     CHECK_FALSE(world.open(*instance));
     REQUIRE(world.log->lines.size() == 1);
@@ -233,7 +233,7 @@ TEST_CASE("after a failed start the plugin is stopped before it is destroyed", "
 TEST_CASE("an exception from start is reported, and one from stop is ignored", "[plugin][health]") {
     CHECK(open_error("sample", "org.example.sample", {raw("mode", "throw-in-start")}).text ==
           "cannot be started");
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample("throw-in-stop");
     std::optional<bool> ended;
     instance->close(5s, [&](bool good) { ended = good; });

@@ -2,7 +2,7 @@
 #include "core/plugin/leader_transfer.hpp"
 #include "core/plugin/network_profile.hpp"
 #include "core/plugin/sequencer_driver.hpp"
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -15,7 +15,7 @@ namespace {
 
 /// A driver in plain C with a chain of ten blocks in memory.
 struct MemoryDriver {
-    World world;
+    PluginHostFixture world;
     std::unique_ptr<Instance> instance;
     SequencerDriver driver{*instance};
 
@@ -110,7 +110,7 @@ TEST_CASE("a posted payload can be read back", "[plugin][driver]") {
 }
 
 TEST_CASE("a strategy sees members sorted by id and ranks the eligible ones", "[plugin][transfer]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make("memory", "org.example.next-fit", {});
     REQUIRE(world.open(*instance));
     LeaderTransfer strategy{*instance};
@@ -173,7 +173,7 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
         provider([&](auto& p, auto done) { p.resolve("x", limit, done); }),
     };
     for (const auto& [id, ask] : all) {
-        World world;
+        PluginHostFixture world;
         const TemporaryDirectory directory;
         const auto release = (directory.path() / "release").string();
         const auto instance = world.make("hangs", id, {raw("release", release)}, {.grace = 5ms});
@@ -193,7 +193,7 @@ TEST_CASE("each hanging function of a driver, strategy or provider times out", "
 }
 
 TEST_CASE("a zeroed block or one of the wrong height is an error", "[plugin][driver]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make("hangs", "org.example.hanging-driver", {raw("release", "/")});
     REQUIRE(world.open(*instance));
     SequencerDriver driver{*instance};
@@ -214,7 +214,7 @@ TEST_CASE("a zeroed block or one of the wrong height is an error", "[plugin][dri
 }
 
 TEST_CASE("a driver that needs a head is never asked to start without one", "[plugin][driver]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.make("hangs", "org.example.hanging-driver", {raw("release", "/")});
     REQUIRE(world.open(*instance));
     std::optional<Result<conductor::control::Done, CallError>> got;

@@ -5,7 +5,7 @@
 #include <cstdlib>
 #include <limits>
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -13,7 +13,7 @@ using namespace conductor::plugin::test;
 namespace {
 
 const Descriptor& sample() {
-    static const auto loaded = World::load_plugin("sample", "org.example.sample");
+    static const auto loaded = PluginHostFixture::load_plugin("sample", "org.example.sample");
     return *loaded.descriptor;
 }
 

@@ -2,7 +2,7 @@
 
 #include <sys/stat.h>
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -184,7 +184,7 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
     const auto registry = installation.registry();
     const auto before = registry.find_and_load(request("org.example.second"));
     REQUIRE(before);
-    World world;
+    PluginHostFixture world;
     Instance instance{{"test", *before, {}}, world.ports(), world.timer, world.core.post()};
     REQUIRE(world.open(instance));
 

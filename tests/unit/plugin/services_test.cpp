@@ -2,7 +2,7 @@
 
 #include <poll.h>
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -11,7 +11,7 @@ namespace {
 
 /// The services of one instance, called as a plugin calls them.
 struct ServicesFixture {
-    World world;
+    PluginHostFixture world;
     std::unique_ptr<HostServices> services;
 
     explicit ServicesFixture(const std::string& kind = CONDUCTOR_HEALTH_CHECK) {
@@ -251,7 +251,7 @@ TEST_CASE("a request from the plugin's own thread has no deadline and is cancell
 }
 
 TEST_CASE("a plugin's log lines and label values are limited", "[plugin][services]") {
-    World world;
+    PluginHostFixture world;
     const auto instance = world.sample("chatter");
     CHECK(world.judge(*instance).status == CheckStatus::healthy);
     world.close(*instance);
@@ -298,7 +298,7 @@ TEST_CASE("each part of a log line is limited in size, and secrets are masked", 
 }
 
 TEST_CASE("a plugin sends a request through the host and reads the node's error", "[plugin][services]") {
-    World world;
+    PluginHostFixture world;
     world.http->answer = [](const HttpCall&) {
         return HttpReply{200, R"({"error":{"code":-32000,"message":"not now"}})"};
     };

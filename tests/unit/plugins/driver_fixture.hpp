@@ -8,7 +8,7 @@ namespace conductor::plugin::test {
 
 class DriverFixture {
 public:
-    World world;
+    PluginHostFixture world;
     ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 

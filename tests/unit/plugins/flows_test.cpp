@@ -96,7 +96,7 @@ public:
             while (!next.matched && make_next_call()) {
             }
         }
-        loop_.judge(ctl_test::well());  // every round checks health, recorded or not
+        loop_.judge(ctl_test::healthy_status());  // every round checks health, recorded or not
         while (make_next_call()) {
         }
     }
@@ -146,11 +146,11 @@ private:
         } else if (next.method == "admin_conductorEnabled") {
             CHECK(*driver_.conductor_enabled());
         } else if (next.method == "admin_sequencerActive") {
-            if (loop_.is_flying("active")) return;
-            loop_.give(ctl::PauseRequest{ctl::OperatorRequestId{++operator_requests_}});
+            if (loop_.is_pending("active")) return;
+            loop_.send(ctl::PauseRequest{ctl::OperatorRequestId{++operator_requests_}});
             if (next.reply.body.find("true") != std::string::npos && !loop_.policy.situation().leads)
                 loop_.lead();
-            loop_.give(ctl::ResumeRequest{ctl::OperatorRequestId{++operator_requests_}});
+            loop_.send(ctl::ResumeRequest{ctl::OperatorRequestId{++operator_requests_}});
         } else if (next.method == "admin_stopSequencer") {
             loop_.follow();
         } else if (next.method != "optimism_rollupConfig" && !loop_.policy.situation().leads) {
@@ -215,7 +215,7 @@ private:
     Recording& recording_;
     DriverFixture driver_;
     std::unique_ptr<Instance> sync_, peers_;
-    ctl_test::Loop loop_;
+    ctl_test::PolicyDriver loop_;
     std::vector<std::string> asked_;
     const RecordedCall* next_{nullptr};  ///< the next recorded request
     std::uint64_t operator_requests_{0};

@@ -4,8 +4,8 @@
 #include <fstream>
 
 #include "tests/support/checkout.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 #include "tests/unit/plugin/json_slice.hpp"
-#include "tests/unit/plugin/world.hpp"
 
 namespace conductor::plugin::test {
 
@@ -39,7 +39,7 @@ inline Exchange recorded(const std::string& flavour, const std::string& name) {
 /// Both nodes of one sequencer. Each method returns its queued responses in order and repeats the last one.
 class ScriptedNodes {
 public:
-    explicit ScriptedNodes(World& world) : http_{world.http} {
+    explicit ScriptedNodes(PluginHostFixture& world) : http_{world.http} {
         http_->answer = [this](const HttpCall& call) { return reply(call); };
     }
     void responds(const std::string& method, HttpReply reply) {

@@ -2,7 +2,7 @@
 #pragma once
 
 #include "core/plugin/leader_transfer.hpp"
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 namespace conductor::plugin::test {
 
@@ -48,7 +48,7 @@ private:
         return *got;
     }
 
-    World world_;
+    PluginHostFixture world_;
     std::unique_ptr<Instance> instance_;
 };
 

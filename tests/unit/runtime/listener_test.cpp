@@ -30,7 +30,7 @@ TEST_CASE("a wildcard listener accepts IPv4 and IPv6, and reports IPv4 clients a
         error_code refused;
         client.connect({make_address(from), acceptor.local_endpoint().port()}, refused);
         REQUIRE_FALSE(refused);
-        CHECK(plain(acceptor.accept().remote_endpoint().address()).to_string() == from);
+        CHECK(unmap_ipv4(acceptor.accept().remote_endpoint().address()).to_string() == from);
     }
 }
 

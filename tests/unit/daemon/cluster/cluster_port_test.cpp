@@ -67,7 +67,7 @@ public:
     peer_status::View view;
 
 private:
-    plugin::test::World world_;
+    plugin::test::PluginHostFixture world_;
     std::unique_ptr<plugin::Instance> instance_;
     plugin::LeaderTransfer strategy_{*instance_};
     MemoryDisk disk_;
@@ -97,18 +97,18 @@ TEST_CASE("the node is not the leader before its log is open", "[daemon][cluster
     FetchedPayload fetched_payload;
     ClusterPort port{ServerId{"a"}, fetched_payload};
     const CallResult outcome;
-    port.make({control::Call{1}, control::ConfirmLead{}, 5s}, outcome.done());
+    port.make({control::Call{1}, control::ConfirmLeadership{}, 5s}, outcome.done());
     CHECK(outcome.as<control::Failed>().kind == FailureKind::not_leader);
 }
 
 TEST_CASE("a leader's confirmation carries term, head and the oldest stored block", "[daemon][cluster]") {
     SoleVoter cluster;
     cluster.node.bootstrap();
-    const auto empty = cluster.ask(control::ConfirmLead{}).as<control::Confirmed>();
+    const auto empty = cluster.ask(control::ConfirmLeadership{}).as<control::Confirmed>();
     CHECK(empty.term == Term{2});
     CHECK_FALSE(empty.head.has_value());
     REQUIRE(cluster.node.committed(block(5)) == "ok");
-    const auto full = cluster.ask(control::ConfirmLead{}).as<control::Confirmed>();
+    const auto full = cluster.ask(control::ConfirmLeadership{}).as<control::Confirmed>();
     CHECK(full.head == head_of(block(5)));
     CHECK(full.postable_from == BlockNumber{5});
 }
@@ -116,7 +116,7 @@ TEST_CASE("a leader's confirmation carries term, head and the oldest stored bloc
 TEST_CASE("a follower cannot confirm", "[daemon][cluster]") {
     SoleVoter cluster;
     REQUIRE(cluster.node.until([&] { return cluster.node.ready; }));
-    CHECK(cluster.ask(control::ConfirmLead{}).as<control::Failed>().kind == FailureKind::not_leader);
+    CHECK(cluster.ask(control::ConfirmLeadership{}).as<control::Failed>().kind == FailureKind::not_leader);
 }
 
 TEST_CASE("a fetched payload is committed once, as an ordinary entry", "[daemon][cluster]") {
@@ -135,7 +135,7 @@ TEST_CASE("without a strategy no target is ranked, and consensus finds no peer",
     cluster.node.bootstrap();
     CHECK(
         cluster.ask(control::RankTargets{control::Cause::unhealthy, {}}).as<control::Ranked>().targets.empty());
-    CHECK(cluster.ask(control::TransferLead{}).as<control::Failed>().text == "cannot find peer");
+    CHECK(cluster.ask(control::TransferLeadership{}).as<control::Failed>().text == "cannot find peer");
 }
 
 TEST_CASE("the strategy gets the peer table, and its order of targets is kept", "[daemon][cluster]") {

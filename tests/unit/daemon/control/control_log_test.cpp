@@ -38,9 +38,9 @@ TEST_CASE("a healthy round is logged every time with log.compat, otherwise only 
     ControlLog log{compat, registry};
     control::HealthStatus unhealthy;
     unhealthy.healthy = false;
-    for (const auto& verdict :
+    for (const auto& health :
          {control::HealthStatus{}, control::HealthStatus{}, unhealthy, control::HealthStatus{}})
-        log.round_ended(verdict);
+        log.round_ended(health);
     CHECK(capture.lines().size() == (compat ? 3 : 2));
 }
 

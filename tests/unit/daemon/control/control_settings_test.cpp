@@ -40,7 +40,7 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     const auto policy = policy_settings(configured, 7);
     CHECK(policy.self == ServerId{"seq-1"});
     CHECK(policy.paused);
-    CHECK_FALSE(policy.fencing);
+    CHECK_FALSE(policy.warn_active_sequencer);
     CHECK_FALSE(policy.ready);
     CHECK(policy.active == control::Active::unknown);
     CHECK(policy.confirm_limit == 6s);
@@ -56,7 +56,7 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
     CHECK(policy.backoff.max == 3s);
     CHECK(policy.backoff.seed == 7);
     const auto scheduler = health_scheduler_settings(configured, {});
-    CHECK(scheduler.beat == 2s);
+    CHECK(scheduler.round_interval == 2s);
     CHECK(scheduler.wall_tolerance == 12s);
 }
 
@@ -98,8 +98,8 @@ TEST_CASE("compat=go disables the rules that have no option, and an explicit dep
     configured.values.set("unsafe-repair-depth", "1");
     const auto go = policy_settings(configured, 1);
     CHECK_FALSE(go.start.repairs);
-    CHECK_FALSE(go.start.empty_rule);
-    CHECK_FALSE(go.start.peers_withhold);
+    CHECK_FALSE(go.start.starts_on_empty_log);
+    CHECK_FALSE(go.start.waits_for_peers);
     CHECK_FALSE(go.rules.start_after_failed_transfer);
     configured.values.set("unsafe-repair-depth", "5");
     CHECK(policy_settings(configured, 1).start.repairs);

@@ -86,7 +86,7 @@ public:
     void destroy_port() { port_.reset(); }
 
 private:
-    World world_;
+    PluginHostFixture world_;
     std::atomic<bool> hangs_{false};
     std::string hanging_;  // set only while no call is running
     std::function<Result<plugin::HttpReply, plugin::HttpError>(const plugin::HttpCall&)> answer_;

@@ -2,11 +2,11 @@
 #include "core/daemon/node/node_probe.hpp"
 
 #include "core/runtime/logging.hpp"
-#include "tests/unit/control/by_hand.hpp"
+#include "tests/unit/control/loop_fixture.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;
-using conductor::control::test::HandCore;
+using conductor::control::test::FakeCoreLoop;
 using control::ActiveIs;
 using control::Failed;
 using control::FailureKind;
@@ -32,7 +32,7 @@ public:
             [this](NodeProbe::Outcome outcome) { outcomes.push_back(std::move(outcome)); });
         core.run();
     }
-    HandCore core;
+    FakeCoreLoop core;
     int attempts{0};
     std::vector<NodeProbe::Outcome> outcomes;
     std::optional<NodeProbe> probe;

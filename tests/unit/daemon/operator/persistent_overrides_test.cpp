@@ -427,7 +427,7 @@ TEST_CASE("an override that cannot be saved takes effect, with an error in the l
     const logging::Capture capture;
     CAPTURE(broken);
     CHECK(fixture.answered([&](auto done) { overrides.override_leader({true}, done); }));
-    CHECK(faulty.struck() == 1);
+    CHECK(faulty.injected() == 1);
     CHECK(capture.contains("a restart will lose it"));
     CHECK_FALSE(fixture.saved().overridden.has_value());
 }

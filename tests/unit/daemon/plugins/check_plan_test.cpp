@@ -23,7 +23,7 @@ public:
     }
 
 private:
-    World world_;
+    PluginHostFixture world_;
     std::unique_ptr<plugin::Instance> instance_ =
         world_.make("health-op-node", "io.conductord.op-node-peers", {});
 
@@ -32,7 +32,7 @@ public:
 };
 
 plugin::LoadedPlugin bundled_check() {
-    auto loaded = World::load_plugin("health-op-node", "io.conductord.op-node-sync");
+    auto loaded = PluginHostFixture::load_plugin("health-op-node", "io.conductord.op-node-sync");
     loaded.bundled = true;
     return loaded;
 }

@@ -93,7 +93,7 @@ private:
     }
 
     boost::asio::io_context core_;
-    World world_;
+    PluginHostFixture world_;
     plugin::LoadedPlugin loaded_;
     plugin::WorkerLimits limits_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;

@@ -79,15 +79,15 @@ void run_workload(storage::FileSystem& files, ExpectedState& expected) {
 TEST_CASE("no failed operation loses acknowledged data", "[storage][fault]") {
     const auto code = GENERATE(EIO, ENOSPC, EMFILE);
     const bool once = GENERATE(true, false);
-    bool struck = true;
-    for (std::size_t after = 0; struck; ++after) {
+    bool injected = true;
+    for (std::size_t after = 0; injected; ++after) {
         INFO("errno " << code << (once ? ", once, behind " : ", for ever, behind ") << after << " operations");
         CrashFiles disk;
         FaultyFiles files{disk};
         files.plan({"", "", code, after, once});
         ExpectedState expected;
         run_workload(files, expected);
-        struck = files.struck() > 0;
+        injected = files.injected() > 0;
 
         std::mt19937_64 draw{after};
         auto cut = CrashedDisk{disk.history(), {}}.image(disk.history().size(), draw);

@@ -41,7 +41,7 @@ TEST_CASE("after a failed write the store writes nothing until it is opened agai
     REQUIRE_FALSE(failed.has_value());
     CHECK(failed.error().code == fault.expected);
     CHECK(failed.error().text.find(failed.error().place) != std::string::npos);
-    CHECK(files.struck() == 1);
+    CHECK(files.injected() == 1);
 
     const auto before = disk.history().size();
     const auto more = write_of(commands(9, 5, 5));

@@ -1,4 +1,4 @@
-#include "core/rpc/peer_methods.hpp"
+#include "core/rpc/status_methods.hpp"
 
 #include <functional>
 
@@ -24,9 +24,9 @@ std::optional<std::string_view> unless_empty(std::string_view text) {
     return text.empty() ? std::nullopt : std::optional{text};
 }
 
-std::string_view name_of(const control::HealthStatus& verdict) {
-    if (!verdict.healthy) return "unhealthy";
-    return verdict.degraded ? "degraded" : "healthy";
+std::string_view name_of(const control::HealthStatus& health) {
+    if (!health.healthy) return "unhealthy";
+    return health.degraded ? "degraded" : "healthy";
 }
 
 std::string_view name_of(FaultClass fault) {
@@ -84,13 +84,13 @@ std::string report_json(const HealthReport& report) {
     json::Array checks;
     for (const auto& check : report.checks) checks.add(check_json(check));
     return json::Object{}
-        .add("verdict", unless_empty(report.since ? name_of(report.verdict) : ""))
+        .add("verdict", unless_empty(report.since ? name_of(report.health) : ""))
         .add("sinceUnixMs", milliseconds(report.since))
         .add("checks", checks)
         .text();
 }
 
-void add_peer_methods(MethodTable& table, control::StatusProvider& node_status) {
+void add_status_methods(MethodTable& table, control::StatusProvider& node_status) {
     const auto add = [&](const char* name, auto query, auto to_json) {
         table.add<>(name, Access::read, [start = std::bind_front(query, &node_status), to_json] {
             return answer_from_callback(start, to_json);

@@ -184,7 +184,7 @@ inline config::TomlTable secret_from(const std::string& source, const std::strin
 }
 
 /// The ports of one daemon, and its core thread.
-struct World {
+struct PluginHostFixture {
     FakeCoreThread core;
     std::shared_ptr<FakeLog> log = std::make_shared<FakeLog>();
     std::shared_ptr<FakeMetrics> metrics = std::make_shared<FakeMetrics>();

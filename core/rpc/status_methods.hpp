@@ -8,7 +8,7 @@
 namespace conductor::rpc {
 
 /// `node_status` must outlive the table. Call this before add_server_methods().
-void add_peer_methods(MethodTable& table, control::StatusProvider& node_status);
+void add_status_methods(MethodTable& table, control::StatusProvider& node_status);
 
 /// The result of `conductor_healthReport`. Pure.
 [[nodiscard]] std::string report_json(const control::HealthReport& report);

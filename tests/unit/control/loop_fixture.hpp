@@ -15,7 +15,7 @@
 
 namespace conductor::control::test {
 
-class HandCore final : public CoreLoop {
+class FakeCoreLoop final : public CoreLoop {
 public:
     Instant now() const override { return time; }
     std::chrono::nanoseconds wall() const override { return time.time_since_epoch() + wall_offset; }
@@ -57,9 +57,9 @@ private:
     std::optional<std::pair<Instant, std::function<void()>>> alarm_;
 };
 
-class HandPort final : public CallPort {
+class FakePort final : public CallPort {
 public:
-    struct Made {
+    struct MadeCall {
         Action action;
         std::function<void(Answer)> done;
     };
@@ -69,31 +69,31 @@ public:
         if (at_once) made.back().done(*at_once);
     }
     void abandon(Call call) override {
-        const auto found = std::ranges::find(made, call, [](const Made& one) { return one.action.call; });
+        const auto found = std::ranges::find(made, call, [](const MadeCall& one) { return one.action.call; });
         REQUIRE(found != made.end());
         abandoned.push_back(call);
         log.emplace_back(std::string{"abandon "} + name_of(found->action.task));
     }
     [[nodiscard]] long count(const std::string& name) const {
         return std::ranges::count(made, name,
-                                  [](const Made& one) { return std::string{name_of(one.action.task)}; });
+                                  [](const MadeCall& one) { return std::string{name_of(one.action.task)}; });
     }
     /// The newest call of that name.
-    [[nodiscard]] const Made& last(const std::string& name) const {
+    [[nodiscard]] const MadeCall& last(const std::string& name) const {
         const auto found = std::find_if(made.rbegin(), made.rend(),
-                                        [&](const Made& one) { return name == name_of(one.action.task); });
+                                        [&](const MadeCall& one) { return name == name_of(one.action.task); });
         INFO("no call made: " << name);
         REQUIRE(found != made.rend());
         return *found;
     }
 
-    std::vector<Made> made;
+    std::vector<MadeCall> made;
     std::vector<Call> abandoned;
     std::vector<std::string> log;
     std::optional<Answer> at_once;
 };
 
-class HandCheck final : public HealthCheck {
+class FakeCheck final : public HealthCheck {
 public:
     void judge(Duration limit, std::function<void(std::optional<Finding>)> done) override {
         limits.push_back(limit);
@@ -109,11 +109,11 @@ public:
     std::optional<std::optional<Finding>> at_once;
 };
 
-class HandObserver final : public ControlObserver {
+class RecordingObserver final : public ControlObserver {
 public:
     void write_log(const Line& line) override { lines.push_back(line); }
     void count(const Count& count) override { counts.push_back(count); }
-    void round_ended(const HealthStatus& verdict) override { rounds.push_back(verdict); }
+    void round_ended(const HealthStatus& health) override { rounds.push_back(health); }
     [[nodiscard]] bool logged(const std::string& message) const {
         return std::ranges::any_of(lines, [&](const Line& line) { return line.message == message; });
     }
@@ -123,7 +123,7 @@ public:
 };
 
 /// The result of one operator request.
-struct Asked {
+struct OperatorResult {
     OperatorDone done() {
         return [this](std::string text) {
             ++answers;
@@ -135,29 +135,30 @@ struct Asked {
 };
 
 /// A control loop with one health check, which hangs by default.
-class Bench {
+class LoopFixture {
 public:
-    explicit Bench(PolicySettings policy = settings(), std::size_t check_count = 1) : checks(check_count) {
+    explicit LoopFixture(PolicySettings policy = settings(), std::size_t check_count = 1)
+        : checks(check_count) {
         HealthSchedulerSettings rounds;
-        ControlLoop::Dependencies around{core,
-                                         node,
-                                         raft,
-                                         observer,
-                                         {},
-                                         [this](const Eligibility& reported) { eligible.push_back(reported); },
-                                         [this] { ++asked_to_leave; }};
-        around.leader_contact = [this] { return leader_contact; };
+        ControlLoop::Dependencies deps{core,
+                                       node,
+                                       raft,
+                                       observer,
+                                       {},
+                                       [this](const Eligibility& reported) { eligible.push_back(reported); },
+                                       [this] { ++exit_requests; }};
+        deps.leader_contact = [this] { return leader_contact; };
         for (auto& check : checks) {
             CheckPlan plan;
-            plan.settings.instance = "check-" + std::to_string(around.checks.size());
+            plan.settings.instance = "check-" + std::to_string(deps.checks.size());
             plan.settings.names_reason = false;
             rounds.checks.push_back(plan);
-            around.checks.push_back(&check);
+            deps.checks.push_back(&check);
         }
-        conductor.emplace(std::move(policy), std::move(rounds), std::move(around));
+        conductor.emplace(std::move(policy), std::move(rounds), std::move(deps));
         core.run();
     }
-    void answer(HandPort& port, const std::string& name, Answer answer) {
+    void answer(FakePort& port, const std::string& name, Answer answer) {
         port.last(name).done(std::move(answer));
         core.run();
     }
@@ -179,12 +180,12 @@ public:
         REQUIRE(conductor->policy().situation().active == Active::yes);
     }
 
-    HandCore core;
-    HandPort node, raft;
-    HandObserver observer;
-    std::vector<HandCheck> checks;
+    FakeCoreLoop core;
+    FakePort node, raft;
+    RecordingObserver observer;
+    std::vector<FakeCheck> checks;
     std::vector<Eligibility> eligible;
-    int asked_to_leave{0};
+    int exit_requests{0};
     std::optional<Instant> leader_contact{Instant::max()};
     std::optional<ControlLoop> conductor;
 };

@@ -10,7 +10,7 @@ namespace {
 constexpr const char* step_failed = "failed to execute step, queueing another one to retry";
 
 const LoopState sick_follower{false, false, false};
-const LoopState sick_leader{true, false, false};
+const LoopState unhealthy_leader{true, false, false};
 
 PolicySettings without_head_repair() {
     auto made = settings();
@@ -18,15 +18,15 @@ PolicySettings without_head_repair() {
     return made;
 }
 /// A sick follower that has just become leader.
-void promote_sick(Loop& loop, FaultClass fault = FaultClass::stale) {
+void promote_sick(PolicyDriver& loop, FaultClass fault = FaultClass::stale) {
     loop.follow();
-    loop.judge(sick(fault));
+    loop.report_health(unhealthy_status(fault));
     loop.refreshed(false);
     REQUIRE(loop.prev() == sick_follower);
     loop.lead();
 }
-void transfer_works(Loop& loop) {
-    if (loop.is_flying("rank")) loop.answer("rank", Ranked{});
+void transfer_works(PolicyDriver& loop) {
+    if (loop.is_pending("rank")) loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
     loop.follow();
     loop.refreshed(false);
@@ -36,7 +36,7 @@ void transfer_works(Loop& loop) {
 
 TEST_CASE("an unhealthy follower that is elected and cannot start tries once, then transfers",
           "[control][S-35]") {
-    Loop loop{without_head_repair()};
+    PolicyDriver loop{without_head_repair()};
     promote_sick(loop);
     const bool fsm_readable = GENERATE(true, false);
     if (fsm_readable) {
@@ -46,39 +46,39 @@ TEST_CASE("an unhealthy follower that is elected and cannot start tries once, th
         loop.fail("confirm");
     }
     CHECK(loop.count_of("start") == 0);
-    CHECK(loop.fact("failed to start sequencer, transferring leadership instead", "server") == "seq-0");
+    CHECK(loop.field("failed to start sequencer, transferring leadership instead", "server") == "seq-0");
     loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
     CHECK(loop.count_of("transfer") == 1);
-    CHECK(loop.prev() == sick_leader);
+    CHECK(loop.prev() == unhealthy_leader);
     loop.follow();
     CHECK_FALSE(loop.policy.situation().leads);
     CHECK(loop.count_of("confirm") == 1);
 }
 
 TEST_CASE("a follower makes no call when its health changes", "[control][S-36]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     CHECK(loop.line("server (follower) is not healthy") != nullptr);
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.refreshed(false);
-    loop.judge(sick());
+    loop.report_health(unhealthy_status());
     loop.refreshed(false);
     loop.pass(5s);
     for (const auto& name : loop.called) CHECK(name == "active");
 }
 
 TEST_CASE("an elected follower with equal heads starts exactly once, on that head", "[control][S-37]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.follow();
     loop.lead();
     loop.answer_until_start();
-    CHECK(std::get<StartSequencer>(loop.flying("start").task).head == block(10).hash);
+    CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(10).hash);
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.refreshed(true);
     loop.pass(30s);
     CHECK(loop.count_of("start") == 1);
@@ -90,7 +90,7 @@ TEST_CASE(
     "an elected follower one block behind posts, retries a failed post, and starts on the replicated head",
     "[control][S-37]") {
     const bool go = GENERATE(false, true);
-    Loop loop{go ? go_settings() : settings()};
+    PolicyDriver loop{go ? go_settings() : settings()};
     loop.follow();
     loop.lead();
     loop.confirm(block(10));
@@ -101,37 +101,37 @@ TEST_CASE(
     loop.pass(50ms);
     loop.confirm(block(10));
     loop.answer("head", HeadIs{block(9)});
-    CHECK(std::get<PostPayload>(loop.flying("post").task).number == BlockNumber{10});
+    CHECK(std::get<PostPayload>(loop.pending("post").task).number == BlockNumber{10});
     loop.answer("post", Done{});
     if (!go) {
         loop.answer("head", HeadIs{block(10)});
         loop.answer_until_start();
     }
-    CHECK(std::get<StartSequencer>(loop.flying("start").task).head == block(10).hash);
+    CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(10).hash);
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
-    CHECK(loop.fact("latest unsafe block in consensus is not the same as the one in op-node", "node_num") ==
+    CHECK(loop.field("latest unsafe block in consensus is not the same as the one in op-node", "node_num") ==
           "9");
 }
 
 TEST_CASE("a leader that loses leadership stops exactly once", "[control][S-38]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
     loop.follow();
-    CHECK(loop.fact("stopping sequencer", "leader") == "false");
+    CHECK(loop.field("stopping sequencer", "leader") == "false");
     loop.answer("stop", Done{false, hash(10)});
     loop.refreshed(false);
     loop.pass(30s);
     CHECK(loop.count_of("stop") == 1);
     CHECK(loop.prev() == LoopState{false, true, false});
-    CHECK(loop.fact("stopped sequencer", "latestHead") == to_hex(hash(10)));
+    CHECK(loop.field("stopped sequencer", "latestHead") == to_hex(hash(10)));
 }
 
 TEST_CASE("a conductor restarted beside an active sequencer stops it once, after the grace",
           "[control][S-38]") {
     auto with = settings();
     with.active = Active::yes;
-    Loop loop{with};
+    PolicyDriver loop{with};
     loop.refreshed(true);
     loop.pass(2999ms);
     CHECK(loop.count_of("stop") == 0);
@@ -146,7 +146,7 @@ TEST_CASE("a conductor that regains leadership after its restart never stops its
           "[control][S-27]") {
     auto with = settings();
     with.active = Active::yes;
-    Loop loop{with};
+    PolicyDriver loop{with};
     loop.refreshed(true);
     loop.pass(1s);
     loop.lead();
@@ -164,16 +164,16 @@ TEST_CASE(
     const bool known = GENERATE(false, true);
     auto with = settings();
     with.active = known ? Active::yes : Active::unknown;
-    Loop loop{with};
+    PolicyDriver loop{with};
     loop.refreshed(true);
     CHECK(loop.prev() == LoopState{false, true, true});
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.refreshed(true);
     loop.lead();
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
     loop.fail("transfer", FailureKind::other, "cannot find peer");
-    CHECK(loop.loop_state() == sick_leader);
+    CHECK(loop.loop_state() == unhealthy_leader);
     loop.refreshed(false);
     loop.pass(5s);
     CHECK(loop.count_of("confirm") == 0);
@@ -184,15 +184,15 @@ TEST_CASE(
 TEST_CASE("with compat=go a restarted conductor stops its sequencer at once", "[control][S-74]") {
     auto with = go_settings();
     with.active = Active::yes;
-    Loop loop{with};
-    CHECK(loop.is_flying("stop"));
+    PolicyDriver loop{with};
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("a sequencing leader that turns unhealthy stops, then transfers", "[control][S-39]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
-    CHECK_FALSE(loop.is_flying("rank"));
+    loop.report_health(unhealthy_status(FaultClass::hard));
+    CHECK_FALSE(loop.is_pending("rank"));
     loop.answer("stop", Done{});
     transfer_works(loop);
     CHECK(loop.loop_state() == sick_follower);
@@ -203,41 +203,41 @@ TEST_CASE("a sequencing leader that turns unhealthy stops, then transfers", "[co
 
 TEST_CASE("if stop and transfer both fail, the state stays, both errors are logged and both calls are retried",
           "[control][S-39]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.fail("stop", FailureKind::remote_error, "x");
     loop.answer("rank", Ranked{});
     loop.fail("transfer", FailureKind::other, "leadership transfer timeout");
     CHECK(loop.loop_state() == LoopState{true, false, true});
-    CHECK(loop.fact(step_failed, "err") == "failed to stop sequencer: x\nleadership transfer timeout");
-    CHECK(loop.fact(step_failed, "status") == "leader: true, healthy: false, active: true");
+    CHECK(loop.field(step_failed, "err") == "failed to stop sequencer: x\nleadership transfer timeout");
+    CHECK(loop.field(step_failed, "status") == "leader: true, healthy: false, active: true");
     CHECK(loop.line("failed to transfer leadership") != nullptr);
     loop.refreshed(true);
     loop.pass(50ms);
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
 }
 
 TEST_CASE("the stop works and the transfer fails: only the transfer is tried again", "[control][S-39]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
     loop.fail("transfer");
-    CHECK(loop.loop_state() == sick_leader);
+    CHECK(loop.loop_state() == unhealthy_leader);
     loop.refreshed(false);
     loop.pass(50ms);
-    CHECK_FALSE(loop.is_flying("stop"));
+    CHECK_FALSE(loop.is_pending("stop"));
     transfer_works(loop);
     CHECK(loop.count_of("stop") == 1);
     CHECK(loop.loop_state() == sick_follower);
 }
 
 TEST_CASE("the stop fails and the transfer works: the stop is tried until it works", "[control][S-39]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.fail("stop");
     loop.answer("rank", Ranked{});
     loop.answer("transfer", Done{});
@@ -258,36 +258,36 @@ TEST_CASE("the stop fails and the transfer works: the stop is tried until it wor
 TEST_CASE("a follower elected on a stalled chain starts, and waits without a transfer until it is healthy",
           "[control][S-40]") {
     const bool go = GENERATE(false, true);
-    Loop loop{go ? go_settings() : settings()};
+    PolicyDriver loop{go ? go_settings() : settings()};
     promote_sick(loop);
     loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, false, true});
-    CHECK(loop.prev() == sick_leader);
-    CHECK(loop.fact(step_failed, "err") == "waiting for sequencing to become healthy by itself");
-    loop.judge(sick());
+    CHECK(loop.prev() == unhealthy_leader);
+    CHECK(loop.field(step_failed, "err") == "waiting for sequencing to become healthy by itself");
+    loop.report_health(unhealthy_status());
     loop.refreshed(true);
     loop.pass(2s);
     CHECK(loop.count_of("transfer") + loop.count_of("rank") + loop.count_of("stop") == 0);
-    loop.judge(well());
+    loop.report_health(healthy_status());
     loop.refreshed(true);
     CHECK(loop.prev() == LoopState{true, true, true});
 }
 
 TEST_CASE("a new leader that cannot reach its node transfers leadership without a start", "[control][S-40]") {
-    Loop loop;
+    PolicyDriver loop;
     promote_sick(loop, FaultClass::node_down);
-    CHECK_FALSE(loop.is_flying("confirm"));
+    CHECK_FALSE(loop.is_pending("confirm"));
     transfer_works(loop);
     CHECK(loop.count_of("start") == 0);
 }
 
 TEST_CASE("a builder that fails while the leader waits ends the wait", "[control][S-40]") {
-    Loop loop;
+    PolicyDriver loop;
     promote_sick(loop);
     loop.answer_until_start();
     loop.answer("start", Done{});
-    loop.judge(sick(FaultClass::builder_partial));
+    loop.report_health(unhealthy_status(FaultClass::builder_partial));
     loop.answer("stop", Done{});
     transfer_works(loop);
     CHECK(loop.count_of("stop") == 1);
@@ -295,9 +295,9 @@ TEST_CASE("a builder that fails while the leader waits ends the wait", "[control
 }
 
 TEST_CASE("a leader whose builder is down or unreachable stops and transfers once", "[control][S-41]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.judge(sick(GENERATE(FaultClass::builder_down, FaultClass::builder_unreachable)));
+    loop.report_health(unhealthy_status(GENERATE(FaultClass::builder_down, FaultClass::builder_unreachable)));
     loop.answer("stop", Done{});
     transfer_works(loop);
     loop.pass(30s);
@@ -307,24 +307,24 @@ TEST_CASE("a leader whose builder is down or unreachable stops and transfers onc
 
 TEST_CASE("a pause during a hanging start is acknowledged in the same step, and no call follows",
           "[control][S-42]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.answer_until_start();
-    const auto hanging = loop.flying("start").call;
+    const auto hanging = loop.pending("start").call;
     loop.pass(3s);
-    const auto decision = loop.give(PauseRequest{OperatorRequestId{7}});
+    const auto decision = loop.send(PauseRequest{OperatorRequestId{7}});
     REQUIRE(decision.replies.size() == 1);
     CHECK(decision.replies[0].request_id == OperatorRequestId{7});
     CHECK(decision.replies[0].error.empty());
     CHECK(decision.abandon == std::vector<Call>{hanging});
-    loop.give(Answered{hanging, Done{}});  // too late, so it is ignored
+    loop.send(Answered{hanging, Done{}});  // too late, so it is ignored
     CHECK(loop.policy.situation().active == Active::unknown);
     loop.refreshed(true);
     loop.called.clear();
     loop.pass(60s);
     CHECK(loop.called.empty());
 
-    loop.give(ResumeRequest{OperatorRequestId{8}});
+    loop.send(ResumeRequest{OperatorRequestId{8}});
     loop.answer("active", ActiveIs{true});
     CHECK(loop.replies.back().request_id == OperatorRequestId{8});
     CHECK_FALSE(loop.policy.situation().paused);
@@ -333,11 +333,11 @@ TEST_CASE("a pause during a hanging start is acknowledged in the same step, and 
 }
 
 TEST_CASE("a paused leader whose health toggles makes no start, no stop and no transfer", "[control][S-43]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    loop.give(PauseRequest{OperatorRequestId{1}});
+    loop.send(PauseRequest{OperatorRequestId{1}});
     for (int i = 0; i < 10; ++i) {
-        loop.judge(i % 2 ? well() : sick(FaultClass::hard));
+        loop.report_health(i % 2 ? healthy_status() : unhealthy_status(FaultClass::hard));
         loop.refreshed(i % 3 == 0);
         loop.pass(1s);
     }
@@ -345,26 +345,26 @@ TEST_CASE("a paused leader whose health toggles makes no start, no stop and no t
 }
 
 TEST_CASE("pause and resume are idempotent, and a paused conductor can be stopped", "[control][S-43]") {
-    Loop loop;
-    loop.give(PauseRequest{OperatorRequestId{1}});
-    loop.give(PauseRequest{OperatorRequestId{2}});
-    loop.give(ResumeRequest{OperatorRequestId{3}});
+    PolicyDriver loop;
+    loop.send(PauseRequest{OperatorRequestId{1}});
+    loop.send(PauseRequest{OperatorRequestId{2}});
+    loop.send(ResumeRequest{OperatorRequestId{3}});
     loop.answer("active", ActiveIs{false});
-    loop.give(ResumeRequest{OperatorRequestId{4}});
+    loop.send(ResumeRequest{OperatorRequestId{4}});
     REQUIRE(loop.replies.size() == 4);
     for (const auto& reply : loop.replies) CHECK(reply.error.empty());
-    loop.give(PauseRequest{OperatorRequestId{5}});
-    CHECK(loop.give(StopRequest{}).finished);
+    loop.send(PauseRequest{OperatorRequestId{5}});
+    CHECK(loop.send(StopRequest{}).finished);
 }
 
 TEST_CASE("a node that was restarted under a leader sequences again without a change of leadership",
           "[control][S-44]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.sequence();
-    const auto verdict = GENERATE(well(), sick(FaultClass::stale));
-    loop.judge(well());
+    const auto health = GENERATE(healthy_status(), unhealthy_status(FaultClass::stale));
+    loop.report_health(healthy_status());
     loop.answer("active", ActiveIs{false});
-    loop.judge(verdict);  // whether or not the head has aged meanwhile
+    loop.report_health(health);  // whether or not the head has aged meanwhile
     loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state().active);
@@ -372,48 +372,48 @@ TEST_CASE("a node that was restarted under a leader sequences again without a ch
 }
 
 TEST_CASE("a wait beyond the recovery grace transfers leadership to a healthy voter", "[control][S-45]") {
-    Loop loop{settings(),
-              {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
+    PolicyDriver loop{settings(),
+                      {peer(peer_b, peer_status::Health::stalled), peer(peer_c, peer_status::Health::stalled)}};
     promote_sick(loop, FaultClass::hard);
     loop.answer_until_start();
     loop.answer("start", Done{});
     for (int i = 0; i < 29; ++i) {
-        loop.give(HeadMoved{block(static_cast<std::uint64_t>(11 + i))});
+        loop.send(HeadMoved{block(static_cast<std::uint64_t>(11 + i))});
         loop.pass(1s);
     }
     CHECK(loop.count_of("stop") == 0);
-    loop.give(HeadMoved{block(40)});
+    loop.send(HeadMoved{block(40)});
     loop.pass(1s);
-    CHECK(loop.is_flying("stop"));
+    CHECK(loop.is_pending("stop"));
     loop.answer("stop", Done{});
-    CHECK(loop.is_flying("rank"));
+    CHECK(loop.is_pending("rank"));
 }
 
 // Seed 6014275 of tests/sim: it was stopped again before it could make a block, some twenty times a second.
 TEST_CASE("a sole voter whose wait for health ran out waits equally long after the next start", "[control]") {
-    Loop loop{settings(), {}};
+    PolicyDriver loop{settings(), {}};
     promote_sick(loop);
     for (long start = 1; start <= 3; ++start) {
         loop.answer_until_start();
         loop.answer("start", Done{});
         REQUIRE(loop.count_of("start") == start);
         loop.pass(5s);
-        CHECK_FALSE(loop.is_flying("stop"));
-        for (int i = 0; i < 60 && !loop.is_flying("stop"); ++i) loop.pass(1s);
+        CHECK_FALSE(loop.is_pending("stop"));
+        for (int i = 0; i < 60 && !loop.is_pending("stop"); ++i) loop.pass(1s);
         loop.answer("stop", Done{});
-        if (loop.is_flying("rank")) loop.answer("rank", Ranked{});
+        if (loop.is_pending("rank")) loop.answer("rank", Ranked{});
         loop.fail("transfer");
-        for (int i = 0; i < 60 && !loop.is_flying("confirm"); ++i) loop.pass(1s);
+        for (int i = 0; i < 60 && !loop.is_pending("confirm"); ++i) loop.pass(1s);
     }
 }
 
 TEST_CASE("a leader five blocks behind posts them in order and starts", "[control][S-46]") {
-    Loop loop;
+    PolicyDriver loop;
     loop.lead();
     loop.confirm(block(10), BlockNumber{3});
     loop.answer("head", HeadIs{block(5)});
     for (std::uint64_t number = 6; number <= 10; ++number) {
-        CHECK(std::get<PostPayload>(loop.flying("post").task).number == BlockNumber{number});
+        CHECK(std::get<PostPayload>(loop.pending("post").task).number == BlockNumber{number});
         loop.answer("post", Done{});
         loop.answer("head", HeadIs{block(number - 1)});  // not inserted yet
         loop.pass(50ms);
@@ -427,37 +427,37 @@ TEST_CASE("a leader five blocks behind posts them in order and starts", "[contro
 
 TEST_CASE("a leader that is behind and lacks the payloads transfers to a voter that has the head",
           "[control][S-46]") {
-    Loop loop{settings(), {silent_peer(peer_b), peer(peer_c)}};
+    PolicyDriver loop{settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.lead();
     const auto began = loop.now;
-    while (!loop.is_flying("transfer") && loop.now < began + 60s) {
-        if (loop.is_flying("confirm")) loop.confirm(block(10), std::nullopt);
-        if (loop.is_flying("head")) loop.answer("head", HeadIs{block(5)});
-        if (!loop.is_flying("transfer")) loop.pass(10ms);
+    while (!loop.is_pending("transfer") && loop.now < began + 60s) {
+        if (loop.is_pending("confirm")) loop.confirm(block(10), std::nullopt);
+        if (loop.is_pending("head")) loop.answer("head", HeadIs{block(5)});
+        if (!loop.is_pending("transfer")) loop.pass(10ms);
     }
     CHECK(loop.now - began >= 9s);
     CHECK(loop.now - began < 12s);
-    CHECK(std::get<TransferLead>(loop.flying("transfer").task).target == peer_c);
-    CHECK(loop.fact(step_failed, "err") == "unsafe head mismatch");
+    CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
+    CHECK(loop.field(step_failed, "err") == "unsafe head mismatch");
 }
 
 TEST_CASE("a sole voter that is unhealthy finds no peer, and sequences again when its health returns",
           "[control][S-24]") {
-    Loop loop{settings(), {}};
+    PolicyDriver loop{settings(), {}};
     loop.sequence();
-    loop.judge(sick(FaultClass::hard));
+    loop.report_health(unhealthy_status(FaultClass::hard));
     loop.answer("stop", Done{});
     for (int i = 0; i < 5; ++i) {
-        if (loop.is_flying("rank")) loop.answer("rank", Ranked{});
+        if (loop.is_pending("rank")) loop.answer("rank", Ranked{});
         loop.fail("transfer", FailureKind::other, "cannot find peer");
         CHECK(loop.policy.situation().leads);
         loop.refreshed(false);
         loop.pass(2s);
     }
-    if (loop.is_flying("rank")) loop.answer("rank", Ranked{});  // one more attempt is under way
+    if (loop.is_pending("rank")) loop.answer("rank", Ranked{});  // one more attempt is under way
     loop.fail("transfer", FailureKind::other, "cannot find peer");
-    CHECK(loop.fact("failed to transfer leadership", "err") == "cannot find peer");
-    loop.judge(well());
+    CHECK(loop.field("failed to transfer leadership", "err") == "cannot find peer");
+    loop.report_health(healthy_status());
     loop.answer_until_start();
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
@@ -465,9 +465,9 @@ TEST_CASE("a sole voter that is unhealthy finds no peer, and sequences again whe
 
 TEST_CASE("a sole voter that is unhealthy only because it does not sequence starts again by itself",
           "[control][S-24]") {
-    Loop loop{settings(), {}};
+    PolicyDriver loop{settings(), {}};
     loop.sequence();
-    loop.judge(sick(FaultClass::stale));
+    loop.report_health(unhealthy_status(FaultClass::stale));
     loop.answer("stop", Done{});
     loop.answer("rank", Ranked{});
     loop.fail("transfer", FailureKind::other, "cannot find peer");

@@ -1,5 +1,5 @@
 // The JSON of the status methods, and that they wait for the core thread.
-#include "core/rpc/peer_methods.hpp"
+#include "core/rpc/status_methods.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>
@@ -27,7 +27,7 @@ public:
 
 class StatusMethodsFixture {
 public:
-    StatusMethodsFixture() { add_peer_methods(table_, provider); }
+    StatusMethodsFixture() { add_status_methods(table_, provider); }
     void call(const std::string& name) {
         const auto* method = table_.find(name);
         REQUIRE(method != nullptr);
@@ -102,7 +102,7 @@ TEST_CASE("conductor_healthReport has no verdict before the first check", "[rpc]
 
 TEST_CASE("a health report has class and reason only for failing checks", "[rpc][peers]") {
     control::HealthReport report;
-    report.verdict.healthy = false;
+    report.health.healthy = false;
     report.since = 1'700'000'000'000ms;
     auto good = completed_check("sync", control::CheckStatus::healthy);
     auto bad = completed_check("peers", control::CheckStatus::unhealthy);
@@ -119,7 +119,7 @@ TEST_CASE("a health report has class and reason only for failing checks", "[rpc]
         R"({"instance":"peers","plugin":"conductor.health.peers","role":"advice","verdict":"unhealthy",)"
         R"("class":"builder_partial","reason":"too-few","detail":"1 of \"2\"","sinceUnixMs":1700000000123,)"
         R"("tookMs":12}]})");
-    report.verdict.healthy = report.verdict.degraded = true;
+    report.health.healthy = report.health.degraded = true;
     CHECK(report_json(report).starts_with(R"({"verdict":"degraded")"));
 }
 
