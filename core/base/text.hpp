@@ -31,6 +31,13 @@ namespace conductor::text {
 /// Keeps empty parts: "a,,b" has three parts. An empty text has none.
 [[nodiscard]] std::vector<std::string_view> split(std::string_view text, char separator);
 
+template <class... Parts>
+[[nodiscard]] std::string concat(const Parts&... parts) {
+    std::string out;
+    (out.append(parts), ...);
+    return out;
+}
+
 template <class Strings>
 [[nodiscard]] std::string join(const Strings& parts, std::string_view separator = ", ") {
     std::string out;

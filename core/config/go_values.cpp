@@ -21,7 +21,7 @@ ValueError strconv(std::string_view function, std::string_view kind, std::string
             in_range ? "parse error" : problem};
 }
 
-ValueError generic(std::string text) {
+ValueError generic(const std::string& text) {
     return {{}, text, text};
 }
 

@@ -13,7 +13,7 @@ extern "C" char** environ;
 namespace conductor::config {
 namespace {
 
-constexpr std::uintmax_t largest_file = 16 * 1024 * 1024;
+constexpr std::size_t largest_file = std::size_t{16} * 1024 * 1024;
 
 Result<FileText, ErrorText> read_disk(const std::string& path) {
     errno = 0;
@@ -23,7 +23,7 @@ Result<FileText, ErrorText> read_disk(const std::string& path) {
     if (std::filesystem::is_directory(path, error)) return ErrorText{"is a directory"};
     // Read in parts: a pipe or a device has no size, and may never end.
     std::string text;
-    std::string part(64 * 1024, '\0');
+    std::string part(std::size_t{64} * 1024, '\0');
     while (in.read(part.data(), static_cast<std::streamsize>(part.size())) || in.gcount() > 0) {
         text.append(part, 0, static_cast<std::size_t>(in.gcount()));
         if (text.size() > largest_file) return ErrorText{"larger than 16 MiB"};

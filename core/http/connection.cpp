@@ -194,7 +194,7 @@ asio::awaitable<void> HttpConnection::linger() {
     constexpr std::size_t max_discarded = 256U << 20U;  // close earlier if the client keeps sending
     for (std::size_t discarded = 0; discarded < max_discarded;) {
         input_.clear();
-        const auto got = co_await read_more(64 * 1024);
+        const auto got = co_await read_more(std::size_t{64} * 1024);
         if (!got) co_return;
         discarded += *got;
     }

@@ -14,9 +14,9 @@ namespace {
 constexpr std::size_t read_step = std::size_t{1} << 20U;
 // Most payloads fit without a second allocation; untouched pages cost nothing.
 constexpr std::size_t first_reserve = std::size_t{4} << 20U;
-constexpr std::size_t chunk_step = 64 * 1024;
+constexpr std::size_t chunk_step = std::size_t{64} * 1024;
 // As in Go, an unwanted body up to this size is read and discarded to keep the connection open.
-constexpr std::size_t discard_limit = 256 * 1024;
+constexpr std::size_t discard_limit = std::size_t{256} * 1024;
 
 BodyEnd end_of(const boost::system::error_code& error) {
     return error == asio::error::timed_out ? BodyEnd::timed_out : BodyEnd::cut_off;

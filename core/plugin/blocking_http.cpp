@@ -99,9 +99,11 @@ Result<http::Url, ErrorText> url_of(const std::string& text) {
 Result<HttpTarget, ErrorText> target_of(const std::string& name, const HttpEndpoint& endpoint) {
     const auto table = "endpoints." + name;
     if (const auto url = url_of(endpoint.url); !url) return ErrorText{table + ".url: " + url.error().text};
-    for (const auto& [field, value] : endpoint.fields)
-        if (std::ranges::any_of(value, [](unsigned char c) { return c < ' '; }))
-            return ErrorText{table + ": " + field + " contains a control character"};
+    const auto invalid = std::ranges::find_if(endpoint.fields, [](const auto& field) {
+        return std::ranges::any_of(field.second, [](unsigned char c) { return c < ' '; });
+    });
+    if (invalid != endpoint.fields.end())
+        return ErrorText{table + ": " + invalid->first + " contains a control character"};
     const auto parsed = http::read_endpoint(endpoint.url, endpoint.ca);
     if (!parsed) return ErrorText{table + ": " + parsed.error().text};
     if (!parsed->trust && !endpoint.ca.empty())

@@ -165,7 +165,7 @@ Result<void, ErrorText> install_crash_handler(const std::filesystem::path& mark_
 }
 
 void use_alternate_stack() {
-    constexpr std::size_t size = 64 * 1024;
+    constexpr std::size_t size = std::size_t{64} * 1024;
     thread_local std::unique_ptr<char[]> memory;
     // A sanitizer may have set one up already.
     stack_t current{};

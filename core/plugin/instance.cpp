@@ -44,9 +44,9 @@ void destroy(Instance::State& state) {
 
 // Keeps intentionally leaked objects reachable, so that a leak checker reports only real leaks.
 void leave_behind(const conductor_plugin* instance, const HostServices* services) noexcept {
-    static auto& mutex = *new std::mutex;
-    static auto& all = *new std::vector<std::pair<const conductor_plugin*, const HostServices*>>;
     try {
+        static auto& mutex = *new std::mutex;
+        static auto& all = *new std::vector<std::pair<const conductor_plugin*, const HostServices*>>;
         const std::scoped_lock lock{mutex};
         all.emplace_back(instance, services);
     } catch (const std::exception&) {

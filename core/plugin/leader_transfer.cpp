@@ -88,6 +88,7 @@ void LeaderTransfer::rank(TransferRequest request, Instance::Limit limit, Done d
         },
         [](const Ranking& ranking, conductor_status) {
             std::vector<ServerId> ids;
+            ids.reserve(ranking.order.size());
             for (const auto index : ranking.order) ids.push_back(ranking.request.members[index].id);
             return ids;
         },

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/near_name.hpp"
+#include "core/base/text.hpp"
 #include "core/plugin/network_profile.hpp"
 #include "core/plugin/registry.hpp"
 
@@ -115,9 +116,9 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
             const auto& shipped = merged.facts.try_emplace(fact, value).first->second;
             const auto& provider = provider_of.try_emplace(fact, text->provider).first->second;
             if (shipped != value)
-                return ErrorText{"profile of " + name + ": " + text->provider + " says that " + fact + " is " +
-                                 value + ", " + provider + " that it is " + shipped +
-                                 "; facts cannot be overridden"};
+                return ErrorText{text::concat("profile of ", name, ": ", text->provider, " says that ", fact,
+                                              " is ", value, ", ", provider, " that it is ", shipped,
+                                              "; facts cannot be overridden")};
         }
         for (const auto& [option, value] : read->policy) merged.policy[option] = value;
     }

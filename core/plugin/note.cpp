@@ -8,19 +8,24 @@
 
 #include <algorithm>
 #include <cerrno>
-#include <charconv>
 #include <cstring>
 #include <optional>
 #include <string_view>
+
+#include "core/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {
 
 // These limits protect against corrupt files. Real libraries stay far below them.
 constexpr std::size_t section_limit = 4096;
-constexpr std::size_t note_section_limit = 64 * 1024;
-constexpr std::string_view section_name = ".note.conductord";
-constexpr std::string_view owner{"conductord", 11};  // with its NUL, as ELF counts it
+constexpr std::size_t note_section_limit = std::size_t{64} * 1024;
+
+using namespace std::string_view_literals;
+
+// ELF counts the NUL at the end of a name.
+constexpr auto section_name = ".note.conductord\0"sv;
+constexpr auto owner = "conductord\0"sv;
 constexpr std::uint32_t note_type = 1;
 
 #if defined(__x86_64__)
@@ -83,11 +88,13 @@ std::optional<Note> parse(std::string_view text) {
         if (key == "id") note.id = value;
         if (key == "version") note.version = value;
         if (key != "abi") continue;
-        const char* end = value.data() + value.size();
-        const auto major = std::from_chars(value.data(), end, note.abi_major);
-        if (major.ec != std::errc{} || major.ptr == end || *major.ptr != '.') return std::nullopt;
-        const auto minor = std::from_chars(major.ptr + 1, end, note.abi_minor);
-        if (minor.ec != std::errc{} || minor.ptr != end) return std::nullopt;
+        const auto parts = text::split(value, '.');
+        if (parts.size() != 2) return std::nullopt;
+        const auto major = text::to_integer<std::uint32_t>(parts[0]);
+        const auto minor = text::to_integer<std::uint32_t>(parts[1]);
+        if (!major || !minor) return std::nullopt;
+        note.abi_major = *major;
+        note.abi_minor = *minor;
         abi = true;
     }
     if (!abi || note.kind.empty() || note.id.empty() || note.version.empty()) return std::nullopt;
@@ -140,9 +147,9 @@ Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& pat
     const auto names = sections[elf.e_shstrndx].sh_offset;
     for (const auto& section : sections) {
         if (section.sh_type != SHT_NOTE) continue;
-        char name[section_name.size() + 1];
+        char name[section_name.size()];
         if (!file.read(name, sizeof name, names + section.sh_name)) continue;
-        if (std::string_view{name, sizeof name} != std::string_view{section_name.data(), sizeof name}) continue;
+        if (std::string_view{name, sizeof name} != section_name) continue;
         if (section.sh_size > note_section_limit) return refuse("its conductord note is too long");
         std::string text(section.sh_size, '\0');
         if (!file.read(text.data(), text.size(), section.sh_offset) || !parse_section(text, notes))

@@ -20,7 +20,7 @@ using config::TomlEntry;
 using config::TomlNode;
 using Converted = Result<OptionValue, ErrorText>;
 
-constexpr std::size_t secret_limit = 64 * 1024;
+constexpr std::size_t secret_limit = std::size_t{64} * 1024;
 
 /// An error that quotes the value.
 ErrorText bad_value(const TomlNode& node, const std::string& problem) {

@@ -100,6 +100,7 @@ Result<Installed, ErrorText> Registry::find(const LibraryRequest& request) const
         return found;
     }
     std::vector<std::string> searched;
+    searched.reserve(directories_.size());
     for (const auto& directory : directories_) searched.push_back(directory.path.string());
     return ErrorText{to_prefix(request.place) + request.subject + ": plugin " + quote(request.id) +
                      " is not installed" + config::suggestion(request.id, same_kind, ";") +

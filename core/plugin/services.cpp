@@ -50,6 +50,7 @@ struct ServiceTables {
             return sanitize_text(as_view(text).substr(0, bound), services.secrets());
         };
         std::vector<LogPair> flat;
+        flat.reserve(std::min(count, pairs_limit) + 1);
         for (std::uint32_t i = 0; i < std::min(count, pairs_limit); ++i)
             flat.emplace_back(cleaned(pairs[i].key, reason_bound), cleaned(pairs[i].value, detail_bound));
         if (dropped_before > 0) flat.emplace_back("dropped_lines", std::to_string(dropped_before));

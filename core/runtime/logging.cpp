@@ -15,7 +15,7 @@ namespace conductor::logging {
 namespace {
 
 // After a longer line, the buffer is freed.
-constexpr std::size_t kept_capacity = 64 * 1024;
+constexpr std::size_t kept_capacity = std::size_t{64} * 1024;
 // The logger waits for a slow reader, but too briefly and rarely for a leader to lose its lease.
 constexpr std::chrono::milliseconds time_limit{200};
 constexpr std::chrono::seconds between_waits{2};

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <new>
 
+#include "core/base/text.hpp"
 #include "core/raft/storage/batch.hpp"
 #include "core/raft/storage/record_reader.hpp"
 #include "core/raft/storage/segment_scan.hpp"
@@ -288,7 +289,7 @@ Result<Inventory, StoreError> list_segments(FileSystem& files, const std::string
         inventory.next_ordinal = std::max(inventory.next_ordinal, ordinal_of(id) + 1);
     };
     for (const auto& name : *names) {
-        const auto path = directory + "/" + name;
+        const auto path = text::concat(directory, "/", name);
         if (const auto spare = parse_spare_name(name)) {
             reserve_ordinal(*spare);
             inventory.spares.push_back(*spare);

@@ -3,7 +3,6 @@
 #include <algorithm>
 #include <array>
 #include <cerrno>
-#include <cstring>
 
 #include "core/raft/storage/crc32c.hpp"
 #include "core/raft/storage/format.hpp"
@@ -40,7 +39,7 @@ Slot encode_slot(const consensus::HardState& state, std::uint64_t sequence, std:
     put(at + term_at, state.term.value());
     put(at + vote_term_at, state.vote_term.value());
     put(at + candidate_size_at, static_cast<std::uint32_t>(state.vote_candidate.size()));
-    std::memcpy(at + candidate_at, state.vote_candidate.data(), state.vote_candidate.size());
+    std::ranges::copy(state.vote_candidate, at + candidate_at);
     put(at + acked_end_term_at, state.acked_end.term.value());
     put(at + acked_end_index_at, state.acked_end.index.value());
     put(at + segment_at, segment);
