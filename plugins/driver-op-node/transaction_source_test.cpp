@@ -45,7 +45,7 @@ public:
     std::atomic<int> body_requests{0};
 
 private:
-    void serve(conductor::test::Line& connection) {
+    void serve(conductor::test::PeerConnection& connection) {
         for (auto request = connection.read_request(); request.ends_with('}');
              request = connection.read_request()) {
             const auto body = request.substr(request.find("\r\n\r\n"));

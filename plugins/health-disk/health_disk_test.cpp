@@ -1,6 +1,6 @@
 #include <filesystem>
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -15,7 +15,7 @@ TomlEntry inodes(std::int64_t count) {
 }
 
 struct Disk {
-    World world;
+    PluginHostFixture world;
     std::unique_ptr<Instance> instance;
     explicit Disk(std::vector<TomlEntry> options)
         : instance{world.make("health-disk", "io.conductord.disk", std::move(options))} {

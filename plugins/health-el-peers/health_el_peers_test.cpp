@@ -6,7 +6,7 @@ using namespace conductor::plugin::test;
 namespace {
 
 struct ElCheck {
-    World world;
+    PluginHostFixture world;
     ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 

@@ -3,7 +3,7 @@
 #include <csignal>
 #include <thread>
 
-#include "tests/unit/plugin/world.hpp"
+#include "tests/unit/plugin/host_fixture.hpp"
 
 using namespace conductor::plugin;
 using namespace conductor::plugin::test;
@@ -15,7 +15,7 @@ TomlEntry string_list(const std::string& key, const std::vector<std::string>& al
 }
 
 struct Program {
-    World world;
+    PluginHostFixture world;
     TemporaryDirectory directory;
     fs::path file;
     std::unique_ptr<Instance> instance;
@@ -132,7 +132,7 @@ TEST_CASE("a program that other users can modify is not run", "[plugins][health-
 }
 
 TEST_CASE("a program without an absolute path is refused at start", "[plugins][health-exec]") {
-    World world;
+    PluginHostFixture world;
     auto instance = world.make("health-exec", "io.conductord.exec", {string_list("command", {"check"})});
     const auto opened = world.open(*instance);
     REQUIRE_FALSE(opened.has_value());

@@ -10,7 +10,7 @@ TomlEntry code_list(const std::string& key, std::vector<std::int64_t> codes) {
 }
 
 struct Page {
-    World world;
+    PluginHostFixture world;
     ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
     explicit Page(std::vector<TomlEntry> options)
@@ -67,7 +67,7 @@ TEST_CASE("an oversized page gives an unknown result, and an invalid path is ref
     page.nodes.fails("GET ", {HttpError::Kind::too_large, "answer above 4 MiB"});
     CHECK(check_failed(page.judge()));
 
-    World world;
+    PluginHostFixture world;
     auto bad = world.make("health-http", "io.conductord.http", Page::with_endpoint({raw("path", "healthz")}));
     const auto opened = world.open(*bad);
     REQUIRE_FALSE(opened.has_value());

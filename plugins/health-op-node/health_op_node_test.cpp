@@ -8,7 +8,7 @@ namespace {
 constexpr std::int64_t ns_per_second = 1'000'000'000;
 
 struct Check {
-    World world;
+    PluginHostFixture world;
     ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 

@@ -7,7 +7,7 @@ using namespace conductor::plugin::test;
 namespace {
 
 struct Boost {
-    World world;
+    PluginHostFixture world;
     ScriptedNodes nodes{world};
     std::unique_ptr<Instance> instance;
 

@@ -402,7 +402,7 @@ TEST_CASE("an empty node asks its peers for the membership before it can be adde
     const auto raft = free_port();
     std::atomic<int> asked{0};
     std::atomic<bool> could_be_added{false};
-    const Peer other{std::vector<Script>(50, [&](Line& line) {
+    const Peer other{std::vector<Script>(50, [&](PeerConnection& line) {
         const auto request = line.read_request();
         const auto id = request.find("\"id\":");
         if (id == std::string::npos) return;

@@ -182,10 +182,11 @@ TEST_CASE("a new process asks whether the node sequences before it acts as leade
     }
     SECTION("a failed query ends the wait") {
         loop.fail("active");
+        loop.pass(with.backoff.min);
         CHECK(loop.is_pending("confirm"));
     }
     SECTION("a hanging query ends the wait at its time limit") {
-        loop.pass(with.refresh_limit);
+        loop.pass(with.refresh_limit + with.backoff.min);
         CHECK(loop.is_pending("confirm"));
     }
 }

@@ -11,9 +11,9 @@
 using namespace conductor;
 using namespace conductor::http;
 using namespace std::chrono_literals;
-using test::Line;
 using test::ok;
 using test::Peer;
+using test::PeerConnection;
 namespace asio = boost::asio;
 
 namespace {
@@ -30,7 +30,7 @@ struct ClientFixture {
     Result<Answer, Failure> send(Call call) { return test::run(context, client.exchange(std::move(call))); }
 };
 
-void answer_all(Line& line) {
+void answer_all(PeerConnection& line) {
     while (!line.read_request().empty()) line.send(ok("{}"));
 }
 
@@ -39,7 +39,7 @@ void answer_all(Line& line) {
 TEST_CASE("a request carries its length, host and type, and asks for no compression", "[runtime][http]") {
     std::string request;
     {
-        Peer peer{{[&](Line& line) {
+        Peer peer{{[&](PeerConnection& line) {
             request = line.read_request();
             line.send(ok("yes"));
         }}};
@@ -98,7 +98,7 @@ TEST_CASE("a refused connection has Go's error text", "[runtime][http]") {
 }
 
 TEST_CASE("a call to a silent server times out", "[runtime][http]") {
-    Peer peer{{[](Line& line) { line.wait_for_close(); }}};
+    Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
     ClientFixture fixture;
     const auto started = std::chrono::steady_clock::now();
     const auto answer = fixture.send(call_to(peer.port(), 100ms));
@@ -110,7 +110,7 @@ TEST_CASE("a call to a silent server times out", "[runtime][http]") {
 }
 
 TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.send("HTTP/1.1 200 OK\r\n");
         for (int i = 0; i < 1000 && line.send("X: y\r\n"); ++i) std::this_thread::sleep_for(5ms);
@@ -124,7 +124,7 @@ TEST_CASE("a call times out even if bytes keep arriving", "[runtime][http]") {
 }
 
 TEST_CASE("the client is usable after a cancelled call", "[runtime][http]") {
-    Peer peer{{[](Line& line) { line.wait_for_close(); }, answer_all}};
+    Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }, answer_all}};
     ClientFixture fixture;
     auto cancelled = within(50ms, fixture.client.exchange(call_to(peer.port())));
     CHECK(test::run(fixture.context, std::move(cancelled)).error() == asio::error::timed_out);
@@ -134,7 +134,7 @@ TEST_CASE("the client is usable after a cancelled call", "[runtime][http]") {
 }
 
 TEST_CASE("a truncated response is an error", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.send("HTTP/1.1 200 OK\r\nContent-Length: 10\r\n\r\nhalf");
     }}};
@@ -148,7 +148,7 @@ TEST_CASE("a truncated response is an error", "[runtime][http]") {
 }
 
 TEST_CASE("a close without a response is reported as EOF", "[runtime][http]") {
-    Peer peer{{[](Line& line) { line.read_request(); }}};
+    Peer peer{{[](PeerConnection& line) { line.read_request(); }}};
     ClientFixture fixture;
     const auto answer = fixture.send(call_to(peer.port()));
     REQUIRE_FALSE(answer.has_value());
@@ -157,7 +157,7 @@ TEST_CASE("a close without a response is reported as EOF", "[runtime][http]") {
 }
 
 TEST_CASE("a reset connection names both ends and the cause", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.reset();
     }}};
@@ -169,7 +169,7 @@ TEST_CASE("a reset connection names both ends and the cause", "[runtime][http]")
 }
 
 TEST_CASE("a response above the limit is rejected and its connection closed", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.send(ok(std::string(101, 'x')));
         line.wait_for_close();
@@ -185,7 +185,7 @@ TEST_CASE("a response above the limit is rejected and its connection closed", "[
 }
 
 TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.send("SSH-2.0-OpenSSH\r\n");
         line.wait_for_close();  // closing with unread input would send a reset
     }}};
@@ -196,7 +196,7 @@ TEST_CASE("a server of another protocol gives bad_response", "[runtime][http]") 
 }
 
 TEST_CASE("a response that arrives before the request was read is returned", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.send("HTTP/1.1 413 Too Large\r\nConnection: close\r\nContent-Length: 3\r\n\r\nbig");
         line.wait_for_close();
     }}};
@@ -208,7 +208,7 @@ TEST_CASE("a response that arrives before the request was read is returned", "[r
 }
 
 TEST_CASE("after the peer restarted the next call opens a fresh connection", "[runtime][http]") {
-    const auto one_answer = [](Line& line) {
+    const auto one_answer = [](PeerConnection& line) {
         line.read_request();
         line.send(ok("{}"));
     };
@@ -227,7 +227,7 @@ TEST_CASE("after the peer restarted the next call opens a fresh connection", "[r
 }
 
 TEST_CASE("a request on a dying connection is retried only with Repeat::once", "[runtime][http]") {
-    const auto one_answer_then_close = [](Line& line) {
+    const auto one_answer_then_close = [](PeerConnection& line) {
         line.read_request();
         line.send(ok("{}"));
         line.read_request();  // read, and never answered
@@ -247,13 +247,13 @@ TEST_CASE("a request that was not sent completely is always retried", "[runtime]
     std::size_t arrived = 0;
     const std::string large(std::size_t{32} << 20U, 'x');  // more than the socket buffers hold
     {
-        Peer peer{{[](Line& line) {
+        Peer peer{{[](PeerConnection& line) {
                        line.read_request();
                        line.send(ok("{}"));
                        line.wait_for_bytes();
                        line.reset();
                    },
-                   [&](Line& line) {
+                   [&](PeerConnection& line) {
                        arrived = line.read_request().size();
                        line.send(ok("{}"));
                    }}};
@@ -267,7 +267,7 @@ TEST_CASE("a request that was not sent completely is always retried", "[runtime]
 }
 
 TEST_CASE("a redirect is not followed", "[runtime][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.send("HTTP/1.1 307 Temporary Redirect\r\nLocation: /other\r\nContent-Length: 0\r\n\r\n");
         line.wait_for_close();
@@ -283,7 +283,7 @@ TEST_CASE("credentials of the URL are sent unless the call brings its own", "[ru
     const bool own = GENERATE(true, false);
     std::string request;
     {
-        Peer peer{{[&](Line& line) {
+        Peer peer{{[&](PeerConnection& line) {
             request = line.read_request();
             line.send(ok("{}"));
         }}};
@@ -372,7 +372,7 @@ TEST_CASE("an address that drops packets leaves time for the next one", "[runtim
 
 TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[runtime][jsonrpc]") {
     const std::string body = GENERATE("invalid host specified\n", "wrong token\n");
-    Peer peer{{[&](Line& line) {
+    Peer peer{{[&](PeerConnection& line) {
         line.read_request();
         line.send("HTTP/1.1 403 Forbidden\r\n\r\n" + body);
     }}};
@@ -388,7 +388,7 @@ TEST_CASE("op-geth's 403 for an unknown host name points to --http.vhosts", "[ru
 TEST_CASE("a JSON-RPC call returns a result, an HTTP status or a transport error", "[runtime][jsonrpc]") {
     std::string request;
     std::string second_request;
-    test::Peer peer{{[&](test::Line& line) {
+    test::Peer peer{{[&](test::PeerConnection& line) {
         request = line.read_request();
         line.send(test::ok(R"({"jsonrpc":"2.0","id":1,"result":true})"));
         second_request = line.read_request();

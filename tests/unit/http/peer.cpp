@@ -51,11 +51,11 @@ bool readable(int socket, int limit_ms) {
 
 }  // namespace
 
-Line::~Line() {
+PeerConnection::~PeerConnection() {
     if (socket_ >= 0) close(socket_);
 }
 
-std::string Line::read_request() {
+std::string PeerConnection::read_request() {
     std::array<char, 4096> buffer{};
     while (true) {
         const auto head = unread_.find("\r\n\r\n");
@@ -76,7 +76,7 @@ std::string Line::read_request() {
     }
 }
 
-bool Line::send(std::string_view bytes) const {
+bool PeerConnection::send(std::string_view bytes) const {
     while (!bytes.empty()) {
         const auto sent = ::send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
         if (sent <= 0) return false;
@@ -85,15 +85,15 @@ bool Line::send(std::string_view bytes) const {
     return true;
 }
 
-void Line::wait_for_bytes() const {
+void PeerConnection::wait_for_bytes() const {
     readable(socket_, time_limit_ms);
 }
 
-void Line::wait_for_close() {
+void PeerConnection::wait_for_close() {
     while (!read_request().empty()) continue;
 }
 
-void Line::reset() {
+void PeerConnection::reset() {
     const linger at_once{1, 0};
     setsockopt(socket_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once);
     close(socket_);
@@ -108,7 +108,7 @@ Peer::Peer(std::vector<Script> scripts, std::uint16_t port) {
         for (const auto& script : scripts) {
             while (!stopping_ && !readable(listener_, 20)) continue;
             if (stopping_) return;
-            Line line{accept(listener_, nullptr, nullptr)};
+            PeerConnection line{accept(listener_, nullptr, nullptr)};
             ++accepted_;
             script(line);
         }

@@ -13,12 +13,12 @@
 namespace conductor::test {
 
 /// One accepted connection. Its functions block; a wait for input ends after 5 s.
-class Line {
+class PeerConnection {
 public:
-    explicit Line(int socket) : socket_{socket} {}
-    ~Line();
-    Line(const Line&) = delete;
-    Line& operator=(const Line&) = delete;
+    explicit PeerConnection(int socket) : socket_{socket} {}
+    ~PeerConnection();
+    PeerConnection(const PeerConnection&) = delete;
+    PeerConnection& operator=(const PeerConnection&) = delete;
 
     /// The next request, head and body by its Content-Length; empty when the client closed.
     std::string read_request();
@@ -36,7 +36,7 @@ private:
     std::string unread_;
 };
 
-using Script = std::function<void(Line&)>;
+using Script = std::function<void(PeerConnection&)>;
 
 class Peer {
 public:

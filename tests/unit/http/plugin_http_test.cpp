@@ -15,8 +15,8 @@ using namespace conductor;
 using namespace conductor::plugin;
 using namespace std::chrono_literals;
 using Kind = HttpError::Kind;
-using test::Line;
 using test::Peer;
+using test::PeerConnection;
 
 namespace {
 
@@ -40,7 +40,7 @@ HttpCall call_to(std::string_view endpoint) {
 
 TEST_CASE("a blocking POST sends the endpoint's credentials and returns the response", "[plugin][http]") {
     std::string request;
-    Peer peer{{[&](Line& line) {
+    Peer peer{{[&](PeerConnection& line) {
         request = line.read_request();
         line.send(test::ok("yes"));
         line.read_request();
@@ -63,7 +63,7 @@ TEST_CASE("a blocking POST sends the endpoint's credentials and returns the resp
 
 TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, whichever is first",
           "[plugin][http]") {
-    Peer peer{{[](Line& line) { line.wait_for_close(); }}};
+    Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
     const bool own = GENERATE(true, false);
     const auto http = client_for_port(peer.port(), own ? Duration{10s} : Duration{100ms});
     auto call = call_to("node");
@@ -76,7 +76,7 @@ TEST_CASE("a blocking call ends by its deadline or by the endpoint's timeout, wh
 }
 
 TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {
-    Peer peer{{[](Line& line) { line.wait_for_close(); }}};
+    Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
     const auto http = client_for_port(peer.port(), 10s);
     auto call = call_to("node");
     call.cancel_fd = eventfd(0, EFD_CLOEXEC);
@@ -93,7 +93,7 @@ TEST_CASE("a cancelled request returns immediately", "[plugin][http]") {
 }
 
 TEST_CASE("requests above the concurrency limit fail immediately until others complete", "[plugin][http]") {
-    Peer peer{{[](Line& line) { line.wait_for_close(); }}};
+    Peer peer{{[](PeerConnection& line) { line.wait_for_close(); }}};
     const auto http = client_for_port(peer.port(), 1s);
     std::atomic<int> timeouts{0};
     std::atomic<int> rejected{0};
@@ -123,7 +123,7 @@ TEST_CASE("requests above the concurrency limit fail immediately until others co
 }
 
 TEST_CASE("each HTTP failure maps to an error kind for plugins", "[plugin][http]") {
-    Peer peer{{[](Line& line) {
+    Peer peer{{[](PeerConnection& line) {
         line.read_request();
         line.send(test::ok(std::string(2000, 'x')));
     }}};
@@ -170,7 +170,7 @@ TEST_CASE("an invalid endpoint fails at startup, and the error names it", "[plug
 
 TEST_CASE("a reload updates the token of an endpoint but not its URL", "[plugin][http]") {
     std::vector<std::string> requests;
-    const auto record_requests = [&](Line& line) {
+    const auto record_requests = [&](PeerConnection& line) {
         requests.push_back(line.read_request());
         line.send(test::ok("yes"));
         requests.push_back(line.read_request());

@@ -25,7 +25,7 @@ std::string group_of(const std::string& ids) {
 }
 
 test::Peer conductor_with(const std::string& membership) {
-    return test::Peer{{[membership](test::Line& line) {
+    return test::Peer{{[membership](test::PeerConnection& line) {
         const auto request = line.read_request();
         (void)line.send(test::ok(R"({"jsonrpc":"2.0","id":)" + request.substr(request.find("\"id\":") + 5, 1) +
                                  R"(,"result":)" + membership + "}"));

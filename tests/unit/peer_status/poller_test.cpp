@@ -15,8 +15,8 @@
 using namespace conductor;
 using namespace conductor::peer_status;
 using conductor::test::BlackHole;
-using conductor::test::Line;
 using conductor::test::Peer;
+using conductor::test::PeerConnection;
 using namespace std::chrono_literals;
 
 namespace {
@@ -53,7 +53,7 @@ private:
         const auto at = text.find(from) + from.size();
         return text.substr(at, text.find(to, at) - at);
     }
-    void serve(Line& line) {
+    void serve(PeerConnection& line) {
         while (true) {
             const auto request = line.read_request();
             if (request.empty()) return;
@@ -76,7 +76,7 @@ private:
     std::map<std::string, std::string> results_;
     std::map<std::string, int> asked_;
     std::string last_;
-    Peer peer_{std::vector<test::Script>(4, [this](Line& line) { serve(line); })};
+    Peer peer_{std::vector<test::Script>(4, [this](PeerConnection& line) { serve(line); })};
 };
 
 const std::map<std::string, std::string> as_ours{{"conductor_peerStatus", ours_text}};

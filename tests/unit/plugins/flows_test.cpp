@@ -96,7 +96,7 @@ public:
             while (!next.matched && make_next_call()) {
             }
         }
-        loop_.judge(ctl_test::healthy_status());  // every round checks health, recorded or not
+        loop_.report_health(ctl_test::healthy_status());  // every round checks health, recorded or not
         while (make_next_call()) {
         }
     }

@@ -34,17 +34,18 @@ std::string membership(const std::string& ids) {
 /// A conductor that always returns the same membership. Each digit of `ids` is a member: "12" lists seq-1 and
 /// seq-2. An empty `ids` means that the conductor is in no cluster.
 conductor::test::Peer conductor_listing(const std::string& ids) {
-    return conductor::test::Peer{std::vector<conductor::test::Script>(20, [ids](conductor::test::Line& line) {
-        while (true) {
-            const auto request = line.read_request();
-            const auto id = request.find("\"id\":");
-            if (id == std::string::npos) return;
-            const auto end = request.find_first_of(",}", id);
-            const auto answer =
-                R"({"jsonrpc":"2.0",)" + request.substr(id, end - id) + R"(,"result":)" + membership(ids) + "}";
-            if (!line.send(conductor::test::ok(answer))) return;
-        }
-    })};
+    return conductor::test::Peer{
+        std::vector<conductor::test::Script>(20, [ids](conductor::test::PeerConnection& line) {
+            while (true) {
+                const auto request = line.read_request();
+                const auto id = request.find("\"id\":");
+                if (id == std::string::npos) return;
+                const auto end = request.find_first_of(",}", id);
+                const auto answer = R"({"jsonrpc":"2.0",)" + request.substr(id, end - id) + R"(,"result":)" +
+                                    membership(ids) + "}";
+                if (!line.send(conductor::test::ok(answer))) return;
+            }
+        })};
 }
 
 config::Settings settings_of(bool bootstrap) {

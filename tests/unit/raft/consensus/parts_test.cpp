@@ -144,7 +144,7 @@ TEST_CASE("every rejection has the error text of hashicorp/raft", "[consensus][d
     CHECK(client_text(RejectReason::configuration_changed, "4 (latest is 9)") ==
           "configuration changed since 4 (latest is 9)");
     CHECK(client_text(RejectReason::timed_out, "") == "timed out enqueuing operation");
-    CHECK(client_text(RejectReason::timed_out, "") == "timed out enqueuing operation");
+    CHECK(client_text(RejectReason::store_stalled, "") == "the store has stalled");
     CHECK(client_text(RejectReason::invalid_configuration, "why") == "why");
     CHECK(client_text(RejectReason::no_peer, "") == "cannot find peer");
     CHECK(client_text(RejectReason::self_transfer, "") == "cannot transfer leadership to itself");

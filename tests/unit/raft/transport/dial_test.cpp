@@ -30,7 +30,7 @@ error_code outcome_of(std::initializer_list<std::uint16_t> ports, Duration limit
 
 TEST_CASE("an address that drops packets leaves time for the host's next address", "[transport][dial]") {
     const test::BlackHole hole;
-    const test::Peer peer{{[](test::Line& line) { line.wait_for_close(); }}};
+    const test::Peer peer{{[](test::PeerConnection& line) { line.wait_for_close(); }}};
     const auto began = now();
     CHECK(outcome_of({hole.port(), peer.port()}, 2s) == error_code{});
     CHECK(now() - began < 2s);
@@ -38,7 +38,7 @@ TEST_CASE("an address that drops packets leaves time for the host's next address
 
 TEST_CASE("the next address is dialled early, even with a long time limit", "[transport][dial]") {
     const test::BlackHole hole;
-    const test::Peer peer{{[](test::Line& line) { line.wait_for_close(); }}};
+    const test::Peer peer{{[](test::PeerConnection& line) { line.wait_for_close(); }}};
     const auto began = now();
     CHECK(outcome_of({hole.port(), peer.port()}, 10s) == error_code{});
     CHECK(now() - began < 3s);  // waiting for it would take 5 s
