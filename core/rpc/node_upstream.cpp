@@ -34,8 +34,8 @@ asio::awaitable<Answer> NodeUpstream::exchange(http::Endpoint node, std::string 
     http::RpcCall call{node, std::move(method), std::move(params)};
     call.limit = limit;
     call.answer_limit = answer_limit;
-    // A retry is safe: the default methods only read, except `miner_setMaxDASize`, which is idempotent.
-    call.repeat = http::Repeat::once;
+    // A retry could send a second transaction. The other methods only read, or are idempotent.
+    call.repeat = call.method.starts_with("eth_send") ? http::Repeat::never : http::Repeat::once;
     auto answer = co_await client_.call(std::move(call));
     if (!answer) co_return error_of(answer.error(), node);
     co_return std::move(*answer);

@@ -5,6 +5,7 @@
 
 #include "core/rpc/node_upstream.hpp"
 #include "tests/support/port.hpp"
+#include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/tls_server.hpp"
 #include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
@@ -390,6 +391,35 @@ TEST_CASE("a proxied block of 70 MiB arrives whole and uncompressed, also in a b
                   "Accept-Encoding: gzip\r\n"));
     CHECK_FALSE(batch.field("Content-Encoding"));
     CHECK((batch.body == "[" + result_text("1", block) + "]\n"));
+}
+
+TEST_CASE("the proxy repeats a call after a closed connection, unless it sends a transaction", "[rpc][proxy]") {
+    const auto respond = [](conductor::test::PeerConnection& connection) {
+        connection.send(conductor::test::rpc_answer(connection.read_request(), "true"));
+    };
+    const auto respond_then_close = [&](conductor::test::PeerConnection& connection) {
+        respond(connection);
+        connection.read_request();
+    };
+    const conductor::test::Peer node{{respond_then_close, respond}};
+    IoThreads threads{1};
+    const auto url = *http::read_url("http://127.0.0.1:" + std::to_string(node.port()));
+    NodeUpstream upstream{threads.next(), {{url}, {url}}};
+    const auto succeeds = [&](const char* method) {
+        auto call = upstream.ask(Backend::execution, method, "[]");
+        return boost::asio::co_spawn(threads.next(), std::move(call), boost::asio::use_future)
+            .get()
+            .has_value();
+    };
+    REQUIRE(succeeds("eth_chainId"));
+    SECTION("a read") {
+        CHECK(succeeds("eth_chainId"));
+        CHECK(node.accepted() == 2);
+    }
+    SECTION("a transaction") {
+        CHECK_FALSE(succeeds("eth_sendTransaction"));
+        CHECK(node.accepted() == 1);
+    }
 }
 
 TEST_CASE("GET /status serves the status page if there is one", "[rpc][paths]") {
