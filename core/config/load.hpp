@@ -72,6 +72,8 @@ struct Loaded {
 
 /// The real disk: files up to 16 MiB, blocking.
 [[nodiscard]] Files disk_files();
+/// The first line of a `token_file`, without byte order mark and surrounding spaces. Empty if there is none.
+[[nodiscard]] std::string read_token(const std::string& path);
 /// This process's variables; the later of two equal names is dropped, as getenv does.
 [[nodiscard]] Environment process_environment();
 

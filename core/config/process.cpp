@@ -54,6 +54,15 @@ Files disk_files() {
     return out;
 }
 
+std::string read_token(const std::string& path) {
+    const auto file = read_disk(path);
+    if (!file) return {};
+    std::string_view content = file->text;
+    constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+    if (content.starts_with(byte_order_mark)) content.remove_prefix(byte_order_mark.size());
+    return std::string{text::trim(content.substr(0, content.find('\n')))};
+}
+
 Environment process_environment() {
     Environment out;
     for (char** at = environ; at != nullptr && *at != nullptr; ++at) {

@@ -2,10 +2,10 @@
 
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
-#include <fstream>
 
 #include "core/base/go_text.hpp"
 #include "core/base/text.hpp"
+#include "core/config/load.hpp"
 #include "core/config/local_daemon.hpp"
 #include "core/raft/transport/dial.hpp"
 #include "core/runtime/clock.hpp"
@@ -32,8 +32,8 @@ boost::asio::awaitable<std::string> dial_error(std::string address, Duration lim
 std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
     auto endpoint = http::read_endpoint(peer.url, peer.ca);
     if (!endpoint) return std::nullopt;
-    std::string token;
-    if (std::ifstream file{peer.token_file}; file >> token) endpoint->url.authorization = "Bearer " + token;
+    if (const auto token = config::read_token(peer.token_file); !token.empty())
+        endpoint->url.authorization = "Bearer " + token;
     return Contact{peer.id, std::move(*endpoint)};
 }
 

@@ -1,9 +1,9 @@
 #include "core/daemon/cluster/peer_watch.hpp"
 
-#include <fstream>
 #include <utility>
 
 #include "core/base/go_text.hpp"
+#include "core/config/load.hpp"
 #include "core/http/endpoint.hpp"
 #include "core/runtime/clock.hpp"
 #include "core/runtime/logging.hpp"
@@ -23,14 +23,6 @@ ErrorText entry_error(const config::PeerRpc& entry, const std::string& problem) 
     return ErrorText{"invalid peers rpc: " + go_quote(entry.id) + ": " + problem};
 }
 
-std::string first_line(const std::string& file) {
-    std::ifstream in{file};
-    std::string line;
-    std::getline(in, line);
-    while (!line.empty() && (line.back() == '\r' || line.back() == ' ')) line.pop_back();
-    return line;
-}
-
 }  // namespace
 
 Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings& settings) {
@@ -43,7 +35,7 @@ Result<peer_status::AddressBook, ErrorText> address_book(const config::Settings&
             return entry_error(entry, "ca is for https, and its url is http");
         std::string token;
         if (!entry.token_file.empty()) {
-            token = first_line(entry.token_file);
+            token = config::read_token(entry.token_file);
             if (token.empty())
                 return entry_error(entry, "token_file " + entry.token_file + " cannot be read or is empty");
         }

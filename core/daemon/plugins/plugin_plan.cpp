@@ -1,12 +1,12 @@
 #include "core/daemon/plugins/plugin_plan.hpp"
 
 #include <algorithm>
-#include <fstream>
 #include <future>
 #include <set>
 #include <thread>
 #include <utility>
 
+#include "core/config/load.hpp"
 #include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
@@ -46,8 +46,7 @@ private:
         plugin::HttpEndpoint endpoint{.url = table.url, .ca = table.ca};
         if (table.timeout) endpoint.timeout = *table.timeout;
         if (table.token_file.empty()) return endpoint;
-        std::string token;
-        std::getline(std::ifstream{table.token_file}, token);
+        const auto token = config::read_token(table.token_file);
         if (token.empty())
             problems_.push_back(plugin::to_prefix(table.place) + "endpoint \"" + table.name +
                                 "\": token_file " + table.token_file + " cannot be read or is empty");

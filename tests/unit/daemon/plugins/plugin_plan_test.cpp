@@ -112,7 +112,8 @@ TEST_CASE("a changed endpoint URL needs a restart, but a new token does not", "[
           Names{"extra"});
     const auto token =
         std::filesystem::temp_directory_path() / ("conductor-token-" + std::to_string(::getpid()));
-    std::ofstream{token} << "t";
+    // An editor may add a line end, spaces or a byte order mark.
+    std::ofstream{token} << GENERATE(as<std::string>{}, "t", "t\n", "t\r\n", " t \n\n", "\xEF\xBB\xBFt\r\n");
     const auto after =
         plan_at_reload(before, sample_check("node = \"there\"") + endpoint("http://127.0.0.1:1") +
                                    "token_file = \"" + token.string() + "\"\n");
