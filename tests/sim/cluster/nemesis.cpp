@@ -205,6 +205,7 @@ void World::crash(MemberIndex member_index, consensus::Random& draw, bool soon) 
 void World::replace_disk(MemberIndex member_index) {
     node(member_index).wipe();
     wiped_ = member_index;
+    ever_wiped_.insert(member_index);
     checker_.wiped(member_index);
 }
 

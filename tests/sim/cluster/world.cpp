@@ -273,7 +273,8 @@ std::pair<std::size_t, std::size_t> World::copies(const consensus::Configuration
         if (server.suffrage != consensus::Suffrage::voter) continue;
         ++voters;
         const auto& one = *nodes_[index_of(server.id)];
-        if (wiped_.has_value() || one.disk().holds(position)) ++held;
+        // A replaced disk may have held the entry when its member acknowledged it.
+        if (ever_wiped_.contains(index_of(server.id)) || one.disk().holds(position)) ++held;
     }
     return {held, voters};
 }

@@ -103,6 +103,7 @@ protected:  // tests/scenario drives the same cluster by a script
     std::vector<consensus::Random> generators_;  ///< one per kind of trouble, so the kinds are independent
     bool troubled_{true};
     std::optional<MemberIndex> wiped_;
+    std::set<MemberIndex> ever_wiped_;
     std::set<MemberIndex> away_;     ///< members that start() leaves down
     std::set<MemberIndex> removed_;  ///< removal requested, disk not yet wiped
     std::array<std::uint64_t, trouble_count> drawn_{};
