@@ -72,7 +72,8 @@ enum class OnUnknown : std::uint8_t { hold, unhealthy, healthy };
 struct CheckSettings {
     std::string instance;
     CheckRole role{CheckRole::gate};
-    bool names_reason{true};  ///< false for op-conductor's checks, whose error text has no reason
+    bool names_reason{true};  ///< false for bundled checks, whose error text is that of op-conductor
+    bool logs_itself{false};  ///< the check writes op-conductor's log lines, so the daemon adds none
     std::uint32_t failures_to_unhealthy{1};
     std::uint32_t successes_to_healthy{1};
     OnUnknown on_unknown{OnUnknown::hold};

@@ -35,13 +35,15 @@ struct HealthReport {
 
 /// One plugin instance, as `conductor_plugins` shows it.
 struct PluginRow {
+    static constexpr const char* working = "at work";
+
     std::string instance;
     std::string id;
     std::string kind;
     std::string version;
     std::string abi;    ///< of the library, `0.1`
     std::string path;   ///< of the library
-    std::string state;  ///< `healthy, 3 ms` for a check with a result, `at work`, or why it is out of service
+    std::string state;  ///< `healthy, 3 ms` for a check with a result, `working`, or why it is out of service
     std::string note;   ///< a remark on its configuration, appended to `state`; usually empty
 };
 

@@ -51,7 +51,7 @@ void ControlLog::check_ended(std::size_t check, Duration took, const control::Fi
     const bool good =
         found.status == control::CheckStatus::healthy || found.status == control::CheckStatus::degraded;
     metrics_.check_answered(name, took, good);
-    if (!settings.names_reason) return;  // a bundled check writes op-conductor's log lines itself
+    if (settings.logs_itself) return;
     auto& repeats = repeats_[check];
     if (found.status == control::CheckStatus::unknown) {
         if (!repeats.pass(now(), found.detail)) return;

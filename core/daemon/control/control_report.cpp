@@ -87,7 +87,7 @@ std::vector<control::PluginRow> ControlRuntime::plugin_rows() const {
     const auto reports = control_loop_.health_report();
     CONDUCTOR_CHECK(reports.size() <= rows.size());
     for (std::size_t i = 0; i < reports.size(); ++i)
-        if (rows[i].state == "at work" && reports[i].status != control::CheckStatus::unknown)
+        if (rows[i].state == control::PluginRow::working && reports[i].status != control::CheckStatus::unknown)
             rows[i].state = state_of(reports[i]);
     for (auto& row : rows)
         if (!row.note.empty()) row.state += "; " + row.note;

@@ -212,7 +212,7 @@ std::vector<control::PluginRow> PluginManager::rows() const {
             instance.descriptor().version,
             std::to_string(library.entry->abi_major) + "." + std::to_string(library.entry->abi_minor),
             library.path.string(),
-            "at work",
+            control::PluginRow::working,
             slot.note};
         if (instance.out_of_service())
             row.state = "out of service: " + std::to_string(instance.abandoned()) + " calls abandoned";

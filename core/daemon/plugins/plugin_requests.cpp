@@ -122,6 +122,10 @@ plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings) {
             {builder_endpoint, {boost_url, values.duration("rollup-boost.healthcheck-timeout")}}};
 }
 
+bool is_op_conductor_check(std::string_view id) {
+    return id == sync_id || id == peers_id || id == el_peers_id || id == builder_id;
+}
+
 bool is_live_plugin_flag(std::string_view name) {
     return std::ranges::any_of(flag_bindings,
                                [name](const auto& binding) { return binding.live && binding.flag == name; });

@@ -26,6 +26,9 @@ struct PluginRequest {
 /// The endpoints that flags define. An `[endpoints.…]` table with the same name replaces one.
 [[nodiscard]] plugin::HttpEndpoints endpoints_of_flags(const config::Settings& settings);
 
+/// True for the id of a check that op-conductor has too.
+[[nodiscard]] bool is_op_conductor_check(std::string_view id);
+
 /// True for a flag that takes effect at a reload, because it sets a live option of a bundled plugin.
 [[nodiscard]] bool is_live_plugin_flag(std::string_view name);
 

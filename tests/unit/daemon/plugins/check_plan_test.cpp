@@ -2,6 +2,8 @@
 #include "core/daemon/plugins/check_plan.hpp"
 
 #include "core/control/status_provider.hpp"
+#include "core/daemon/control/control_log.hpp"
+#include "core/runtime/logging.hpp"
 #include "tests/unit/daemon/port_doubles.hpp"
 
 using namespace conductor;
@@ -108,6 +110,24 @@ TEST_CASE("a check's plan prefers the file, then the plugin's default, then the 
     CHECK(configured.settings.hold_for == 1s);
     CHECK(configured.settings.fault_cooldown == 9s);
     CHECK(configured.settings.failures_to_unhealthy == 9);
+}
+
+TEST_CASE("the daemon logs the failure of every check that op-conductor does not have", "[daemon][health]") {
+    auto disk = PluginHostFixture::load_plugin("health-disk", "io.conductord.disk");
+    disk.bundled = true;
+    const logging::Capture capture;
+    metrics::Metrics registry{"v0"};
+    ControlLog log{true,
+                   registry,
+                   {plan_of({}, bundled_check(), health_settings()), plan_of({}, disk, health_settings())}};
+    const control::Finding failed{control::CheckStatus::unhealthy, control::FaultClass::hard, "disk.low",
+                                  "1 MiB"};
+    log.check_ended(0, 1ms, failed);
+    CHECK(capture.lines().empty());
+    log.check_ended(1, 1ms, failed);
+    CHECK(capture.contains(R"(reason=disk.low detail="1 MiB" event=check_unhealthy)"));
+    log.check_ended(1, 1ms, {});
+    CHECK(capture.contains("event=check_faulty"));
 }
 
 TEST_CASE("only a third-party check adds its reason to the error text", "[daemon][health]") {
