@@ -52,8 +52,8 @@ void kill_at_random(int kills) {
 }
 
 struct FaultyDiskDaemon {
-    explicit FaultyDiskDaemon(const std::string& compat = "none") {
-        daemon.set("OP_CONDUCTOR_COMPAT", compat);
+    explicit FaultyDiskDaemon(const std::map<std::string, std::string>& variables) {
+        for (const auto& [name, value] : variables) daemon.set(name, value);
         daemon.start();
         REQUIRE(daemon.leads());
         client = daemon.client(15s);
@@ -166,7 +166,8 @@ TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0
 
 TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing acknowledged is lost",
           "[integration][durability][S-68][S-74]") {
-    FaultyDiskDaemon node{GENERATE("none", "go")};
+    const std::string compat = GENERATE("none", "go");
+    FaultyDiskDaemon node{{{"OP_CONDUCTOR_COMPAT", compat}}};
     const auto raft = node.daemon.raft_address();
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
     node.fault("fail");
@@ -187,7 +188,18 @@ TEST_CASE("a failed fdatasync ends the daemon with 74 within 5 s, and nothing ac
 }
 
 TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[integration][durability][S-68]") {
-    FaultyDiskDaemon node;
+    // Without a sequencer's node, /readyz would always report "starting".
+    const TempDir work{"conductord-faults-node"};
+    SimnodeProcess sequencer{{conductord_program().parent_path() / "simnode", work.path(), "node", {}}};
+    sequencer.start();
+    REQUIRE(sequencer.serves());
+    FaultyDiskDaemon node{{{"OP_CONDUCTOR_COMPAT", "none"},
+                           {"OP_CONDUCTOR_NODE_RPC", sequencer.cl_url()},
+                           {"OP_CONDUCTOR_EXECUTION_RPC", sequencer.el_url()}}};
+    REQUIRE(eventually(time_limit, [&] {
+        const auto response = node.client->get("/readyz");
+        return response && response->status == 200;
+    }));
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
     node.fault("hang 3");
     std::string answer;
@@ -204,6 +216,7 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[int
     CHECK(stepped_down);
     REQUIRE(ready.has_value());
     CHECK(ready->status == 503);
+    CHECK(ready->body.find("store is mute") != std::string::npos);
     CHECK(answer.find("leadership lost") != std::string::npos);
 
     REQUIRE(node.daemon.process().line_with("storage answers again", time_limit).has_value());

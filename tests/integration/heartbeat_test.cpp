@@ -7,6 +7,7 @@
 #include <catch2/catch.hpp>
 #include <cstdio>
 #include <fstream>
+#include <optional>
 #include <thread>
 #include <utility>
 
@@ -42,26 +43,28 @@ consensus::AppendRequest entry_of(std::uint64_t index, std::size_t bytes) {
     return append;
 }
 
-/// The longest that a heartbeat waits for its answer until `over`; negative: one had none.
-double longest_answer(const std::string& address, const std::atomic<bool>& over) {
+/// Sends heartbeats until `over`, and returns the longest wait for a response in milliseconds. Returns nothing
+/// if a heartbeat is refused or gets no response.
+std::optional<double> longest_answer(const std::string& address, const std::atomic<bool>& over) {
     consensus::AppendRequest beat;
     beat.term = Term{2};
     beat.heartbeat = true;
     const auto bytes = bytes_of(fake_leader, beat);
     const int socket = dial(address);
     double longest = 0;
-    while (!over.load()) {
+    bool accepted = true;
+    while (accepted && !over.load()) {
         const auto start = std::chrono::steady_clock::now();
         const auto answer =
             send_all(socket, bytes) ? answer_on(socket, wire::Rpc::append_entries, 5s) : std::nullopt;
         const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - start;
         const auto* body = answer ? std::get_if<wire::AppendEntriesReply>(&answer->body) : nullptr;
-        if (body == nullptr || !body->success) longest = -1e9;
+        accepted = body != nullptr && body->success;
         longest = std::max(longest, took.count());
         std::this_thread::sleep_for(5ms);
     }
     ::close(socket);
-    return longest;
+    return accepted ? std::optional{longest} : std::nullopt;
 }
 
 }  // namespace
@@ -111,15 +114,16 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
         rpc = wire::Rpc::install_snapshot;
     }
     std::atomic<bool> over{false};
-    double longest = 0;
+    std::optional<double> longest;
     std::thread beating{[&] { longest = longest_answer(address, over); }};
     const bool answered = stored(busy, rpc);
     over.store(true);
     beating.join();
-    CHECK(answered);
-    UNSCOPED_INFO("the longest took " << longest << " ms");
-    std::printf("the longest heartbeat took %.1f ms\n", longest);
-    CHECK(longest > 0);
-    CHECK(longest < 500);  // one lease; the exact time depends on the machine
     ::close(bulk);
+    CHECK(answered);
+    REQUIRE(longest.has_value());
+    UNSCOPED_INFO("the longest took " << *longest << " ms");
+    std::printf("the longest heartbeat took %.1f ms\n", *longest);
+    CHECK(*longest > 0);
+    CHECK(*longest < 500);  // one lease; the exact time depends on the machine
 }
