@@ -5,6 +5,7 @@
 #include <fstream>
 #include <thread>
 
+#include "core/raft/storage/record.hpp"
 #include "tests/integration/committing_cluster.hpp"
 #include "tests/support/checkout.hpp"
 
@@ -71,6 +72,31 @@ RecordedBlock large_block(std::uint64_t number) {
 std::ptrdiff_t segments_in(const std::filesystem::path& store) {
     return std::ranges::count_if(std::filesystem::directory_iterator{store / "segments"},
                                  [](const auto& file) { return file.path().extension() == ".segment"; });
+}
+
+/// Whether the last record of the newest segment is a seal (docs/formats/segment.md). The daemon writes a seal
+/// after 1 s without a write. Damage before a seal does not count as a torn write.
+bool ends_with_seal(const std::filesystem::path& store) {
+    constexpr std::uint64_t batch_alignment = 4096;
+    std::filesystem::path newest;
+    for (const auto& file : std::filesystem::directory_iterator{store / "segments"})
+        if (file.path().extension() == ".segment") newest = std::max(newest, file.path());
+    const storage::SegmentId id{std::stoull(newest.filename().string())};
+    std::ifstream segment{newest, std::ios::binary};
+    bool sealed = false;
+    for (auto offset = batch_alignment;;) {
+        storage::RecordHeaderBytes bytes{};
+        segment.seekg(static_cast<std::streamoff>(offset));
+        segment.read(reinterpret_cast<char*>(bytes.data()), std::ssize(bytes));
+        if (const auto header = storage::decode_header(bytes, id)) {
+            sealed = header->kind == storage::RecordKind::seal;
+            offset += storage::record_bytes(header->body_bytes);
+        } else if (offset % batch_alignment != 0) {
+            offset = storage::aligned(offset, batch_alignment);
+        } else {
+            return sealed;
+        }
+    }
 }
 
 /// Flips one bit at offset `within` of this block's entry or, if `copy` is 1, of its snapshot. Returns false if
@@ -152,7 +178,7 @@ TEST_CASE("a sole voter that cannot read its newest block leads only with storag
     CommitAccount account;
     for (const std::uint64_t number : {1U, 2U, 3U})
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
-    std::this_thread::sleep_for(2s);  // a later record then marks the entry as durable, not torn
+    REQUIRE(eventually(time_limit, [&] { return ends_with_seal(daemon.store()); }));
     REQUIRE(daemon.stop() == 0);
     REQUIRE(corrupt(daemon.store(), large_block(1'000'003), 200'000));
 
@@ -187,7 +213,7 @@ TEST_CASE("a corrupt snapshot is repaired from the log at the start", "[cluster]
         REQUIRE(account.commit(*daemon.client(), large_block(1'000'000 + number)) == "");
         std::this_thread::sleep_for(50ms);
     }
-    std::this_thread::sleep_for(2s);  // a later record then marks the snapshot as durable, not torn
+    REQUIRE(eventually(time_limit, [&] { return ends_with_seal(daemon.store()); }));
     REQUIRE(daemon.stop() == 0);
     std::uint64_t newest = 1'000'005;
     while (newest > 1'000'000 && !corrupt(daemon.store(), large_block(newest), 200'000, 1)) --newest;

@@ -371,12 +371,17 @@ TEST_CASE(
     hosts.sites.at(old).daemon.set("OP_CONDUCTOR_PAUSED", "false");
     const auto sealed = [&] { return hosts.node(old).count("sealed"); };
     hosts.sites.kill(old);
+    // The node may still count one block that was acknowledged just before the kill. It commits one block at a
+    // time, so the count is final when a commit has failed.
+    const auto at_kill = sealed();
+    const auto failed = hosts.node(old).count("commits_failed");
+    REQUIRE(eventually(time_limit, [&] { return hosts.node(old).count("commits_failed") > failed; }));
     const auto at_death = sealed();
+    CHECK(at_death <= at_kill + 1);
     const auto successor = hosts.successor_of(old);
     REQUIRE(successor >= 0);
     CHECK(hosts.node(old).flag("active"));
     CHECK(sealed() == at_death);
-    CHECK(hosts.node(old).count("commits_failed") > 0);
     REQUIRE(hosts.sites.start(old));
     CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     CHECK(hosts.sites.leads(static_cast<std::size_t>(successor)));

@@ -32,6 +32,11 @@ void kill_at_random(int kills) {
     for (int kill = 0; kill < kills; ++kill) {
         daemon.start();
         REQUIRE(daemon.leads());
+        const auto client = daemon.client(5s);
+        // On a slow disk no commit may finish before the kill, so every second round commits some blocks first.
+        // In the other rounds the kill can hit the first commit after a start.
+        if (kill % 2 == 1)
+            for (int i = 0; i < 3; ++i) REQUIRE(account.commit(*client, small_block(++number)).empty());
         const auto delay = std::chrono::microseconds{random() % 60'000};
         std::atomic<bool> killed{false};
         std::thread killer{[&] {
@@ -39,7 +44,6 @@ void kill_at_random(int kills) {
             daemon.process().signal(SIGKILL);
             killed.store(true);
         }};
-        const auto client = daemon.client(5s);
         std::string answer;
         while (answer.empty()) answer = account.commit(*client, small_block(++number));
         killer.join();

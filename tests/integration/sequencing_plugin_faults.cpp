@@ -112,6 +112,7 @@ TEST_CASE("after SIGTERM the daemon exits with code 0 although a plugin hangs in
                     "mode = \"hang-in-start\", release = \"/nowhere\""};
     host->daemon().start();
     REQUIRE(host->daemon().serves(time_limit));
+    REQUIRE(host->logs("hanging in start"));
     CHECK(host->status("/readyz") == 503);
     CHECK(host->daemon().stop(time_limit) == 0);
     CHECK(host->logged("plugin did not stop, exiting anyway") == 1);

@@ -15,17 +15,20 @@ namespace {
 const MemberOptions snapshots_often{{}, 100ms, 20, 1};
 constexpr std::size_t two_mebibytes = 2U << 20U;
 
+std::uint64_t first_index(Member& member) {
+    const auto lines = member.log();
+    return lines.empty() ? 0 : lines.front().index;
+}
+
 /// Commits until the leader has compacted index 1 away. conductord always keeps 64 payloads.
 void compact(MixedCluster& cluster, int blocks = 150) {
     REQUIRE(cluster.commit_many(blocks) == "");
     REQUIRE(cluster.commit(two_mebibytes) == "");
-    std::this_thread::sleep_for(400ms);
+    std::this_thread::sleep_for(400ms);  // after the snapshot interval, conductord compacts at its next commit
     REQUIRE(cluster.commit_many(3) == "");
-}
-
-std::uint64_t first_index(Member& member) {
-    const auto lines = member.log();
-    return lines.empty() ? 0 : lines.front().index;
+    // hashicorp/raft compacts in the background.
+    auto& leader = cluster.at(cluster.leader());
+    if (leader.is_go()) REQUIRE(eventually(time_limit, [&] { return first_index(leader) > 1; }));
 }
 
 }  // namespace

@@ -129,10 +129,14 @@ TEST_CASE("a commit to a silent conductor fails after 1 s for both attempts", "[
     CHECK(result_of(node.sequence()) == "null");
     REQUIRE(eventually(time_limit, [&] { return node.count("commits_failed") >= 1; }));
     CHECK(has(node.sim("sim_status"), "context deadline exceeded"));
-    CHECK(conductor.calls("conductor_commitUnsafePayload") == 1);
+    node.sim("sim_stall", "[true]");  // each failed commit had time for only one attempt
+    CHECK(eventually(time_limit, [&] {
+        return conductor.calls("conductor_commitUnsafePayload") == node.count("commits_failed");
+    }));
     CHECK(node.head_number() == 0);
 
     conductor.clear_faults();
+    node.sim("sim_stall", "[false]");
     CHECK(node.reaches(1));
 }
 

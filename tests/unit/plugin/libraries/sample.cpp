@@ -50,7 +50,10 @@ public:
         if (mode_ == "hang-in-destroy") hang();
     }
     void start(const conductor_call&) override {
-        if (mode_ == "hang-in-start") hang();
+        if (mode_ == "hang-in-start") {
+            host_.log(CONDUCTOR_LOG_INFO, "hanging in start");
+            hang();
+        }
         if (mode_ == "throw-in-start") throw std::runtime_error("cannot be started");
     }
     void stop(const conductor_call&) override {
