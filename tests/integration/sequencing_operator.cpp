@@ -90,7 +90,7 @@ TEST_CASE("an override changes the responses and the proxy of a non-leader until
 TEST_CASE("an override with a time to live expires, also while the daemon is down", "[sequencing][S-65]") {
     SequencingHost host{"override-lasts", {{"OP_CONDUCTOR_RAFT_BOOTSTRAP", "false"}}};
     REQUIRE(host.start_daemon());
-    CHECK(host.ask("conductor_overrideLeader", "[true,1]") == "null");
+    CHECK(host.ask("conductor_overrideLeader", "[true,3]") == "null");  // 3 s outlast a slow flush
     CHECK(host.ask("conductor_leaderOverridden") == "true");
     CHECK(host.returns("conductor_leaderOverridden", "false"));
     CHECK(host.ask("conductor_leader") == "false");
