@@ -7,6 +7,7 @@
 #include "tests/sdk/installed_sdk.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/conductor_daemon.hpp"
+#include "tests/support/port.hpp"
 
 #define CONDUCTOR_TEST_PLUGINS ::conductor::test::examples()
 #include "tests/unit/plugin/host_fixture.hpp"
@@ -97,8 +98,8 @@ TEST_CASE("the commands of the README lead from an empty folder to a running che
     }
     const auto readme = content(fs::path{checkout::sources()} / "sdk/README.md");
     // Another port, so that tests may run side by side.
-    const auto port = std::to_string(20000 + ::getpid() % 20000);
-    const auto script = replaced(shell_commands(readme), "18545", port);
+    const conductor::test::HeldPort port;
+    const auto script = replaced(shell_commands(readme), "18545", std::to_string(port.number()));
     REQUIRE(script.find("find_package(Conductor REQUIRED)") != std::string::npos);
     REQUIRE(script.find("conductor_healthReport") != std::string::npos);
     REQUIRE(script.find("plugin list") != std::string::npos);

@@ -5,6 +5,7 @@
 
 #include "tests/integration/interop/mixed_cluster.hpp"
 #include "tests/integration/interop/needs_go.hpp"
+#include "tests/support/port.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -20,9 +21,9 @@ public:
         node_.start();
         REQUIRE(node_.serves());
         for (std::size_t i = 0; i < cluster_size; ++i) {
+            addresses_.push_back("127.0.0.1:" + std::to_string(free_port()));
             members_.push_back(make(Kind::go, i, {i == 0, {}, {}, {}}));
             REQUIRE(members_.back()->start());
-            addresses_.push_back(members_.back()->address());
         }
         REQUIRE(eventually(time_limit, [&] { return members_[0]->leads(); }));
         for (std::size_t i = 1; i < cluster_size; ++i)
@@ -82,7 +83,7 @@ private:
     std::unique_ptr<Member> make(Kind kind, std::size_t index, const MemberOptions& member_options) {
         const auto id = "seq-" + std::to_string(index + 1);
         const auto work = work_.path() / (id + "-" + std::to_string(++made_));
-        const auto address = index < addresses_.size() ? addresses_[index] : std::string{"127.0.0.1:0"};
+        const auto& address = addresses_.at(index);
         if (kind == Kind::go) return std::make_unique<GoPeer>(id, work, member_options, address);
         return std::make_unique<ConductordPeer>(
             id, work, member_options,
