@@ -354,7 +354,7 @@ inline std::vector<Rule> rules() {
 /// Checks all rules in order, also after a failure. Rules that need an instance are skipped if none can be
 /// created. Calls `begins(name)` before each rule and `ended(name, seen)` after it.
 template <class Begins, class Ended>
-void conform(const Subject& subject, Begins begins, Ended ended) {
+void conform(const Subject& subject, Begins&& begins, Ended&& ended) {
     bool alive = true;
     for (const auto& rule : rules()) {
         if (rule.needs_life && !alive) return;

@@ -181,9 +181,10 @@ private:
             return at < digits.size() && digits[at] >= '0' && digits[at] <= '9';
         };
         if (!digit(0) || (digits[0] == '0' && digit(1))) return false;
-        const auto* end = text.data() + text.size();
+        const auto* begin = text.data();
+        const auto* end = begin + text.size();
         const auto fits = [&](auto& to, std::uint32_t flag) {
-            const auto read = std::from_chars(text.data(), end, to);
+            const auto read = std::from_chars(begin, end, to);
             if (read.ec == std::errc{} && read.ptr == end) found.fits |= flag;
             return read.ptr == end;
         };
@@ -216,8 +217,9 @@ inline std::optional<std::vector<std::string>> steps_of(std::string_view pointer
             steps.emplace_back();
         } else if (pointer[i] != '~') {
             steps.back() += pointer[i];
-        } else if (++i < pointer.size() && (pointer[i] == '0' || pointer[i] == '1')) {
-            steps.back() += pointer[i] == '0' ? '~' : '/';
+        } else if (const auto escape = pointer.substr(i, 2); escape == "~0" || escape == "~1") {
+            steps.back() += escape == "~0" ? '~' : '/';
+            ++i;
         } else {
             return std::nullopt;
         }
