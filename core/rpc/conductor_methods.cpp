@@ -46,7 +46,7 @@ void add_commit_method(MethodTable& table, CommitHandler& commits) {
                   [&commits](const Params& params) { return commits.commit_json(params); });
 }
 
-void add_server_methods(MethodTable& table, std::string version) {
+void add_server_methods(MethodTable& table, const std::string& version) {
     table.add<>("health_status", Access::read, [text = json::quote(version)]() -> Answer { return text; });
     table.add<>("rpc_modules", Access::read, [text = table.modules()]() -> Answer { return text; });
 }

@@ -15,6 +15,6 @@ namespace conductor::rpc {
 void add_read_methods(MethodTable& table, const control::RaftView& cluster,
                       const control::ControlView& control);
 void add_commit_method(MethodTable& table, CommitHandler& commits);
-void add_server_methods(MethodTable& table, std::string version);
+void add_server_methods(MethodTable& table, const std::string& version);
 
 }  // namespace conductor::rpc

@@ -20,6 +20,7 @@ const Method* MethodTable::find(std::string_view name) const {
 
 std::vector<std::string> MethodTable::names() const {
     std::vector<std::string> all;
+    all.reserve(methods_.size());
     for (const auto& entry : methods_) all.push_back(entry.first);
     return all;
 }

@@ -15,7 +15,6 @@
 namespace conductor::transport {
 
 namespace asio = boost::asio;
-using asio::ip::tcp;
 using boost::system::error_code;
 using consensus::Connection;
 using consensus::Exchange;

@@ -181,10 +181,10 @@ private:
             return at < digits.size() && digits[at] >= '0' && digits[at] <= '9';
         };
         if (!digit(0) || (digits[0] == '0' && digit(1))) return false;
-        const auto* begin = text.data();
-        const auto* end = begin + text.size();
+        const auto* first = text.data();
+        const auto* end = first + text.size();
         const auto fits = [&](auto& to, std::uint32_t flag) {
-            const auto read = std::from_chars(begin, end, to);
+            const auto read = std::from_chars(first, end, to);
             if (read.ec == std::errc{} && read.ptr == end) found.fits |= flag;
             return read.ptr == end;
         };
