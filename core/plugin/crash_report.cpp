@@ -31,6 +31,11 @@ int open_mark_file() noexcept {
     return ::open(mark_path, O_WRONLY | O_APPEND | O_CREAT | O_CLOEXEC, 0640);
 }
 
+// Other threads run until the process has ended. Their log lines must not follow the report.
+void discard_log() noexcept {
+    ::dup2(::open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO);
+}
+
 // One write(), so that lines of several threads do not mix. No allocation, no lock, no stdio.
 void write_line(int fd, std::initializer_list<std::string_view> pieces) noexcept {
     char line[1024];
@@ -56,11 +61,13 @@ Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_f
 }
 
 void write_last_line(std::string_view text) noexcept {
+    discard_log();
     write_line(line_fd, {text});
 }
 
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view call_name,
                         std::string_view cause) noexcept {
+    discard_log();
     char digits[20];
     const std::string_view now{digits, std::to_chars(digits, digits + sizeof digits, ::time(nullptr)).ptr};
     if (mark_path[0] != '\0') write_line(open_mark_file(), {now, " ", label.id(), "\n"});

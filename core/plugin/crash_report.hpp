@@ -14,11 +14,12 @@ namespace conductor::plugin {
 /// Call once at the start. If `mark_file` is empty, crashes are not counted. Fails if it could not be written.
 [[nodiscard]] Result<void, ErrorText> prepare_crash_report(const std::filesystem::path& mark_file);
 
-/// Writes `<label> <verb> in <call_name>: <cause>`, such as `… crashed in judge: abort`. Async-signal-safe.
+/// Writes `<label> <verb> in <call_name>: <cause>`, such as `… crashed in judge: abort`, and discards all later
+/// log lines. Async-signal-safe.
 void write_crash_report(const CrashLabel& label, std::string_view verb, std::string_view call_name,
                         std::string_view cause) noexcept;
 
-/// `line` must include its newline. Async-signal-safe.
+/// Writes `line`, which must include its newline, and discards all later log lines. Async-signal-safe.
 void write_last_line(std::string_view line) noexcept;
 
 }  // namespace conductor::plugin

@@ -278,8 +278,11 @@ TEST_CASE("after a crash in a plugin's constructor the last log line names the l
 TEST_CASE("a plugin that crashed the daemon twice is left out at the third start, which is paused",
           "[sequencing][plugins]") {
     PluginHost host{"aborts", "org.example.sample", "mode = \"abort\""};
+    // Another thread may be inside write() at the crash, so its line can still follow the report.
     for (int i = 0; i < 2; ++i)
-        CHECK(last_line(host.refusal(128 + SIGABRT)).find("(org.example.sample, ") != std::string::npos);
+        CHECK_THAT(host.refusal(128 + SIGABRT),
+                   Catch::Contains("conductord: plugin \"extra\" (org.example.sample, ") &&
+                       Catch::Contains(") crashed in judge: abort\n"));
     REQUIRE(host->start_daemon());
     CHECK(host->logs("crashed the daemon twice within ten minutes and is left out"));
     CHECK(host->logs("starting paused: a gate health check is disabled"));

@@ -8,6 +8,7 @@
 #include <optional>
 #include <thread>
 
+#include "core/plugin/crash_report.hpp"
 #include "core/plugin/process_guard.hpp"
 #include "tests/unit/plugin/host_fixture.hpp"
 
@@ -93,6 +94,20 @@ TEST_CASE("a crash in a call names the instance and the call, and leaves a mark"
     CHECK(ended.last_line.starts_with("conductord: plugin \"test\" (org.example.sample, "));
     CHECK(ended.last_line.ends_with(") crashed in judge: abort"));
     CHECK(content(mark).ends_with(" org.example.sample\n"));
+}
+
+TEST_CASE("no log line follows the crash report", "[plugin][crash]") {
+    const bool labelled = GENERATE(false, true);
+    const auto ended = in_child([labelled] {
+        ::dup2(STDERR_FILENO, STDOUT_FILENO);
+        (void)prepare_crash_report({});
+        if (labelled)
+            write_crash_report({"test", "org.example.sample", "sample.so", false}, "crashed", "judge", "abort");
+        else
+            write_last_line("abort\n");
+        ::dprintf(STDOUT_FILENO, "a line of another thread\n");
+    });
+    CHECK(ended.last_line.ends_with("abort"));
 }
 
 TEST_CASE("a crash in a thread that a plugin has created names its library", "[plugin][crash]") {
