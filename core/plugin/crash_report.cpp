@@ -33,7 +33,7 @@ int open_mark_file() noexcept {
 
 // Other threads run until the process has ended. Their log lines must not follow the report.
 void discard_log() noexcept {
-    ::dup2(::open("/dev/null", O_WRONLY | O_CLOEXEC), STDOUT_FILENO);
+    if (const int null = ::open("/dev/null", O_WRONLY | O_CLOEXEC); null >= 0) ::dup2(null, STDOUT_FILENO);
 }
 
 // One write(), so that lines of several threads do not mix. No allocation, no lock, no stdio.

@@ -83,7 +83,7 @@ void PluginManager::add_slot(ResolvedPlugin& resolved, const config::Settings& s
     slot.check = std::make_unique<plugin::HealthCheck>(*slot.instance);
     plans_.push_back(plan_of(resolved.request.instance, resolved.loaded, settings.values));
     if (resolved.loaded.bundled) gauges_->add_bundled_check(resolved.name(), resolved.loaded.descriptor->id);
-}
+}  // NOLINT(clang-analyzer-cplusplus.NewDeleteLeaks): `slots_` owns the instance and the check
 
 std::unique_ptr<plugin::Instance> PluginManager::make(const ResolvedPlugin& resolved,
                                                       const plugin::OptionValues& options) const {

@@ -14,6 +14,7 @@ class RebuildSteps : Rebuild, public std::enable_shared_from_this<RebuildSteps> 
     /// Wraps a callback, so that it keeps this object alive and is skipped during shutdown.
     template <class Callback>
     auto step(const Callback& callback) {
+        // NOLINTNEXTLINE(clang-analyzer-cplusplus.NewDeleteLeaks): the closure owns its copy of `callback`
         return [self = shared_from_this(), callback](const auto&... arguments) {
             if (!self->closing) callback(arguments...);
         };
