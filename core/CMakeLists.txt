@@ -35,7 +35,7 @@ if(CONDUCTOR_FUZZ)
 endif()
 target_compile_definitions(conductor_rapidjson INTERFACE RAPIDJSON_SSE42 RAPIDJSON_HAS_STDSTRING=1)
 
-# Asio and Beast are compiled once, in core/runtime/asio.cpp.
+# Asio and Beast are compiled once, in core/lib/runtime/asio.cpp.
 add_library(conductor_asio INTERFACE)
 target_link_libraries(conductor_asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(conductor_asio INTERFACE
@@ -67,9 +67,9 @@ function(conductor_module name)
   conductor_unity(conductor_${name} ${arg_BATCH})
 endfunction()
 
-foreach(module IN ITEMS base runtime metrics config http raft/consensus raft/wire raft/transport raft/storage payload peer_status
-                       control raft/node chain_log plugin cluster_view rpc relay daemon conductorctl)
-  if(EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/${module}/CMakeLists.txt)
-    add_subdirectory(${module})
-  endif()
+foreach(module IN ITEMS
+    lib/base lib/runtime lib/http lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/transport lib/raft/node
+    metrics config payload peer_status control chain_log rpc
+    plugin relay cluster_view conductorctl daemon)
+  add_subdirectory(${module})
 endforeach()

@@ -10,7 +10,7 @@
 
 #include "core/chain_log/head_state.hpp"
 #include "core/control/interfaces.hpp"
-#include "core/raft/node/node_loop.hpp"
+#include "core/lib/raft/node/node_loop.hpp"
 
 namespace conductor::chain_log {
 

@@ -3,9 +3,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "core/raft/consensus/membership.hpp"
-#include "core/raft/storage/posix_files.hpp"
-#include "core/raft/storage/volume.hpp"
+#include "core/lib/raft/consensus/membership.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/lib/raft/storage/volume.hpp"
 
 namespace conductor::chain_log {
 namespace {

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "core/chain_log/head_state.hpp"
-#include "core/raft/storage/file.hpp"
-#include "core/raft/storage/log_store.hpp"
+#include "core/lib/raft/storage/file.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
 
 namespace conductor::chain_log {
 

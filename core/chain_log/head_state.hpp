@@ -9,8 +9,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/lib/raft/node/state_machine.hpp"
 #include "core/payload/unsafe_head.hpp"
-#include "core/raft/node/state_machine.hpp"
 
 namespace conductor::chain_log {
 

@@ -2,8 +2,8 @@
 
 #include <boost/asio/redirect_error.hpp>
 
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/listener.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/listener.hpp"
 
 namespace conductor::cluster_view {
 

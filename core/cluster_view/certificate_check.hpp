@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "core/base/clock.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::cluster_view {
 

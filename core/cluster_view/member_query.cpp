@@ -1,7 +1,7 @@
 #include "core/cluster_view/member_query.hpp"
 
-#include "core/base/json_view.hpp"
-#include "core/http/jsonrpc_client.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
 
 namespace conductor::cluster_view {
 

@@ -1,7 +1,7 @@
 #include "core/cluster_view/report.hpp"
 
-#include "core/base/json_view.hpp"
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::cluster_view {
 

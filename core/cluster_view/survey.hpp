@@ -5,8 +5,8 @@
 #include <boost/asio/awaitable.hpp>
 
 #include "core/cluster_view/cluster.hpp"
-#include "core/http/client.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/http/client.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::cluster_view {
 

@@ -9,7 +9,7 @@ conductor_module(ctl
 # GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
 target_compile_options(conductor_ctl PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
 conductor_rarely_run(conductor_ctl)
-# The SDK's function text() and the namespace of core/base/text.hpp cannot share a unit.
+# The SDK's function text() and the namespace of core/lib/base/text.hpp cannot share a unit.
 set_source_files_properties(plugins/conformance.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 
 add_executable(conductorctl main.cpp)

@@ -5,14 +5,14 @@
 #include <algorithm>
 #include <iostream>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/go_text.hpp"
-#include "core/base/masked_url.hpp"
-#include "core/base/near_name.hpp"
-#include "core/base/text.hpp"
 #include "core/cluster_view/cluster.hpp"
 #include "core/config/load.hpp"
 #include "core/config/local_daemon.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 

@@ -9,9 +9,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/result.hpp"
 #include "core/conductorctl/output.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::config {
 struct LocalDaemon;

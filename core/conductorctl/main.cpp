@@ -8,10 +8,10 @@
 #include <iostream>
 #include <sstream>
 
-#include "core/base/go_text.hpp"
-#include "core/base/json_write.hpp"
-#include "core/base/masked_url.hpp"
 #include "core/conductorctl/cli/command_table.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/masked_url.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <sstream>
 
-#include "core/base/check.hpp"
-#include "core/base/json_write.hpp"
 #include "core/cluster_view/cluster.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::conductorctl {
 namespace {

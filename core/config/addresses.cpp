@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstdint>
 
-#include "core/base/text.hpp"
 #include "core/config/raw_value.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

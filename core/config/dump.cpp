@@ -1,7 +1,7 @@
 #include "core/config/dump.hpp"
 
-#include "core/base/json_write.hpp"
-#include "core/base/masked_url.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/masked_url.hpp"
 
 namespace conductor::config {
 namespace {

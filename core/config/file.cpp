@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/base/go_text.hpp"
-#include "core/base/near_name.hpp"
 #include "core/config/tables.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/near_name.hpp"
 
 namespace conductor::config {
 namespace {

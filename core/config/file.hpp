@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
 #include "core/config/resolved.hpp"
 #include "core/config/toml.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::config {
 

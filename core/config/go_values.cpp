@@ -4,10 +4,10 @@
 #include <array>
 #include <limits>
 
-#include "core/base/check.hpp"
-#include "core/base/go_duration.hpp"
-#include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

@@ -10,8 +10,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/result.hpp"
 #include "core/config/options.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::config {
 

@@ -1,8 +1,8 @@
 #include "core/config/help.hpp"
 
-#include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
 #include "core/config/options.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

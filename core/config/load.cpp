@@ -2,15 +2,15 @@
 
 #include <algorithm>
 
-#include "core/base/go_text.hpp"
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
 #include "core/config/addresses.hpp"
 #include "core/config/dump.hpp"
 #include "core/config/flags.hpp"
 #include "core/config/help.hpp"
 #include "core/config/raw_value.hpp"
 #include "core/config/validate.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

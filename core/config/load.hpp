@@ -10,10 +10,10 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/log_line.hpp"
-#include "core/base/result.hpp"
 #include "core/config/environment.hpp"
 #include "core/config/settings.hpp"
+#include "core/lib/base/log_line.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::config {
 

@@ -5,8 +5,8 @@
 #include <filesystem>
 #include <fstream>
 
-#include "core/base/text.hpp"
 #include "core/config/load.hpp"
+#include "core/lib/base/text.hpp"
 
 extern "C" char** environ;
 

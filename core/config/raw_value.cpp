@@ -2,9 +2,9 @@
 
 #include <algorithm>
 
-#include "core/base/go_text.hpp"
-#include "core/base/masked_url.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

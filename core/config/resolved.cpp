@@ -2,7 +2,7 @@
 
 #include <array>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::config {
 

@@ -8,9 +8,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/clock.hpp"
 #include "core/config/go_values.hpp"
 #include "core/config/options.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::config {
 

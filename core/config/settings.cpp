@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/base/text.hpp"
 #include "core/config/validate.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

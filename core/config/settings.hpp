@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/log_line.hpp"
 #include "core/config/file.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/log_line.hpp"
 
 namespace conductor::config {
 

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/go_text.hpp"
-#include "core/base/near_name.hpp"
-#include "core/base/text.hpp"
 #include "core/config/addresses.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 namespace {

@@ -2,11 +2,11 @@
 
 #include <algorithm>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/go_text.hpp"
-#include "core/base/ip_network.hpp"
 #include "core/config/addresses.hpp"
 #include "core/config/raw_value.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/ip_network.hpp"
 
 namespace conductor::config {
 namespace {

@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/ordinal.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
 #include "core/peer_status/table.hpp"
 
 namespace conductor::control {

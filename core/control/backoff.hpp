@@ -5,8 +5,8 @@
 
 #include <cstdint>
 
-#include "core/base/clock.hpp"
-#include "core/raft/consensus/random.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/raft/consensus/random.hpp"
 
 namespace conductor::control {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.hpp"
-#include "core/base/go_duration.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/go_duration.hpp"
 
 namespace conductor::control {
 

@@ -11,8 +11,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/log_line.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/log_line.hpp"
 
 namespace conductor::control {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 

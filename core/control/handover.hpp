@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
 #include "core/control/action.hpp"
 #include "core/control/describe.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
 

@@ -12,9 +12,9 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/ordinal.hpp"
 #include "core/control/health_status.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
 
 namespace conductor::control {
 

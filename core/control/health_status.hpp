@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 #include "core/peer_status/table.hpp"
 
 namespace conductor::control {

@@ -9,11 +9,11 @@
 #include <string>
 #include <vector>
 
-#include "core/base/bytes.hpp"
-#include "core/base/ordinal.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/ordinal.hpp"
+#include "core/lib/base/result.hpp"
+#include "core/lib/raft/consensus/types.hpp"
 #include "core/payload/envelope.hpp"
-#include "core/raft/consensus/types.hpp"
 
 namespace conductor::control {
 

@@ -9,10 +9,10 @@
 #include <optional>
 #include <string>
 
-#include "core/base/clock.hpp"
 #include "core/control/action.hpp"
 #include "core/control/describe.hpp"
 #include "core/control/health_status.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
 

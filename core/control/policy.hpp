@@ -12,7 +12,6 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/clock.hpp"
 #include "core/control/action.hpp"
 #include "core/control/backoff.hpp"
 #include "core/control/describe.hpp"
@@ -20,6 +19,7 @@
 #include "core/control/sequencer_start.hpp"
 #include "core/control/state_table.hpp"
 #include "core/control/transfer_rate_limit.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
 

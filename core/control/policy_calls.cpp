@@ -1,8 +1,8 @@
 // The policy issues and abandons calls, schedules retries, and logs the result of an action.
 #include <utility>
 
-#include "core/base/check.hpp"
 #include "core/control/policy.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.hpp"
 #include "core/control/policy.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 

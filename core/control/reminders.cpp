@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::control {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::control {
 

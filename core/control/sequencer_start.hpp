@@ -11,9 +11,9 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/clock.hpp"
 #include "core/control/action.hpp"
 #include "core/control/describe.hpp"
+#include "core/lib/base/clock.hpp"
 #include "core/peer_status/table.hpp"
 
 namespace conductor::control {

@@ -6,9 +6,9 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/base/clock.hpp"
 #include "core/control/describe.hpp"
 #include "core/control/health_status.hpp"
+#include "core/lib/base/clock.hpp"
 #include "core/peer_status/table.hpp"
 
 namespace conductor::control {

@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <optional>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::control {
 

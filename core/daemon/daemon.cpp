@@ -10,9 +10,9 @@
 #include <csignal>
 #include "core/daemon/operator/diagnostics.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/lib/raft/consensus/describe.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/plugin/network_lookup.hpp"
-#include "core/raft/consensus/describe.hpp"
-#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

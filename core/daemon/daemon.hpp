@@ -26,16 +26,16 @@
 #include "core/daemon/rpc_log.hpp"
 #include "core/daemon/startup/service_manager.hpp"
 #include "core/daemon/startup/store_opener.hpp"
-#include "core/http/server.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/lib/runtime/io_threads.hpp"
 #include "core/metrics/metrics.hpp"
-#include "core/raft/storage/posix_files.hpp"
 #include "core/rpc/commit_handler.hpp"
 #include "core/rpc/methods.hpp"
 #include "core/rpc/metrics_observer.hpp"
 #include "core/rpc/metrics_route.hpp"
 #include "core/rpc/node_upstream.hpp"
 #include "core/rpc/routes.hpp"
-#include "core/runtime/io_threads.hpp"
 
 namespace conductor::daemon {
 

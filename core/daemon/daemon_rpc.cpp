@@ -6,10 +6,10 @@
 
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/rpc/conductor_methods.hpp"
 #include "core/rpc/operator_methods.hpp"
 #include "core/rpc/status_methods.hpp"
-#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

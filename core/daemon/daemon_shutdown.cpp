@@ -7,8 +7,8 @@
 #include <thread>
 
 #include "core/daemon/daemon.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/rpc/pending.hpp"
-#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

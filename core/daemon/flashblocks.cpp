@@ -1,7 +1,7 @@
 #include "core/daemon/flashblocks.hpp"
 
-#include "core/base/text.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -3,8 +3,8 @@
 
 #include <memory>
 
-#include "core/base/result.hpp"
 #include "core/config/settings.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/relay/relay.hpp"
 
 namespace conductor::daemon {

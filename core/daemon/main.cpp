@@ -6,12 +6,12 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "core/base/text.hpp"
 #include "core/config/load.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/host_checks.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/plugin/network_lookup.hpp"
-#include "core/runtime/logging.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"

@@ -1,6 +1,6 @@
 #include "core/daemon/rpc_log.hpp"
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <string_view>
 
-#include "core/base/go_text.hpp"
+#include "core/lib/base/go_text.hpp"
 
 namespace conductor::metrics {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::metrics {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/metrics/exposition.hpp"
 #include "core/metrics/process.hpp"
 

@@ -12,7 +12,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::metrics {
 

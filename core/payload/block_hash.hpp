@@ -4,8 +4,8 @@
 
 #include <functional>
 
-#include "core/base/ordinal.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/ordinal.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/payload/envelope.hpp"
 
 namespace conductor::payload {

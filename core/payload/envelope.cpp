@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <optional>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/layout.hpp"
 
 namespace conductor::payload {

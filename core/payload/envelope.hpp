@@ -5,9 +5,9 @@
 #include <cstdint>
 #include <string>
 
-#include "core/base/bytes.hpp"
-#include "core/base/ordinal.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/ordinal.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::payload {
 

@@ -6,7 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/base/bytes.hpp"
+#include "core/lib/base/bytes.hpp"
 
 namespace conductor::payload {
 

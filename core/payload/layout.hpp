@@ -8,7 +8,7 @@
 #include <cstdint>
 #include <cstring>
 
-#include "core/base/bytes.hpp"
+#include "core/lib/base/bytes.hpp"
 
 namespace conductor::payload::layout {
 

@@ -4,7 +4,7 @@
 #include <array>
 #include <ranges>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/layout.hpp"
 #include "core/payload/rlp.hpp"
 

@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <functional>
 
-#include "core/base/bytes.hpp"
+#include "core/lib/base/bytes.hpp"
 #include "core/payload/keccak.hpp"
 
 namespace conductor::payload {

@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/base/bytes.hpp"
+#include "core/lib/base/bytes.hpp"
 
 namespace conductor::payload::rlp {
 

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/json_scan.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/json_scan.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::payload {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/json_buffer.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/json_buffer.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/payload/envelope.hpp"
 #include "core/payload/ssz_pool.hpp"
 

@@ -6,8 +6,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/hex.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "core/payload/draft.hpp"
 #include "core/payload/scalar.hpp"
 #include "core/payload/transcode.hpp"

@@ -11,9 +11,9 @@
 #include <cstring>
 #include <span>
 
-#include "core/base/check.hpp"
-#include "core/base/json_buffer.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_buffer.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "core/payload/draft.hpp"
 #include "core/payload/hex_kernel.hpp"
 #include "core/payload/scalar.hpp"

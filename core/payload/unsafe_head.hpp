@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/bytes.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/payload/envelope.hpp"
 
 namespace conductor::payload {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "core/http/jsonrpc_client.hpp"
-#include "core/http/tls_session.hpp"
-#include "core/http/url.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/http/tls_session.hpp"
+#include "core/lib/http/url.hpp"
+#include "core/lib/raft/consensus/types.hpp"
 #include "core/peer_status/table.hpp"
-#include "core/raft/consensus/types.hpp"
 
 namespace conductor::peer_status {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.hpp"
-#include "core/base/json_view.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::peer_status {
 

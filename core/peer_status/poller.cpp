@@ -5,8 +5,8 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
+#include "core/lib/runtime/clock.hpp"
 #include "core/peer_status/status_json.hpp"
-#include "core/runtime/clock.hpp"
 
 namespace conductor::peer_status {
 

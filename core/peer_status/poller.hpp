@@ -13,10 +13,10 @@
 #include <string>
 #include <vector>
 
-#include "core/http/jsonrpc_client.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/runtime/task_group.hpp"
 #include "core/peer_status/address_book.hpp"
 #include "core/peer_status/table.hpp"
-#include "core/runtime/task_group.hpp"
 
 namespace conductor::peer_status {
 

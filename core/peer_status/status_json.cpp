@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <functional>
 
-#include "core/base/hex.hpp"
-#include "core/base/json_view.hpp"
-#include "core/base/json_write.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::peer_status {
 

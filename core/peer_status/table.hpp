@@ -10,8 +10,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/ordinal.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
 
 namespace conductor::peer_status {
 

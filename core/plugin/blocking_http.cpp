@@ -18,8 +18,8 @@
 #include <optional>
 #include <thread>
 
-#include "core/http/client.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/http/client.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::plugin {
 

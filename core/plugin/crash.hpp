@@ -12,7 +12,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::plugin {
 

@@ -6,7 +6,7 @@
 #include <filesystem>
 #include <string_view>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/crash.hpp"
 
 namespace conductor::plugin {

@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

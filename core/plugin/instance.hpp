@@ -10,7 +10,7 @@
 #include <memory>
 #include <string>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/options.hpp"
 #include "core/plugin/ports.hpp"
 #include "core/plugin/registry.hpp"

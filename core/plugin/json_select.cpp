@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/json_scan.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/json_scan.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/ordinal.hpp"
 #include "core/control/action.hpp"
+#include "core/lib/base/ordinal.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::plugin {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
 #include "core/plugin/note.hpp"
 

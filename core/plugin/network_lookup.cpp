@@ -9,8 +9,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/near_name.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/network_profile.hpp"
 #include "core/plugin/registry.hpp"
 

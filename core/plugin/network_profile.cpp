@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

@@ -12,7 +12,7 @@
 #include <optional>
 #include <string_view>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {

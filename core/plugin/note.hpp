@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::plugin {
 

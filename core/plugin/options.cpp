@@ -7,10 +7,10 @@
 #include <fstream>
 #include <optional>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/text.hpp"
 #include "core/config/go_values.hpp"
 #include "core/config/tables.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

@@ -9,8 +9,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/base/result.hpp"
 #include "core/config/toml.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
 
 namespace conductor::plugin {

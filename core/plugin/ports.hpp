@@ -13,8 +13,8 @@
 #include <string_view>
 #include <utility>
 
-#include "core/base/log_line.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/log_line.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/metrics/metrics.hpp"
 
 namespace conductor::plugin {

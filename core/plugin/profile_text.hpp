@@ -5,8 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/result.hpp"
 #include "core/config/load.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::plugin {
 

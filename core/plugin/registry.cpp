@@ -4,8 +4,8 @@
 #include <span>
 #include <system_error>
 
-#include "core/base/text.hpp"
 #include "core/config/tables.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

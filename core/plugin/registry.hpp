@@ -12,8 +12,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/result.hpp"
 #include "core/config/resolved.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/note.hpp"
 #include "core/plugin/options.hpp"

@@ -4,8 +4,8 @@
 #include <optional>
 #include <vector>
 
-#include "core/base/json_view.hpp"
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::plugin {

@@ -7,8 +7,8 @@
 #include <optional>
 #include <string>
 
-#include "core/base/ordinal.hpp"
 #include "core/control/action.hpp"
+#include "core/lib/base/ordinal.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::plugin {

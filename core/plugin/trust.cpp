@@ -13,8 +13,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/base/hex.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::plugin {
 namespace {

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/text.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/connect.hpp"
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/connect.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::relay {
 

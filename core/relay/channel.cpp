@@ -10,7 +10,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::relay {
 

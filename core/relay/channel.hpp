@@ -12,7 +12,7 @@
 #include <span>
 #include <string>
 
-#include "core/http/tls_session.hpp"
+#include "core/lib/http/tls_session.hpp"
 #include "core/relay/message.hpp"
 #include "core/relay/options.hpp"
 

@@ -1,6 +1,6 @@
 #include "core/relay/current_block.hpp"
 
-#include "core/base/json_view.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::relay {
 

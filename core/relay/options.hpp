@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::relay {
 

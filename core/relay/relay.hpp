@@ -4,9 +4,9 @@
 //   builder -> BuilderLink -> Server -> one Channel for each client
 #pragma once
 
+#include "core/lib/runtime/io_threads.hpp"
 #include "core/relay/builder_link.hpp"
 #include "core/relay/server.hpp"
-#include "core/runtime/io_threads.hpp"
 
 namespace conductor::relay {
 

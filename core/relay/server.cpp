@@ -8,10 +8,10 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/listener.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/listener.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::relay {
 

@@ -9,12 +9,12 @@
 #include <map>
 #include <optional>
 
+#include "core/lib/runtime/log_rate_limiter.hpp"
+#include "core/lib/runtime/task_group.hpp"
 #include "core/metrics/metrics.hpp"
 #include "core/relay/current_block.hpp"
 #include "core/relay/options.hpp"
 #include "core/relay/websocket.hpp"
-#include "core/runtime/log_rate_limiter.hpp"
-#include "core/runtime/task_group.hpp"
 
 namespace conductor::relay {
 

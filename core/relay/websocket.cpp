@@ -11,7 +11,7 @@
 #include <boost/beast/websocket/stream.hpp>
 #include <utility>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::relay {
 

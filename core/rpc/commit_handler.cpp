@@ -2,10 +2,10 @@
 
 #include <boost/asio/this_coro.hpp>
 
+#include "core/lib/runtime/clock.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/rpc/params.hpp"
 #include "core/rpc/pending.hpp"
-#include "core/runtime/clock.hpp"
 
 namespace conductor::rpc {
 

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string>
 
-#include "core/base/bytes.hpp"
-#include "core/base/json_scan.hpp"
 #include "core/control/interfaces.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "core/payload/transcode.hpp"
 #include "core/rpc/jsonrpc_frame.hpp"
 #include "core/rpc/methods.hpp"

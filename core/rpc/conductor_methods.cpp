@@ -1,6 +1,6 @@
 #include "core/rpc/conductor_methods.hpp"
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::rpc {
 

@@ -1,7 +1,7 @@
 #include "core/rpc/dispatcher.hpp"
 
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
 
 namespace conductor::rpc {
 

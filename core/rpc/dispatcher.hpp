@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 #include "core/rpc/methods.hpp"
 #include "core/rpc/observer.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::rpc {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/json_scan.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/json_scan.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::rpc {
 

@@ -2,8 +2,8 @@
 
 #include <set>
 
-#include "core/base/check.hpp"
-#include "core/base/json_write.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::rpc {
 

@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <string_view>
 
-#include "core/base/text.hpp"
-#include "core/http/gzip.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/http/gzip.hpp"
 
 namespace conductor::rpc {
 

@@ -2,7 +2,7 @@
 // always Prometheus text v0.0.4, regardless of the Accept field. Any network thread.
 #pragma once
 
-#include "core/http/handler.hpp"
+#include "core/lib/http/handler.hpp"
 #include "core/metrics/metrics.hpp"
 
 namespace conductor::rpc {

@@ -4,7 +4,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <utility>
 
-#include "core/base/go_text.hpp"
+#include "core/lib/base/go_text.hpp"
 
 namespace conductor::rpc {
 

@@ -4,7 +4,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "core/http/jsonrpc_client.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
 #include "core/rpc/proxy.hpp"
 
 namespace conductor::rpc {

@@ -6,9 +6,9 @@
 #include <optional>
 #include <string_view>
 
-#include "core/base/clock.hpp"
-#include "core/base/ordinal.hpp"
-#include "core/http/server_observer.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
+#include "core/lib/http/server_observer.hpp"
 
 namespace conductor::rpc {
 

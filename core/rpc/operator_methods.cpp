@@ -5,9 +5,9 @@
 #include <memory>
 #include <utility>
 
-#include "core/base/hex.hpp"
-#include "core/base/json_write.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::rpc {
 

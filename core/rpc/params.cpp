@@ -3,7 +3,7 @@
 #include <cmath>
 #include <cstdlib>
 
-#include "core/base/text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::rpc {
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <set>
 
-#include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::rpc {
 

@@ -2,14 +2,14 @@
 
 #include <boost/algorithm/string/replace.hpp>
 
-#include "core/base/go_text.hpp"
-#include "core/base/json_write.hpp"
-#include "core/http/cors.hpp"
-#include "core/http/gzip.hpp"
-#include "core/http/media_type.hpp"
-#include "core/http/url_path.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/cors.hpp"
+#include "core/lib/http/gzip.hpp"
+#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/url_path.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
 
 namespace conductor::rpc {
 

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/control/interfaces.hpp"
-#include "core/http/handler.hpp"
+#include "core/lib/http/handler.hpp"
 #include "core/payload/ssz_pool.hpp"
 #include "core/rpc/commit_handler.hpp"
 #include "core/rpc/dispatcher.hpp"

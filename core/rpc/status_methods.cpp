@@ -2,7 +2,7 @@
 
 #include <functional>
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/peer_status/status_json.hpp"
 
 namespace conductor::rpc {

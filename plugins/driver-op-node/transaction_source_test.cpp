@@ -5,7 +5,7 @@
 // response of op-geth.
 #include <catch2/catch.hpp>
 
-#include "core/base/json_view.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/transcode.hpp"
 #include "core/plugin/blocking_http.hpp"

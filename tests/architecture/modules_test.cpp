@@ -42,7 +42,7 @@ std::map<std::string, Module> modules() {
     return found;
 }
 
-// "core/raft/wire/entry.hpp" is of raft/wire, "core/base/hex.hpp" of base. Empty outside of core.
+// "core/lib/raft/wire/entry.hpp" is of raft/wire, "core/lib/base/hex.hpp" of base. Empty outside of core.
 std::string module_of(const std::string& path) {
     const auto found = conductor::pattern::matches(path, "^core/(raft/[a-z_]+|[a-z_]+)/");
     return found.empty() ? std::string{} : found.front().group;

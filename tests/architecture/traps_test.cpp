@@ -40,7 +40,7 @@ TEST_CASE("a file that includes RapidJSON also includes JsonBuffer", "[architect
         };
         if (!has("rapidjson/")) continue;
         INFO(file.path);
-        CHECK(has("core/base/json_buffer.hpp"));
+        CHECK(has("core/lib/base/json_buffer.hpp"));
     }
 }
 

@@ -14,8 +14,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/raft/storage/log_store.hpp"
-#include "core/raft/storage/posix_files.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
 
 using namespace conductor;
 using namespace conductor::storage;

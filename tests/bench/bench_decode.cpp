@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "core/payload/hex_kernel.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/unit/payload/recipe.hpp"

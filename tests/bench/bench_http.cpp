@@ -17,8 +17,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/http/server.hpp"
-#include "core/runtime/io_threads.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/runtime/io_threads.hpp"
 #include "tests/bench/report.hpp"
 
 using namespace conductor;

@@ -17,11 +17,11 @@
 #include <random>
 #include <thread>
 
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/io_threads.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/payload/transcode.hpp"
 #include "core/relay/server.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/io_threads.hpp"
-#include "core/runtime/logging.hpp"
 #include "tests/bench/process_cost.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/support/sites.hpp"

@@ -1,7 +1,7 @@
 #include <array>
 #include <set>
 
-#include "core/base/json_view.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "tests/demo/parts.hpp"
 #include "tests/demo/steps.hpp"
 #include "tests/support/sites.hpp"

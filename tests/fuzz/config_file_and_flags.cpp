@@ -5,8 +5,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/check.hpp"
 #include "core/config/load.hpp"
+#include "core/lib/base/check.hpp"
 
 using namespace conductor;
 

@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/hex_kernel.hpp"
 
 using namespace conductor::payload;

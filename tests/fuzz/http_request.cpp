@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <string>
 
-#include "core/base/check.hpp"
-#include "core/http/answer.hpp"
-#include "core/http/cors.hpp"
-#include "core/http/media_type.hpp"
-#include "core/http/request_head.hpp"
-#include "core/http/url_path.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/http/answer.hpp"
+#include "core/lib/http/cors.hpp"
+#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/request_head.hpp"
+#include "core/lib/http/url_path.hpp"
 
 using namespace conductor;
 

@@ -3,8 +3,8 @@
 // trip.
 #include <string>
 
-#include "core/base/check.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/transcode.hpp"
 

@@ -2,8 +2,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/check.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_scan.hpp"
 
 using namespace conductor;
 

@@ -1,7 +1,7 @@
 // Responses must be valid JSON for every id and method name, and no parameters may crash the decoders.
 #include <string>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/rpc/jsonrpc_frame.hpp"
 #include "core/rpc/params.hpp"
 

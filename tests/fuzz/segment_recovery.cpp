@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/check.hpp"
-#include "core/raft/storage/log_store.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
 #include "tests/support/crash_files.hpp"
 
 using namespace conductor;

@@ -2,7 +2,7 @@
 // hashable. Invalid SSZ must yield an error message.
 #include <algorithm>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/layout.hpp"
 #include "core/payload/transcode.hpp"

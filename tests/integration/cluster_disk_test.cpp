@@ -5,7 +5,7 @@
 #include <fstream>
 #include <thread>
 
-#include "core/raft/storage/record.hpp"
+#include "core/lib/raft/storage/record.hpp"
 #include "tests/integration/committing_cluster.hpp"
 #include "tests/support/checkout.hpp"
 

@@ -6,7 +6,7 @@
 #include <ostream>
 #include <set>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/pattern.hpp"
 

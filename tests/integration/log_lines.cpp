@@ -1,6 +1,6 @@
 #include "tests/integration/log_lines.hpp"
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 
 namespace conductor::test {
 namespace {

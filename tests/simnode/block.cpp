@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/draft.hpp"
 #include "core/payload/keccak.hpp"

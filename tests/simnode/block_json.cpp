@@ -1,7 +1,7 @@
 // A block as op-geth returns it, with the keys in alphabetical order.
 #include <algorithm>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/keccak.hpp"
 #include "core/payload/list_root.hpp"
 #include "tests/simnode/block.hpp"

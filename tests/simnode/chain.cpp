@@ -3,7 +3,7 @@
 #include <iterator>
 #include <vector>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::simnode {
 

@@ -1,6 +1,6 @@
 #include <array>
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/payload/scalar.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/simnode/json.hpp"

@@ -1,6 +1,6 @@
 #include <array>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/scalar.hpp"
 #include "tests/simnode/json.hpp"
 #include "tests/simnode/methods.hpp"

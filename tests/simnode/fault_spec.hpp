@@ -2,8 +2,8 @@
 // {"method":"…","kind":"hang|error|nonsense","ms":N,"code":N,"status":N,"text":"…","effect":B,"times":N}. Pure.
 #pragma once
 
-#include "core/base/json_scan.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/json_scan.hpp"
+#include "core/lib/base/result.hpp"
 #include "tests/simnode/faults.hpp"
 
 namespace conductor::simnode {

@@ -1,9 +1,9 @@
 #include "tests/simnode/flashblock_stream.hpp"
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
 #include "core/payload/transcode.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
 #include "tests/simnode/json.hpp"
 
 namespace conductor::simnode {

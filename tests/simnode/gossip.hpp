@@ -7,7 +7,7 @@
 #include <optional>
 #include <vector>
 
-#include "core/runtime/task_group.hpp"
+#include "core/lib/runtime/task_group.hpp"
 #include "tests/simnode/block.hpp"
 #include "tests/simnode/http_post.hpp"
 

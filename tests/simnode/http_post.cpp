@@ -11,7 +11,7 @@
 #include <charconv>
 #include <optional>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/simnode/gunzip.hpp"
 
 namespace conductor::simnode {

@@ -6,8 +6,8 @@
 #include <boost/asio/ip/tcp.hpp>
 #include <string>
 
-#include "core/base/clock.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::simnode {
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 
 namespace conductor::simnode {
 

@@ -12,7 +12,7 @@
 #include <csignal>
 #include <cstdio>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/simnode/flashblock_stream.hpp"
 #include "tests/simnode/methods.hpp"
 

@@ -5,10 +5,10 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "core/http/cors.hpp"
-#include "core/http/gzip.hpp"
-#include "core/http/media_type.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/http/cors.hpp"
+#include "core/lib/http/gzip.hpp"
+#include "core/lib/http/media_type.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::simnode {
 

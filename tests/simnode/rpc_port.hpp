@@ -7,8 +7,8 @@
 #include <map>
 #include <memory>
 
-#include "core/http/handler.hpp"
-#include "core/http/server.hpp"
+#include "core/lib/http/handler.hpp"
+#include "core/lib/http/server.hpp"
 #include "core/rpc/dispatcher.hpp"
 #include "tests/simnode/faults.hpp"
 

@@ -15,8 +15,8 @@
 #include <string>
 #include <vector>
 
-#include "core/raft/consensus/raft.hpp"
-#include "core/raft/consensus/random.hpp"
+#include "core/lib/raft/consensus/raft.hpp"
+#include "core/lib/raft/consensus/random.hpp"
 
 namespace conductor::test_support {
 

@@ -3,7 +3,7 @@
 #include <sstream>
 
 #include "cluster.hpp"
-#include "core/raft/consensus/membership.hpp"
+#include "core/lib/raft/consensus/membership.hpp"
 #include "tests/support/raft_text.hpp"
 
 namespace conductor::test_support {

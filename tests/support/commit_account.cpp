@@ -1,7 +1,7 @@
 #include "tests/support/commit_account.hpp"
 
-#include "core/raft/storage/log_store.hpp"
-#include "core/raft/storage/posix_files.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
 
 namespace conductor::test {
 

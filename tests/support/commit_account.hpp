@@ -6,7 +6,7 @@
 #include <map>
 #include <string>
 
-#include "core/base/result.hpp"
+#include "core/lib/base/result.hpp"
 #include "tests/support/http_client.hpp"
 #include "tests/support/recorded_blocks.hpp"
 

@@ -6,8 +6,8 @@
 #include <cstring>
 #include <stdexcept>
 
-#include "core/base/hex.hpp"
-#include "core/base/json_buffer.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_buffer.hpp"
 #include "core/payload/transcode.hpp"
 
 namespace conductor::test {

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/base/text.hpp"
 #include "core/conductorctl/change/steps.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -4,10 +4,10 @@
 #include <ostream>
 #include <thread>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/text.hpp"
 #include "core/conductorctl/show/status.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -1,10 +1,10 @@
 // `transfer`, `pause`, `resume`, `drain` and `undrain`.
 #include <algorithm>
 
-#include "core/base/text.hpp"
 #include "core/cluster_view/diagnosis.hpp"
 #include "core/conductorctl/change/steps.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -1,10 +1,10 @@
 // Commands that set a safety rule aside: `override on`, `override off`, `reset-head` and `waive-peer-check`.
 #include <algorithm>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/text.hpp"
 #include "core/conductorctl/change/steps.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -8,11 +8,11 @@
 #include <filesystem>
 #include <ostream>
 
-#include "core/base/text.hpp"
 #include "core/chain_log/data_directory.hpp"
 #include "core/conductorctl/cluster/session.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/config/local_daemon.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -1,9 +1,9 @@
 // `reload`. It concerns one daemon and needs no cluster, so it does not use the frame of change.hpp.
 #include <ostream>
 
-#include "core/base/json_view.hpp"
 #include "core/conductorctl/cluster/session.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -2,10 +2,10 @@
 // know that API, so its address comes from the cluster file or from `--debug-rpc`.
 #include <ostream>
 
-#include "core/base/json_view.hpp"
 #include "core/conductorctl/change/change.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/show/status.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -1,10 +1,10 @@
 // `sequencer start`, `stop` and `move`: control of op-node by hand, while the conductors are paused.
 #include <algorithm>
 
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
 #include "core/conductorctl/change/steps.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 

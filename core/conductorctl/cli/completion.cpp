@@ -4,9 +4,9 @@
 #include <optional>
 #include <ostream>
 
-#include "core/base/text.hpp"
 #include "core/conductorctl/cli/command_table.hpp"
 #include "core/conductorctl/commands.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -4,12 +4,12 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "core/base/go_text.hpp"
-#include "core/base/near_name.hpp"
-#include "core/base/text.hpp"
 #include "core/config/load.hpp"
 #include "core/config/toml.hpp"
-#include "core/raft/transport/dial.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/conductorctl/context.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::conductorctl {
 

@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 
-#include "core/base/go_text.hpp"
-#include "core/base/text.hpp"
 #include "core/config/load.hpp"
 #include "core/config/local_daemon.hpp"
-#include "core/raft/transport/dial.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::conductorctl {
 namespace {

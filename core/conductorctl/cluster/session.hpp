@@ -9,10 +9,10 @@
 #include <string>
 #include <vector>
 
-#include "core/base/json_write.hpp"
 #include "core/cluster_view/survey.hpp"
 #include "core/conductorctl/cluster/cluster_file.hpp"
-#include "core/http/jsonrpc_client.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
 
 namespace conductor::conductorctl {
 

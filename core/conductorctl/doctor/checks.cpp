@@ -4,10 +4,10 @@
 #include <cstdlib>
 #include <set>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
 #include "core/cluster_view/diagnosis.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl::doctor {
 

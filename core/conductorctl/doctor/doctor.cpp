@@ -3,12 +3,12 @@
 #include <array>
 #include <ostream>
 
-#include "core/base/json_view.hpp"
 #include "core/conductorctl/cluster/session.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/doctor/checks.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/task_group.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::conductorctl::doctor {
 

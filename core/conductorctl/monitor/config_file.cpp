@@ -7,8 +7,8 @@
 #include <fstream>
 #include <system_error>
 
-#include "core/base/text.hpp"
 #include "core/conductorctl/context.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl::monitor {
 

@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/base/log_line.hpp"
-#include "core/http/endpoint.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/log_line.hpp"
+#include "core/lib/http/endpoint.hpp"
 
 namespace conductor::conductorctl::monitor {
 

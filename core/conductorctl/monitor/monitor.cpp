@@ -6,9 +6,9 @@
 
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/monitor/scrape.hpp"
-#include "core/http/server.hpp"
-#include "core/runtime/logging.hpp"
-#include "core/runtime/task_group.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/runtime/logging.hpp"
+#include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::conductorctl::monitor {
 

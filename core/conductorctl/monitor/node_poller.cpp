@@ -6,10 +6,10 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::conductorctl::monitor {
 

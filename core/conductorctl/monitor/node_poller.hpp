@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/conductorctl/monitor/config_file.hpp"
-#include "core/http/jsonrpc_client.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
 
 namespace conductor::conductorctl::monitor {
 

@@ -2,11 +2,11 @@
 #include <algorithm>
 #include <ostream>
 
-#include "core/base/json_write.hpp"
-#include "core/base/text.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/plugins/child.hpp"
 #include "core/conductorctl/plugins/lookup.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 

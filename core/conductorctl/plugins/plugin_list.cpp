@@ -2,11 +2,11 @@
 #include <filesystem>
 #include <ostream>
 
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
 #include "core/conductorctl/cluster/session.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/plugins/lookup.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 
 namespace conductor::conductorctl {

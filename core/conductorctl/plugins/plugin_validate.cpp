@@ -4,11 +4,11 @@
 #include <ostream>
 #include <sstream>
 
-#include "core/base/json_write.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/plugins/child.hpp"
 #include "core/conductorctl/plugins/conformance.hpp"
 #include "core/conductorctl/plugins/lookup.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 

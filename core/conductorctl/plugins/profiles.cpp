@@ -3,10 +3,10 @@
 #include <ostream>
 #include <set>
 
-#include "core/base/go_text.hpp"
-#include "core/base/json_write.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/config/options.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/plugin/network_lookup.hpp"
 
 namespace conductor::conductorctl {

@@ -2,9 +2,9 @@
 #include <algorithm>
 #include <ostream>
 
-#include "core/base/json_view.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/show/status.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::conductorctl {
 namespace {

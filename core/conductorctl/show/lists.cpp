@@ -3,9 +3,9 @@
 #include <ostream>
 #include <span>
 
-#include "core/base/text.hpp"
 #include "core/conductorctl/commands.hpp"
 #include "core/conductorctl/show/status.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {
 

@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "core/conductorctl/commands.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::conductorctl {
 namespace {

@@ -7,14 +7,14 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
-#include "core/base/text.hpp"
-#include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_errors.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/raft/transport/dial_errors.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/logging.hpp"
+#include "core/lib/runtime/resolver.hpp"
 #include "core/rpc/pending.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/logging.hpp"
-#include "core/runtime/resolver.hpp"
 
 namespace conductor::daemon {
 

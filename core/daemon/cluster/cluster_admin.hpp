@@ -10,8 +10,8 @@
 
 #include "core/chain_log/chain_log.hpp"
 #include "core/control/interfaces.hpp"
+#include "core/lib/runtime/task_group.hpp"
 #include "core/peer_status/table.hpp"
-#include "core/runtime/task_group.hpp"
 
 namespace conductor::daemon {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.hpp"
 #include "core/daemon/node/node_port.hpp"
 #include "core/daemon/plugins/plugin_requests.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::daemon {
 

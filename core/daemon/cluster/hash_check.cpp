@@ -3,9 +3,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/payload/block_hash.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

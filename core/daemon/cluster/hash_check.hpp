@@ -10,9 +10,9 @@
 #include <mutex>
 #include <thread>
 
-#include "core/base/clock.hpp"
 #include "core/control/interfaces.hpp"
-#include "core/runtime/log_rate_limiter.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/runtime/log_rate_limiter.hpp"
 
 namespace conductor::daemon {
 

@@ -4,8 +4,8 @@
 
 #include <optional>
 
-#include "core/base/clock.hpp"
-#include "core/base/ordinal.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/base/ordinal.hpp"
 #include "core/peer_status/table.hpp"
 
 namespace conductor::daemon {

@@ -2,11 +2,11 @@
 
 #include <utility>
 
-#include "core/base/go_text.hpp"
 #include "core/config/load.hpp"
-#include "core/http/endpoint.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/http/endpoint.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

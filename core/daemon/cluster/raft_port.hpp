@@ -5,9 +5,9 @@
 #include <boost/asio/awaitable.hpp>
 #include <string>
 
-#include "core/base/result.hpp"
 #include "core/config/settings.hpp"
-#include "core/raft/node/raft_links.hpp"
+#include "core/lib/base/result.hpp"
+#include "core/lib/raft/node/raft_links.hpp"
 
 namespace conductor::daemon {
 

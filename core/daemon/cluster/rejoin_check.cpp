@@ -4,7 +4,7 @@
 #include <boost/asio/post.hpp>
 #include <utility>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 #include "core/control/loop_interfaces.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 

@@ -3,8 +3,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

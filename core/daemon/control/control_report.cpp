@@ -5,11 +5,11 @@
 #include <utility>
 
 #include <boost/asio/post.hpp>
-#include "core/base/check.hpp"
-#include "core/base/go_duration.hpp"
-#include "core/base/text.hpp"
 #include "core/daemon/control/control_runtime.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 

@@ -6,7 +6,7 @@
 
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

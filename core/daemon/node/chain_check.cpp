@@ -3,10 +3,10 @@
 #include <ranges>
 #include <utility>
 
-#include "core/base/text.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

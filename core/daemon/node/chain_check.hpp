@@ -10,8 +10,8 @@
 
 #include "core/config/settings.hpp"
 #include "core/daemon/node/chain_facts.hpp"
-#include "core/http/jsonrpc_client.hpp"
-#include "core/runtime/task_group.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/runtime/task_group.hpp"
 
 namespace conductor::daemon {
 

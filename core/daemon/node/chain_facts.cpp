@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::daemon {
 

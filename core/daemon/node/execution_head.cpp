@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/hex.hpp"
-#include "core/base/json_view.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_view.hpp"
 
 namespace conductor::daemon {
 

@@ -1,6 +1,6 @@
 #include "core/daemon/node/node_gauges.hpp"
 
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 

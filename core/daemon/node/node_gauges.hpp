@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 #include "core/metrics/metrics.hpp"
 #include "core/plugin/ports.hpp"
 

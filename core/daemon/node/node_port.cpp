@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/transcode.hpp"
 

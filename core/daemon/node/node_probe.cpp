@@ -1,7 +1,7 @@
 #include "core/daemon/node/node_probe.hpp"
 
-#include "core/base/check.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/check.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

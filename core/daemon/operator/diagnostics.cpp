@@ -4,9 +4,9 @@
 #include <mutex>
 #include <thread>
 
-#include "core/base/json_write.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/deadline.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
 
 namespace conductor::daemon {
 

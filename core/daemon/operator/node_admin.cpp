@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "core/base/json_write.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

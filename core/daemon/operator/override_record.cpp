@@ -4,8 +4,8 @@
 #include <cerrno>
 #include <thread>
 
-#include "core/base/text.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

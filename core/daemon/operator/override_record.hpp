@@ -12,7 +12,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/raft/storage/file.hpp"
+#include "core/lib/raft/storage/file.hpp"
 
 namespace conductor::daemon {
 

@@ -7,8 +7,8 @@
 #include <optional>
 #include <thread>
 
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

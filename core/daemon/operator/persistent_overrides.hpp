@@ -15,10 +15,10 @@
 #include <string>
 #include <utility>
 
-#include "core/base/clock.hpp"
 #include "core/control/interfaces.hpp"
 #include "core/daemon/operator/override_record.hpp"
-#include "core/raft/storage/file.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/raft/storage/file.hpp"
 
 namespace conductor::daemon {
 

@@ -3,15 +3,15 @@
 #include <boost/asio/redirect_error.hpp>
 #include <sstream>
 
-#include "core/base/json_view.hpp"
-#include "core/base/json_write.hpp"
 #include "core/cluster_view/certificate_check.hpp"
 #include "core/daemon/operator/probes.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/http/jsonrpc_client.hpp"
-#include "core/raft/transport/dial.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/runtime/deadline.hpp"
 #include "core/relay/builder_link.hpp"
-#include "core/runtime/deadline.hpp"
 
 namespace conductor::daemon {
 

@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <random>
 
-#include "core/base/json_write.hpp"
 #include "core/daemon/operator/probes.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {
 

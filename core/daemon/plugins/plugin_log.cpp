@@ -2,8 +2,8 @@
 
 #include <vector>
 
-#include "core/base/text.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

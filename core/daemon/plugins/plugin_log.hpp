@@ -4,8 +4,8 @@
 #include <span>
 #include <string_view>
 
+#include "core/lib/runtime/log_format.hpp"
 #include "core/plugin/ports.hpp"
-#include "core/runtime/log_format.hpp"
 
 namespace conductor::daemon {
 

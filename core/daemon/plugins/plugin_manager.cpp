@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "core/daemon/plugins/plugin_log.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/process_guard.hpp"
-#include "core/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

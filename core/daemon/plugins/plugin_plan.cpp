@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/config/load.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -3,7 +3,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <utility>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 namespace {

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <utility>
 
-#include "core/base/go_duration.hpp"
+#include "core/lib/base/go_duration.hpp"
 
 namespace conductor::daemon {
 

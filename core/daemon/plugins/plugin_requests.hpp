@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/result.hpp"
 #include "core/config/settings.hpp"
+#include "core/lib/base/result.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/options.hpp"
 

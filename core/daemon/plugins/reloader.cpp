@@ -6,9 +6,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/json_view.hpp"
-#include "core/base/text.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -4,15 +4,15 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "core/base/text.hpp"
 #include "core/config/validate.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/flashblocks.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/raft/transport/dial.hpp"
-#include "core/raft/transport/dial_errors.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/raft/transport/dial_errors.hpp"
 #include "core/rpc/proxy.hpp"
 
 namespace conductor::daemon {

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <random>
 
-#include "core/base/check.hpp"
+#include "core/lib/base/check.hpp"
 
 namespace conductor::daemon {
 

@@ -5,9 +5,9 @@
 
 #include "core/chain_log/chain_log.hpp"
 #include "core/config/settings.hpp"
-#include "core/http/server.hpp"
-#include "core/raft/node/raft_links.hpp"
-#include "core/raft/storage/log_store.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/raft/node/raft_links.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
 #include "core/rpc/node_upstream.hpp"
 #include "core/rpc/routes.hpp"
 

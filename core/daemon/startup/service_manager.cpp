@@ -10,8 +10,8 @@
 #include <cstring>
 #include <utility>
 
-#include "core/base/text.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <boost/asio/post.hpp>
 
-#include "core/raft/storage/directory.hpp"
-#include "core/raft/storage/volume.hpp"
-#include "core/raft/storage/vote_file.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/raft/storage/directory.hpp"
+#include "core/lib/raft/storage/volume.hpp"
+#include "core/lib/raft/storage/vote_file.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {
 

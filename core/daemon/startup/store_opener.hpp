@@ -11,8 +11,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/base/clock.hpp"
-#include "core/raft/storage/log_store.hpp"
+#include "core/lib/base/clock.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
 
 namespace conductor::daemon {
 

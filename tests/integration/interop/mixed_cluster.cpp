@@ -5,9 +5,9 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "core/base/hex.hpp"
-#include "core/raft/storage/log_store.hpp"
-#include "core/raft/storage/posix_files.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
 
 namespace conductor::test {
 namespace {

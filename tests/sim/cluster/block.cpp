@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/lib/raft/consensus/random.hpp"
 #include "core/payload/layout.hpp"
-#include "core/raft/consensus/random.hpp"
 
 namespace conductor::sim {
 

@@ -14,8 +14,8 @@
 
 #include "checker.hpp"
 #include "core/control/action.hpp"
+#include "core/lib/raft/consensus/membership.hpp"
 #include "core/payload/unsafe_head.hpp"
-#include "core/raft/consensus/membership.hpp"
 #include "disk.hpp"
 #include "network.hpp"
 #include "node_clock.hpp"

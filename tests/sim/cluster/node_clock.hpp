@@ -1,7 +1,7 @@
 // The clock of one simulated machine: global time with an offset and a small drift.
 #pragma once
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::sim {
 

@@ -8,7 +8,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::sim {
 

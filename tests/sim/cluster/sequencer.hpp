@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "checker.hpp"
-#include "core/base/bytes.hpp"
 #include "core/control/action.hpp"
+#include "core/lib/base/bytes.hpp"
 
 namespace conductor::sim {
 

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <string>
 
-#include "core/base/clock.hpp"
+#include "core/lib/base/clock.hpp"
 
 namespace conductor::sim {
 

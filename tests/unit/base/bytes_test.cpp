@@ -1,9 +1,9 @@
 #include <catch2/catch.hpp>
 
-#include "core/base/bytes.hpp"
-#include "core/base/hex.hpp"
-#include "core/base/json_buffer.hpp"
-#include "core/base/ordinal.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_buffer.hpp"
+#include "core/lib/base/ordinal.hpp"
 
 using namespace conductor;
 

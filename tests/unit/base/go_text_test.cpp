@@ -1,8 +1,8 @@
 #include <catch2/catch.hpp>
 
-#include "core/base/go_duration.hpp"
-#include "core/base/go_text.hpp"
-#include "core/base/masked_url.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 
 using namespace conductor;
 using namespace std::chrono_literals;

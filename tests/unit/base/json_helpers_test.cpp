@@ -1,9 +1,9 @@
 // The JSON writer, the JSON view and the text helpers.
 #include <catch2/catch.hpp>
 
-#include "core/base/json_view.hpp"
-#include "core/base/json_write.hpp"
-#include "core/base/text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 
 using namespace conductor;
 

@@ -1,4 +1,4 @@
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 
 #include <catch2/catch.hpp>
 #include <string>

@@ -1,4 +1,4 @@
-#include "core/base/near_name.hpp"
+#include "core/lib/base/near_name.hpp"
 
 #include <catch2/catch.hpp>
 #include <vector>

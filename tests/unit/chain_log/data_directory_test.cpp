@@ -1,6 +1,6 @@
 #include "core/chain_log/data_directory.hpp"
 
-#include "core/raft/consensus/raft.hpp"
+#include "core/lib/raft/consensus/raft.hpp"
 #include "tests/unit/chain_log/small_block.hpp"
 #include "tests/unit/raft/storage/store_fixture.hpp"
 

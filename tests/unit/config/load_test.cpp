@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/config/support.hpp"
 

@@ -5,8 +5,8 @@
 #include <fstream>
 #include <set>
 
-#include "core/base/go_text.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/pattern.hpp"
 #include "tests/unit/config/support.hpp"

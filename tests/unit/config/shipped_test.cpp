@@ -7,10 +7,10 @@
 #include <iterator>
 #include <map>
 
-#include "core/base/text.hpp"
 #include "core/config/help.hpp"
 #include "core/config/local_daemon.hpp"
 #include "core/config/options.hpp"
+#include "core/lib/base/text.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/config/support.hpp"
 

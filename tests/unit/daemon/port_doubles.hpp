@@ -6,7 +6,7 @@
 #include <atomic>
 
 #include "core/control/loop_interfaces.hpp"
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 
 namespace conductor::daemon::test {

@@ -2,8 +2,8 @@
 #include <catch2/catch.hpp>
 #include <thread>
 
-#include "core/http/jsonrpc_client.hpp"
-#include "core/runtime/deadline.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/runtime/deadline.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/run.hpp"

@@ -3,7 +3,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/http/client.hpp"
+#include "core/lib/http/client.hpp"
 #include "tests/unit/http/run.hpp"
 #include "tests/unit/http/tls_server.hpp"
 

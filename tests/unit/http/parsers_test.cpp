@@ -1,9 +1,9 @@
 // The parsers of the HTTP client: URLs, HTTP responses and JSON-RPC responses.
 #include <catch2/catch.hpp>
 
-#include "core/http/answer.hpp"
-#include "core/http/jsonrpc_client.hpp"
-#include "core/http/url.hpp"
+#include "core/lib/http/answer.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/http/url.hpp"
 
 using conductor::http::read_rpc_answer;
 using conductor::http::read_url;

@@ -10,7 +10,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/http/client.hpp"
+#include "core/lib/http/client.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "tests/unit/http/tls_server.hpp"
 

@@ -6,11 +6,11 @@
 #include <cmath>
 #include <thread>
 
-#include "core/base/go_text.hpp"
-#include "core/http/server.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/runtime/io_threads.hpp"
 #include "core/rpc/metrics_observer.hpp"
 #include "core/rpc/metrics_route.hpp"
-#include "core/runtime/io_threads.hpp"
 #include "tests/unit/metrics/scrape.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 

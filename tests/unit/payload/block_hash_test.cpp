@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/keccak.hpp"
 #include "core/payload/layout.hpp"
 #include "core/payload/list_root.hpp"

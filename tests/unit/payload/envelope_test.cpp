@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/layout.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"

@@ -1,6 +1,6 @@
 #include <catch2/catch.hpp>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 

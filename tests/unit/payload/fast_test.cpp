@@ -2,7 +2,7 @@
 #include <random>
 #include <thread>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/hex_kernel.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"

@@ -4,7 +4,7 @@
 #include <array>
 #include <charconv>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 
 namespace conductor::payload::test {
 

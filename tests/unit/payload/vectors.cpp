@@ -8,7 +8,7 @@
 #include <catch2/catch.hpp>
 #include <charconv>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "tests/support/checkout.hpp"
 
 namespace conductor::payload::test {

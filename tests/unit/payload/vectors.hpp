@@ -7,8 +7,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/bytes.hpp"
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/unit/payload/recipe.hpp"
 
 namespace conductor::payload::test {

@@ -6,8 +6,8 @@
 #include <map>
 #include <mutex>
 
+#include "core/lib/runtime/clock.hpp"
 #include "core/peer_status/status_json.hpp"
-#include "core/runtime/clock.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/tls_server.hpp"

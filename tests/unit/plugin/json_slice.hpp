@@ -4,7 +4,7 @@
 #include <optional>
 #include <string_view>
 
-#include "core/base/json_write.hpp"
+#include "core/lib/base/json_write.hpp"
 #include "core/plugin/json_select.hpp"
 #include "core/plugin/text.hpp"
 

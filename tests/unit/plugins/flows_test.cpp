@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "tests/unit/control/support.hpp"
 #include "tests/unit/plugins/driver_fixture.hpp"
 #include "tests/unit/rpc/recordings.hpp"

@@ -11,13 +11,13 @@
 #include <vector>
 
 #include "core/control/interfaces.hpp"
-#include "core/http/server.hpp"
+#include "core/lib/http/server.hpp"
+#include "core/lib/runtime/io_threads.hpp"
 #include "core/rpc/commit_handler.hpp"
 #include "core/rpc/conductor_methods.hpp"
 #include "core/rpc/operator_methods.hpp"
 #include "core/rpc/proxy.hpp"
 #include "core/rpc/routes.hpp"
-#include "core/runtime/io_threads.hpp"
 
 namespace conductor::rpc::test {
 

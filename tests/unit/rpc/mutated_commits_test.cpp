@@ -3,7 +3,7 @@
 // Each accepted payload must have the same bytes and block hash.
 #include <catch2/catch.hpp>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/keccak.hpp"
 #include "tests/unit/rpc/fixture.hpp"

@@ -1,12 +1,12 @@
 // The parsers and helpers of the HTTP and RPC servers, without sockets.
 #include <catch2/catch.hpp>
 
-#include "core/base/json_write.hpp"
-#include "core/http/body_pool.hpp"
-#include "core/http/media_type.hpp"
-#include "core/http/message.hpp"
-#include "core/http/request_head.hpp"
-#include "core/http/url_path.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/body_pool.hpp"
+#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/message.hpp"
+#include "core/lib/http/request_head.hpp"
+#include "core/lib/http/url_path.hpp"
 #include "core/rpc/jsonrpc_frame.hpp"
 #include "core/rpc/params.hpp"
 

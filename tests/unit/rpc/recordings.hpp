@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 
 namespace conductor::rpc::test {
 

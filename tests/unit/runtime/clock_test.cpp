@@ -1,4 +1,4 @@
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 #include <catch2/catch.hpp>
 #include <thread>

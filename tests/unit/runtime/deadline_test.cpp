@@ -1,4 +1,4 @@
-#include "core/runtime/deadline.hpp"
+#include "core/lib/runtime/deadline.hpp"
 
 #include <boost/asio/as_tuple.hpp>
 #include <boost/asio/io_context.hpp>
@@ -7,7 +7,7 @@
 #include <optional>
 #include <stdexcept>
 
-#include "core/runtime/task_group.hpp"
+#include "core/lib/runtime/task_group.hpp"
 
 using namespace conductor;
 using namespace std::chrono_literals;

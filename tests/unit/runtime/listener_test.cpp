@@ -1,4 +1,4 @@
-#include "core/runtime/listener.hpp"
+#include "core/lib/runtime/listener.hpp"
 
 #include <boost/asio/io_context.hpp>
 #include <catch2/catch.hpp>

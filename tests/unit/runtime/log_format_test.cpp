@@ -1,4 +1,4 @@
-#include "core/runtime/log_format.hpp"
+#include "core/lib/runtime/log_format.hpp"
 
 #include <catch2/catch.hpp>
 #include <cstdlib>

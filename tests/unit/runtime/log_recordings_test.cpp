@@ -10,7 +10,7 @@
 #include <set>
 #include <sstream>
 
-#include "core/runtime/log_format.hpp"
+#include "core/lib/runtime/log_format.hpp"
 #include "tests/support/checkout.hpp"
 
 using namespace conductor;

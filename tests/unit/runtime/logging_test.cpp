@@ -1,4 +1,4 @@
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 #include <fcntl.h>
 #include <unistd.h>

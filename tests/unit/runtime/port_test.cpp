@@ -4,7 +4,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
-#include "core/runtime/listener.hpp"
+#include "core/lib/runtime/listener.hpp"
 
 using namespace conductor;
 using boost::asio::ip::make_address;

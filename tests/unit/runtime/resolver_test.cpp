@@ -7,8 +7,8 @@
 #include <mutex>
 #include <thread>
 
-#include "core/runtime/deadline.hpp"
-#include "core/runtime/resolver.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/resolver.hpp"
 #include "tests/unit/http/run.hpp"
 
 using namespace conductor;

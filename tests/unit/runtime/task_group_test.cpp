@@ -1,4 +1,4 @@
-#include "core/runtime/task_group.hpp"
+#include "core/lib/runtime/task_group.hpp"
 
 #include <atomic>
 #include <boost/asio/as_tuple.hpp>

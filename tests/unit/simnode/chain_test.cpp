@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/http/gzip.hpp"
+#include "core/lib/http/gzip.hpp"
 #include "core/payload/block_hash.hpp"
 #include "core/payload/transcode.hpp"
 #include "tests/simnode/chain.hpp"

@@ -15,7 +15,7 @@
 #include <set>
 #include <sstream>
 
-#include "core/base/json_scan.hpp"
+#include "core/lib/base/json_scan.hpp"
 #include "tests/simnode/gunzip.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/pattern.hpp"

@@ -4,7 +4,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

@@ -4,8 +4,8 @@
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "core/raft/transport/dial_errors.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/raft/transport/dial_errors.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/scripted_cluster.hpp"
 

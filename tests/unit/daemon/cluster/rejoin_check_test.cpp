@@ -4,7 +4,7 @@
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/raft/node/memory_store.hpp"

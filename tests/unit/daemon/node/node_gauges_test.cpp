@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/runtime/clock.hpp"
+#include "core/lib/runtime/clock.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

@@ -1,7 +1,7 @@
 // The probe of op-node, in virtual time.
 #include "core/daemon/node/node_probe.hpp"
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/unit/control/loop_fixture.hpp"
 
 using namespace conductor;

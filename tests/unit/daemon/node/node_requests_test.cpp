@@ -2,11 +2,11 @@
 #include <catch2/catch.hpp>
 #include <optional>
 
-#include "core/base/json_write.hpp"
 #include "core/daemon/node/chain_check.hpp"
 #include "core/daemon/node/execution_head.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/unit/http/tls_server.hpp"
 
 using namespace conductor;

@@ -7,9 +7,9 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "core/raft/storage/posix_files.hpp"
-#include "core/runtime/clock.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/support/faulty_files.hpp"
 
 using namespace conductor;

@@ -3,7 +3,7 @@
 
 #include "core/control/status_provider.hpp"
 #include "core/daemon/control/control_log.hpp"
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 #include "tests/unit/daemon/port_doubles.hpp"
 
 using namespace conductor;

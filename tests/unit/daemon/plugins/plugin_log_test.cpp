@@ -2,7 +2,7 @@
 
 #include <catch2/catch.hpp>
 
-#include "core/runtime/logging.hpp"
+#include "core/lib/runtime/logging.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

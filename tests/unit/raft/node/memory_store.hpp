@@ -7,7 +7,7 @@
 #include <mutex>
 #include <set>
 
-#include "core/raft/storage/log_store.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
 
 namespace conductor::test {
 

@@ -2,9 +2,9 @@
 #include <map>
 #include <set>
 
-#include "core/base/hex.hpp"
-#include "core/raft/wire/message.hpp"
-#include "core/raft/wire/protocol.hpp"
+#include "core/lib/base/hex.hpp"
+#include "core/lib/raft/wire/message.hpp"
+#include "core/lib/raft/wire/protocol.hpp"
 #include "tests/unit/raft/wire/recordings.hpp"
 
 using namespace conductor;

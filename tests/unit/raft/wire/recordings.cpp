@@ -6,7 +6,7 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "core/base/hex.hpp"
+#include "core/lib/base/hex.hpp"
 #include "tests/support/checkout.hpp"
 
 namespace conductor::test {

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/base/bytes.hpp"
-#include "core/base/result.hpp"
+#include "core/lib/base/bytes.hpp"
+#include "core/lib/base/result.hpp"
 
 namespace conductor::test {
 

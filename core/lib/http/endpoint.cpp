@@ -1,0 +1,19 @@
+#include "core/lib/http/endpoint.hpp"
+
+namespace conductor::http {
+
+std::string Endpoint::shown() const {
+    return (trust ? "https://" : "http://") + url.place();
+}
+
+Result<Endpoint, ErrorText> read_endpoint(const std::string& url, const std::string& ca) {
+    const bool tls = is_tls_url(url);
+    const auto read = tls ? read_tls_url(url) : read_url(url);
+    if (!read) return read.error();
+    if (!tls) return Endpoint{*read};
+    auto trust = TlsTrust::make(ca);
+    if (!trust) return trust.error();
+    return Endpoint{*read, std::move(*trust)};
+}
+
+}  // namespace conductor::http

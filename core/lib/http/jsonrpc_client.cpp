@@ -1,0 +1,74 @@
+#include "core/lib/http/jsonrpc_client.hpp"
+
+#include <map>
+
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::http {
+
+namespace {
+
+constexpr std::size_t quoted_body = 256;  // enough to recognise a proxy's page
+
+RpcFailure no_answer(std::string_view problem, std::string_view body) {
+    RpcFailure failure;
+    failure.kind = RpcFailure::Kind::no_answer;
+    failure.message = std::string{problem} + ": " + go_quote(body.substr(0, quoted_body));
+    return failure;
+}
+
+RpcFailure remote(const json::View& error) {
+    RpcFailure failure;
+    failure.kind = RpcFailure::Kind::remote;
+    failure.code = error["code"].i64().value_or(0);
+    failure.message = error["message"].string().value_or("");
+    if (const auto data = error["data"]; !data.is_null()) failure.data = data.raw();
+    if (failure.message.empty()) failure.message = "json-rpc error " + std::to_string(failure.code);  // as Go
+    return failure;
+}
+
+}  // namespace
+
+Result<std::string, RpcFailure> read_rpc_answer(std::string_view body, std::uint64_t id) {
+    const auto value = json::first_value(body);
+    if (!value || value->kind != json::Kind::object) return no_answer("the response is not JSON-RPC", body);
+    std::map<std::string, json::View> members;  // one pass, because the result can be a whole block
+    for (const auto& [key, member] : json::View{*value}.members()) members[text::lower(key)] = member;
+    if (members["error"].is_object()) return remote(members["error"]);  // its id may be null
+    if (!members["error"].is_null()) return no_answer("the error in the response is not an object", body);
+    if (members["id"].raw() != std::to_string(id))
+        return no_answer("the response has the id of another call", body);
+    if (!members["result"].exists()) return no_answer("the response has neither result nor error", body);
+    return std::string{members["result"].raw()};
+}
+
+boost::asio::awaitable<Result<std::string, RpcFailure>> JsonRpcClient::call(RpcCall call) {
+    const auto id = next_id_++;
+    auto body = json::Object{}.add("jsonrpc", "2.0").add("id", id).add("method", call.method);
+    if (!call.params.empty() && call.params != "[]") body.raw("params", call.params);  // as Go's client does
+    Call request{call.url, body.text()};
+    static_cast<CallOptions&>(request) = static_cast<const CallOptions&>(call);
+
+    const auto answer = co_await http_.exchange(std::move(request));
+    RpcFailure failure;
+    if (!answer) {
+        failure.cause = answer.error().code;
+        failure.message = answer.error().text;
+        co_return failure;
+    }
+    if (answer->status < 200 || answer->status > 299) {
+        failure.kind = RpcFailure::Kind::status;
+        failure.code = answer->status;
+        const auto reason = std::string{text::trim(answer->body).substr(0, quoted_body)};
+        failure.message = "HTTP status " + std::to_string(answer->status) + ": " + reason;
+        if (answer->status == 403 && reason == "invalid host specified")
+            failure.message += " (add " + call.url.host + " to op-geth's --http.vhosts or --authrpc.vhosts)";
+        co_return failure;
+    }
+    co_return read_rpc_answer(answer->body, id);
+}
+
+}  // namespace conductor::http

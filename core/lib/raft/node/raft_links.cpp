@@ -1,0 +1,227 @@
+#include "core/lib/raft/node/raft_links.hpp"
+
+#include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+#include <variant>
+
+#include "core/lib/raft/node/node_loop.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/logging.hpp"
+
+namespace conductor::raft_node {
+
+namespace asio = boost::asio;
+
+namespace {
+
+// hashicorp/raft starts an election at least every 2 s.
+constexpr std::chrono::seconds remembered_candidacy{10};
+
+}  // namespace
+
+RaftLinks::RaftLinks(asio::io_context& core, ServerId self, Options options)
+    : core_{core},
+      self_{std::move(self), {}},
+      options_{std::move(options)},
+      watch_{core_, watch_deps()},
+      acceptor_{core_.get_executor(), self_, options_.inbound, acceptor_events()} {}
+
+Result<void> RaftLinks::listen(const std::string& host, std::uint16_t port) {
+    return acceptor_.listen(host, port);
+}
+
+void RaftLinks::introduce(std::string address) {
+    self_.address = std::move(address);
+    acceptor_.introduce(self_);
+}
+
+asio::awaitable<void> RaftLinks::stop() {
+    stopped_ = true;
+    co_await acceptor_.stop();
+    co_await watch_.stop();
+    co_await tasks_.stop();
+    for (auto& [id, peer] : peers_) co_await peer.link->stop();
+    peers_.clear();
+}
+
+// ---- incoming requests ----
+
+transport::AcceptorEvents RaftLinks::acceptor_events() {
+    transport::AcceptorEvents events;
+    events.on_request = [this](consensus::Connection connection, consensus::Exchange exchange,
+                               const consensus::Sender& from, consensus::Message message) {
+        if (raft_node_ == nullptr || stopped_) return acceptor_.close_connection(exchange);
+        // Another member's address leads to this node, through a wildcard or a second address of this host. If
+        // the request were handled, a leader would keep deposing itself and a candidate would get two votes.
+        if (from.id == self_.id)
+            return acceptor_.reply(exchange, consensus::ErrorReply{"this is " + self_.id.text() + " itself"});
+        if (const auto* request = std::get_if<consensus::VoteRequest>(&message))
+            record_candidacy(from.id, *request);
+        raft_node_->receive({exchange, from, std::move(message), connection});
+    };
+    events.on_left = [this](const ServerId& member) {
+        if (options_.fast_failover && !stopped_) watch_.left(member);
+    };
+    events.knows = [this](const std::string& id, const std::string& address) {
+        return is_known_sender(id, address);
+    };
+    return events;
+}
+
+// In a long request the sender's address arrives before the large fields and the id. It can differ from the
+// address in the configuration, which may be a host name.
+bool RaftLinks::is_known_sender(const std::string& id, const std::string& address) const {
+    if (members_.servers.empty()) return true;  // a new member must accept a leader that it does not know yet
+    const auto named = [&](const auto& server) {
+        return (!id.empty() && server.id.text() == id) || (!address.empty() && server.address == address);
+    };
+    if (std::ranges::any_of(members_.servers, named)) return true;
+    return raft_node_ != nullptr && named(raft_node_->leader());
+}
+
+// Uses the address of the link: the address in the leader's header may not be reachable.
+std::optional<Suspect> RaftLinks::suspect(const ServerId& id) const {
+    const auto peer = peers_.find(id);
+    if (stopped_ || raft_node_ == nullptr || peer == peers_.end()) return std::nullopt;
+    const auto followed = raft_node_->followed();
+    if (!followed || followed->leader != id) return std::nullopt;
+    return Suspect{peer->second.link->address(), followed->term, followed->heard};
+}
+
+LeaderWatch::Dependencies RaftLinks::watch_deps() {
+    return {[this](const ServerId& id) { return suspect(id); }, &refuses_connections,
+            [this](const ServerId& id, const Suspect& gone) {
+                logging::info("the leader's host refuses connections, starting the election early",
+                              {{"leader", id}, {"addr", gone.address}, {"event", "leader_gone"}});
+                raft_node_->leader_gone(id);
+            }};
+}
+
+// ---- outgoing requests ----
+
+void RaftLinks::set_members(const consensus::Configuration& members) {
+    if (stopped_) return;
+    members_ = members;
+    for (const auto& server : members.servers) {
+        if (server.id == self_.id) continue;
+        auto& peer = peers_[server.id];
+        const bool returns = std::exchange(peer.removal, std::nullopt).has_value();
+        if (returns || (peer.link && peer.link->address() != server.address)) peer.doubled = false;
+        if (peer.link) {
+            peer.link->set_address(server.address);
+        } else {
+            peer.link = std::make_unique<transport::PeerLink>(core_.get_executor(), self_,
+                                                              consensus::Sender{server.id, server.address},
+                                                              options_.connections, link_events(server.id));
+        }
+    }
+    for (auto& [id, peer] : peers_) {
+        const bool member =
+            std::ranges::find(members.servers, id, &consensus::Server::id) != members.servers.end();
+        if (member || peer.removal) continue;
+        peer.removal = ++last_removal_;
+        tasks_.spawn(core_.get_executor(), close_removed(id, *peer.removal));
+    }
+}
+
+asio::awaitable<void> RaftLinks::close_removed(ServerId id, std::uint64_t removal) {
+    asio::steady_timer timer{core_, options_.removal_grace};
+    const auto [cancelled] = co_await timer.async_wait(asio::as_tuple(asio::use_awaitable));
+    const auto place = peers_.find(id);
+    if (cancelled || place == peers_.end() || place->second.removal != removal) co_return;
+    const auto link = std::move(place->second.link);
+    peers_.erase(place);
+    co_await link->stop();
+}
+
+void RaftLinks::post(consensus::OutgoingMessage outgoing, RequestBody body) {
+    if (stopped_) return;
+    if (!expects_reply(outgoing.message)) return acceptor_.reply(outgoing.exchange, outgoing.message);
+    if (const auto peer = peers_.find(outgoing.to); peer != peers_.end()) {
+        const auto* request = std::get_if<consensus::VoteRequest>(&outgoing.message);
+        if (request != nullptr && request->ballot == consensus::Ballot::pre_vote)
+            peer->second.pre_vote = outgoing.exchange;
+        return peer->second.link->send(outgoing.exchange, outgoing.message, body.entries,
+                                       std::move(body.payload));
+    }
+    asio::post(core_, [this, id = outgoing.to, exchange = outgoing.exchange] {
+        if (!stopped_) raft_node_->unanswered({id, exchange, "not a member", true});
+    });
+}
+
+void RaftLinks::reopen_bulk(const ServerId& member) {
+    if (const auto peer = peers_.find(member); peer != peers_.end()) peer->second.link->reopen_bulk();
+}
+
+transport::LinkEvents RaftLinks::link_events(const ServerId& peer) {
+    transport::LinkEvents events;
+    events.on_reply = [this, peer](consensus::Exchange exchange, const consensus::Message& message) {
+        mark_responsive(peer);
+        if (!stopped_) raft_node_->receive({exchange, {peer, {}}, message, {}});
+    };
+    events.on_unanswered = [this, peer](consensus::Exchange exchange, const std::string& why,
+                                        transport::Sent sent) { handle_unanswered(peer, exchange, why, sent); };
+    events.is_another = [this, peer](std::string_view id) { return rejects_responder(peer, id); };
+    return events;
+}
+
+// If two members' addresses lead to one process, its disk and vote would count twice. Its responses for a
+// non-voter are rejected, so that member is never promoted. For a voter they are accepted with a warning,
+// because the cluster may have no majority without them.
+bool RaftLinks::rejects_responder(const ServerId& addressee, std::string_view responder) {
+    const auto& servers = members_.servers;
+    const auto other = [&](const consensus::Server& server) { return server.id.text() == responder; };
+    if (std::ranges::none_of(servers, other)) return false;
+    const auto member = std::ranges::find(servers, addressee, &consensus::Server::id);
+    if (member == servers.end() || member->suffrage != consensus::Suffrage::voter) return true;
+    if (const auto peer = peers_.find(addressee);
+        peer != peers_.end() && !std::exchange(peer->second.doubled, true))
+        logging::warn("this member's address leads to another member, so one node counts as two voters",
+                      {{"id", addressee}, {"other", responder}, {"event", "member_doubled"}});
+    return false;
+}
+
+// hashicorp/raft before v1.7 closes the connection on a pre-vote and campaigns without one. Such a voter must
+// be recognised: if it has the shorter log and is needed for a majority, it cannot win, and no other member
+// would get past the pre-vote.
+void RaftLinks::record_candidacy(const ServerId& id, const consensus::VoteRequest& request) {
+    const auto place = peers_.find(id);
+    if (place == peers_.end() || request.transfer) return;
+    auto& peer = place->second;
+    if (request.ballot == consensus::Ballot::pre_vote) {
+        peer.own_pre_vote = request.term;
+        peer.direct_vote.reset();
+    } else if (request.term != peer.own_pre_vote) {
+        peer.direct_vote = now();
+    }
+}
+
+bool RaftLinks::lacks_pre_vote(const Peer& peer, consensus::Exchange exchange, transport::Sent sent) {
+    return sent == transport::Sent::hung_up && peer.pre_vote == exchange && peer.direct_vote &&
+           now() - *peer.direct_vote < remembered_candidacy;
+}
+
+// Logs once when a member stops responding and once when it responds again.
+void RaftLinks::handle_unanswered(const ServerId& id, consensus::Exchange exchange, const std::string& why,
+                                  transport::Sent sent) {
+    if (stopped_) return;
+    const auto peer = peers_.find(id);
+    if (peer != peers_.end() && lacks_pre_vote(peer->second, exchange, sent))  // treat as an explicit error
+        return raft_node_->receive({exchange, {id, {}}, consensus::ErrorReply{"unexpected command"}, {}});
+    if (peer != peers_.end() && !std::exchange(peer->second.unresponsive, true))
+        logging::warn("raft member does not answer",
+                      {{"id", id}, {"addr", peer->second.link->address()}, {"err", why}});
+    raft_node_->unanswered({id, exchange, why, sent == transport::Sent::never});
+}
+
+void RaftLinks::mark_responsive(const ServerId& id) {
+    if (const auto peer = peers_.find(id);
+        peer != peers_.end() && std::exchange(peer->second.unresponsive, false))
+        logging::info("raft member answers again", {{"id", id}, {"addr", peer->second.link->address()}});
+}
+
+}  // namespace conductor::raft_node

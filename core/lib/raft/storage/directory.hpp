@@ -1,0 +1,24 @@
+// Checks that a member's data directory belongs to conductord, and locks it against other processes.
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "core/lib/raft/storage/file.hpp"
+#include "core/lib/raft/storage/store_error.hpp"
+
+namespace conductor::storage {
+
+/// Fails with `foreign` if the directory has only op-conductor's files, or if op-conductor ran there after
+/// conductord. Changes nothing.
+[[nodiscard]] Result<void, StoreError> refuse_foreign(FileSystem& files, const std::string& directory);
+
+/// Creates the directory and locks it for the lifetime of the returned file. The error `locked` names the
+/// process that holds the lock.
+[[nodiscard]] Result<std::unique_ptr<File>, StoreError> lock_directory(FileSystem& files,
+                                                                       const std::string& directory);
+
+/// Writes the process id into the lock file, for the error message of a second process.
+[[nodiscard]] Result<void, StoreError> write_pid(File& lock, std::uint64_t owner);
+
+}  // namespace conductor::storage

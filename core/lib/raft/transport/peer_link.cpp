@@ -1,0 +1,163 @@
+#include "core/lib/raft/transport/peer_link.hpp"
+
+#include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+#include <variant>
+
+#include "core/lib/base/check.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/raft/transport/dial_errors.hpp"
+#include "core/lib/raft/transport/receive_buffer.hpp"
+#include "core/lib/raft/wire/protocol.hpp"
+#include "core/lib/runtime/deadline.hpp"
+
+namespace conductor::transport {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using consensus::Exchange;
+using consensus::Message;
+
+namespace {
+
+// One in flight, and one more if the leader was re-elected meanwhile.
+constexpr std::size_t max_snapshots = 2;
+constexpr std::size_t snapshot_time_scale = 262144;  // hashicorp/raft allows one timeout per 256 KiB
+
+// The lease depends on heartbeats, so a late response must not delay the next one. A hashicorp/raft peer reads
+// ahead and responds in order.
+constexpr std::size_t heartbeats_in_flight = 4;
+
+// A response that takes longer than a lease or a candidacy is useless. Such a connection is often half-open,
+// and would cost each new leader its lease.
+RpcConnectionOptions for_heartbeats(RpcConnectionOptions options) {
+    options.in_flight = heartbeats_in_flight;
+    options.answer_limit /= 5;  // 1 s
+    options.dial_limit /= 2;
+    return options;
+}
+RpcConnectionOptions for_elections(RpcConnectionOptions options) {
+    options.answer_limit = options.answer_limit * 2 / 5;  // 2 s
+    return options;
+}
+
+using Outcome = Result<Message, std::string>;  // the response, or the reason why there is none
+
+asio::awaitable<Outcome> exchange_once(tcp::socket& socket, const OutgoingRequest& outgoing,
+                                       const ServerId& peer, const LinkEvents& events) {
+    std::vector<asio::const_buffer> buffers;
+    for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
+    const auto [error, written] =
+        co_await asio::async_write(socket, buffers, asio::as_tuple(asio::use_awaitable));
+
+    ReceiveBuffer received;
+    wire::ReplyDecoder decoder;
+    // A peer that refuses may answer and close before it has read everything.
+    while (received.size() <= max_answer_bytes) {
+        const auto room = received.room();
+        const auto [failure, bytes] = co_await socket.async_read_some(asio::buffer(room.data(), room.size()),
+                                                                      asio::as_tuple(asio::use_awaitable));
+        if (failure) co_return (error ? error : failure).message();
+        received.grew(bytes);
+        const auto framed = decoder.advance(outgoing.rpc, Bytes{nullptr, received.span()});
+        if (!framed) co_return "answer: " + framed.error().text;
+        if (*framed) co_return decode_reply(peer, outgoing.rpc, (*framed)->message, events).message;
+    }
+    co_return std::string{"answer: longer than a mebibyte"};
+}
+
+}  // namespace
+
+PeerLink::PeerLink(asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
+                   RpcConnectionOptions options, LinkEvents events)
+    : executor_{std::move(executor)},
+      self_{std::move(self)},
+      peer_{std::move(peer)},
+      options_{options},
+      events_{std::move(events)},
+      heartbeats_{executor_, tasks_, peer_, for_heartbeats(options_), events_},
+      elections_{executor_, tasks_, peer_, for_elections(options_), events_},
+      bulk_{executor_, tasks_, peer_, options_, events_} {
+    // If one connection breaks, the peer's process has probably ended. Close the idle ones too, or each would
+    // cost a failed request.
+    const auto close_idle = [this] {
+        heartbeats_.close_if_idle();
+        elections_.close_if_idle();
+        bulk_.close_if_idle();
+    };
+    heartbeats_.on_broken(close_idle);
+    elections_.on_broken(close_idle);
+    bulk_.on_broken(close_idle);
+}
+
+void PeerLink::send(Exchange exchange, const Message& request, std::span<const wire::EncodedEntry> entries,
+                    Bytes payload) {
+    if (const auto* append = std::get_if<consensus::AppendRequest>(&request)) {
+        // An acknowledged append without its entries would count as a copy that does not exist.
+        CONDUCTOR_CHECK(append->count == entries.size());
+        CONDUCTOR_CHECK(entries.empty() || entries.front().facts.position.index == append->first);
+    }
+    const auto fields = wire::request_of(self_, request, payload.size());
+    OutgoingRequest outgoing;
+    outgoing.exchange = exchange;
+    outgoing.rpc = wire::rpc_of(fields);
+    const auto* append = std::get_if<wire::AppendEntries>(&fields);
+    outgoing.bytes =
+        append != nullptr && !entries.empty() ? wire::encode(*append, entries) : wire::encode(fields);
+    if (!payload.empty()) outgoing.bytes.push_back(std::move(payload));
+    outgoing.size = wire::size_of(outgoing.bytes);
+
+    if (append != nullptr) return ask(append->entries_are_nil ? heartbeats_ : bulk_, std::move(outgoing));
+    if (outgoing.rpc == wire::Rpc::timeout_now) {
+        outgoing.repeatable = false;             // would start two elections
+        return ask(bulk_, std::move(outgoing));  // later entries must not overtake it
+    }
+    if (outgoing.rpc != wire::Rpc::install_snapshot) return ask(elections_, std::move(outgoing));
+
+    if (snapshots_under_way_ >= max_snapshots) return fail_later(exchange, "snapshots are under way already");
+    ++snapshots_under_way_;
+    if (!tasks_.spawn(executor_, send_snapshot(std::move(outgoing)))) --snapshots_under_way_;
+}
+
+void PeerLink::ask(RpcConnection& connection, OutgoingRequest outgoing) {
+    const auto exchange = outgoing.exchange;
+    if (!connection.ask(std::move(outgoing))) fail_later(exchange, "the queue to this peer is full");
+}
+
+// Reports the failure later, because the caller of send() is not reentrant.
+void PeerLink::fail_later(Exchange exchange, std::string why) {
+    const auto report = [](LinkEvents events, Exchange lost, std::string reason) -> asio::awaitable<void> {
+        const auto executor = co_await asio::this_coro::executor;
+        co_await asio::post(executor, asio::use_awaitable);
+        events.on_unanswered(lost, reason, Sent::never);
+    };
+    tasks_.spawn(executor_, report(events_, exchange, std::move(why)));
+}
+
+asio::awaitable<void> PeerLink::send_snapshot(OutgoingRequest outgoing) {
+    Outcome outcome = std::string{"no answer in time"};
+    auto socket = co_await dial(peer_.address, options_.dial_limit);
+    if (!socket) {
+        outcome = failed_dial(peer_.address, socket.error());
+    } else {
+        outgoing.sent = Sent::perhaps;
+        const auto scale = static_cast<int>(std::max<std::size_t>(1, outgoing.size / snapshot_time_scale));
+        auto finished =
+            co_await within(options_.answer_limit * scale, exchange_once(*socket, outgoing, peer_.id, events_));
+        if (finished) outcome = std::move(*finished);
+    }
+    --snapshots_under_way_;
+    if (outcome) {
+        events_.on_reply(outgoing.exchange, *outcome);
+    } else {
+        events_.on_unanswered(outgoing.exchange, outcome.error(), outgoing.sent);
+    }
+}
+
+}  // namespace conductor::transport

@@ -1,0 +1,57 @@
+// The client side towards one peer (docs/formats/wire.md#connections). It has three connections: heartbeats,
+// which must not wait behind a payload; votes; and appends with TimeoutNow, which no later entry may overtake.
+// Each snapshot uses a new connection. Payloads go to the socket without a copy.
+//
+// All calls and callbacks run on one thread or strand. A callback never runs inside a call.
+#pragma once
+
+#include <boost/asio/any_io_executor.hpp>
+#include <boost/asio/awaitable.hpp>
+#include <span>
+#include <string>
+
+#include "core/lib/raft/consensus/message.hpp"
+#include "core/lib/raft/transport/rpc_connection.hpp"
+#include "core/lib/raft/wire/entry.hpp"
+#include "core/lib/runtime/task_group.hpp"
+
+namespace conductor::transport {
+
+class PeerLink {
+public:
+    /// `self` is the constant header of all requests; the address of `peer` is resolved at every dial.
+    PeerLink(boost::asio::any_io_executor executor, consensus::Sender self, consensus::Sender peer,
+             RpcConnectionOptions options, LinkEvents events);
+
+    /// Each request ends in one on_reply or on_unanswered, unless stop() comes first.
+    /// `request` must be a request. `entries` belong to an append, `payload` to a snapshot.
+    void send(consensus::Exchange exchange, const consensus::Message& request,
+              std::span<const wire::EncodedEntry> entries = {}, Bytes payload = {});
+    /// Applies to the next dial. An open connection stays until it breaks or returns an error.
+    void set_address(std::string address) { peer_.address = std::move(address); }
+    [[nodiscard]] const std::string& address() const noexcept { return peer_.address; }
+    /// Closes the connection that carries appends.
+    void reopen_bulk() { bulk_.reopen(); }
+
+    /// Ends all connections. Nothing may be sent any more.
+    boost::asio::awaitable<void> stop() { return tasks_.stop(); }
+
+private:
+    boost::asio::awaitable<void> send_snapshot(OutgoingRequest outgoing);
+    void ask(RpcConnection& connection, OutgoingRequest outgoing);
+    /// Fails a request that was never sent.
+    void fail_later(consensus::Exchange exchange, std::string why);
+
+    boost::asio::any_io_executor executor_;
+    consensus::Sender self_;
+    consensus::Sender peer_;
+    RpcConnectionOptions options_;
+    LinkEvents events_;
+    std::size_t snapshots_under_way_{0};
+    TaskGroup tasks_;
+    RpcConnection heartbeats_;
+    RpcConnection elections_;
+    RpcConnection bulk_;
+};
+
+}  // namespace conductor::transport

@@ -1,0 +1,233 @@
+#include "core/lib/raft/transport/rpc_connection.hpp"
+
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/buffer.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <boost/asio/write.hpp>
+#include <utility>
+
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/raft/transport/dial_errors.hpp"
+#include "core/lib/raft/transport/receive_buffer.hpp"
+#include "core/lib/raft/wire/protocol.hpp"
+
+namespace conductor::transport {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using boost::system::error_code;
+
+namespace {
+
+// The slowest supported link, 1 MB/s. With a fixed time limit a large entry would be aborted and resent
+// forever.
+constexpr std::size_t bytes_per_ms = 1000;
+
+// By default Asio writes at most 64 KiB per system call.
+std::size_t next_write_size(const error_code& error, std::size_t /*written*/) {
+    return error ? 0 : std::size_t{1} << 20U;
+}
+
+}  // namespace
+
+DecodedReply decode_reply(const ServerId& peer, wire::Rpc rpc, const wire::Reply& answer,
+                          const LinkEvents& events) {
+    const auto id = wire::responder_id(answer);
+    DecodedReply decoded{wire::to_consensus(rpc, answer), !id.empty() && id != peer.text()};
+    if (decoded.unidentified && answer.error.empty() && events.is_another && events.is_another(id))
+        decoded.message = consensus::ErrorReply{"this is " + std::string{id}};
+    return decoded;
+}
+
+struct RpcConnection::Connection : std::enable_shared_from_this<Connection> {
+    Connection(tcp::socket opened, std::string dialled)
+        : address{std::move(dialled)}, socket{std::move(opened)}, deadline{socket.get_executor()} {}
+
+    void close(const std::string& reason) {
+        if (closed) return;
+        closed = true;
+        why = reason;
+        error_code ignored;
+        deadline.cancel();
+        socket.close(ignored);
+    }
+
+    // Closes the connection. Its requests in flight are not retried.
+    void fail(const std::string& reason) {
+        close(reason);
+        has_responded = false;
+    }
+
+    // Closes the connection if no response arrives within `limit` plus the transfer time of the oldest request.
+    void expect_answer_within(std::chrono::milliseconds limit) {
+        deadline.expires_after(limit + std::chrono::milliseconds{in_flight.front().size / bytes_per_ms});
+        deadline.async_wait([weak = weak_from_this()](const error_code& error) {
+            if (error) return;
+            if (const auto self = weak.lock()) self->fail("no answer in time");
+        });
+    }
+
+    const std::string address;
+    tcp::socket socket;
+    asio::steady_timer deadline;
+    ReceiveBuffer received;
+    wire::ReplyDecoder decoder;
+    std::deque<OutgoingRequest> in_flight;
+    bool closed{false};
+    bool hung_up{false};        // by the peer
+    bool wrong_peer{false};     // the last response was an error or came from another member
+    bool has_responded{false};  // has carried a response, so a break may be just a restart of the peer
+    std::string why;
+};
+
+RpcConnection::RpcConnection(asio::any_io_executor executor, TaskGroup& tasks, const consensus::Sender& peer,
+                             RpcConnectionOptions options, LinkEvents events)
+    : executor_{std::move(executor)},
+      tasks_{tasks},
+      peer_{peer},
+      options_{options},
+      events_{std::move(events)},
+      wake_{executor_} {
+    tasks_.spawn(executor_, work());
+}
+
+bool RpcConnection::ask(OutgoingRequest outgoing) {
+    if (!queue_.empty() && queued_bytes_ + outgoing.size > options_.queued_bytes) return false;
+    queued_bytes_ += outgoing.size;
+    queue_.push_back(std::move(outgoing));
+    wake_.cancel();
+    return true;
+}
+
+void RpcConnection::reopen() {
+    if (!connection_) return;
+    connection_->fail("closed to be opened again");
+    wake_.cancel();
+}
+
+void RpcConnection::close_if_idle() {
+    if (!connection_ || !connection_->in_flight.empty()) return;
+    connection_->close("another connection to this peer ended");
+    wake_.cancel();
+}
+
+asio::awaitable<void> RpcConnection::sleep() {
+    wake_.expires_at(std::chrono::steady_clock::time_point::max());
+    co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
+}
+
+asio::awaitable<void> RpcConnection::work() {
+    while (true) {
+        while (queue_.empty()) co_await sleep();
+
+        const auto address = peer_.address;
+        auto socket = co_await dial(address, options_.dial_limit);
+        if (!socket) {
+            const auto why = failed_dial(address, socket.error());
+            queued_bytes_ = 0;
+            for (const auto& outgoing : std::exchange(queue_, {}))
+                events_.on_unanswered(outgoing.exchange, why, outgoing.sent);
+            continue;
+        }
+        if (address != peer_.address) continue;  // changed during the dial
+        connection_ = std::make_shared<Connection>(std::move(*socket), address);
+        tasks_.spawn(executor_, read(connection_));
+        co_await write(connection_);
+        settle(*std::exchange(connection_, nullptr));
+    }
+}
+
+// Returns when the connection is no longer of use.
+asio::awaitable<void> RpcConnection::write(std::shared_ptr<Connection> connection) {
+    while (!connection->closed) {
+        // The process at the old address may return errors, or respond as another member, forever.
+        const bool moved = connection->wrong_peer && connection->address != peer_.address;
+        if (moved && connection->in_flight.empty()) co_return connection->close("its address has changed");
+        if (queue_.empty() || moved || connection->in_flight.size() >= options_.in_flight) {
+            co_await sleep();
+            continue;
+        }
+        auto& outgoing = connection->in_flight.emplace_back(std::move(queue_.front()));
+        queue_.pop_front();
+        queued_bytes_ -= outgoing.size;
+        outgoing.sent = Sent::perhaps;  // also during a retry
+        if (connection->in_flight.size() == 1) connection->expect_answer_within(options_.answer_limit);
+
+        std::vector<asio::const_buffer> buffers;
+        buffers.reserve(outgoing.bytes.size());
+        for (const auto& piece : outgoing.bytes) buffers.emplace_back(piece.data(), piece.size());
+        // An early response may destroy the request while it is still being written.
+        const auto kept = outgoing.bytes;
+        const auto [error, written] = co_await asio::async_write(connection->socket, buffers, &next_write_size,
+                                                                 asio::as_tuple(asio::use_awaitable));
+        if (error) connection->close(error.message());
+    }
+}
+
+asio::awaitable<void> RpcConnection::read(std::shared_ptr<Connection> connection) {
+    while (!connection->closed) {
+        const auto room = connection->received.room();
+        const auto [error, bytes] = co_await connection->socket.async_read_some(
+            asio::buffer(room.data(), room.size()), asio::as_tuple(asio::use_awaitable));
+        if (connection->closed) break;
+        if (error) {
+            // A peer that closes with unread data resets the connection.
+            connection->hung_up = error == asio::error::eof || error == asio::error::connection_reset;
+            connection->close(error == asio::error::eof ? "closed by the peer" : error.message());
+            if (broke_) broke_();
+            break;
+        }
+        connection->received.grew(bytes);
+        take_answers(*connection);
+    }
+    wake_.cancel();
+}
+
+// Reports all complete responses. Closes the connection if the bytes are not a valid response.
+void RpcConnection::take_answers(Connection& connection) {
+    while (!connection.closed && connection.received.size() != 0) {
+        if (connection.in_flight.empty()) return connection.fail("response without a request");
+        const auto rpc = connection.in_flight.front().rpc;
+        const auto framed = connection.decoder.advance(rpc, Bytes{nullptr, connection.received.span()});
+        if (!framed) return connection.fail("answer: " + framed.error().text);
+        if (!*framed) {
+            if (connection.received.size() > max_answer_bytes)
+                connection.fail("answer: longer than a mebibyte");
+            return;
+        }
+        const auto [message, unidentified] = decode_reply(peer_.id, rpc, (*framed)->message, events_);
+        connection.wrong_peer = unidentified || std::holds_alternative<consensus::ErrorReply>(message);
+        connection.received.drop((*framed)->consumed);
+        const auto exchange = connection.in_flight.front().exchange;
+        connection.in_flight.pop_front();
+        connection.has_responded = true;
+        if (connection.in_flight.empty()) {
+            connection.deadline.cancel();
+        } else {
+            connection.expect_answer_within(options_.answer_limit);
+        }
+        wake_.cancel();
+        events_.on_reply(exchange, message);
+    }
+}
+
+// Retries the unanswered requests of a closed connection once, or fails them.
+void RpcConnection::settle(Connection& connection) {
+    const auto again = connection.has_responded && connection.received.size() == 0;
+    std::deque<OutgoingRequest> pending = std::exchange(connection.in_flight, {});
+    std::deque<OutgoingRequest> lost;
+    for (auto outgoing = pending.rbegin(); outgoing != pending.rend(); ++outgoing) {
+        if (!again || !outgoing->repeatable) {
+            lost.push_front(std::move(*outgoing));
+            continue;
+        }
+        outgoing->repeatable = false;
+        queued_bytes_ += outgoing->size;
+        queue_.push_front(std::move(*outgoing));
+    }
+    for (const auto& outgoing : lost)
+        events_.on_unanswered(outgoing.exchange, connection.why,
+                              connection.hung_up ? Sent::hung_up : outgoing.sent);
+}
+
+}  // namespace conductor::transport

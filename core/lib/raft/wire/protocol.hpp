@@ -1,0 +1,46 @@
+// Converts between wire messages and consensus messages. It recognises heartbeats, checks versions, checks that
+// entries are contiguous, and decodes configurations. Pure.
+#pragma once
+
+#include <optional>
+
+#include "core/lib/base/result.hpp"
+#include "core/lib/raft/consensus/message.hpp"
+#include "core/lib/raft/wire/message.hpp"
+
+namespace conductor::wire {
+
+/// The header of every message that this node sends.
+[[nodiscard]] Header header_of(const consensus::Sender& self);
+
+/// Whether hashicorp/raft would answer this append outside its main loop, without checking the header.
+[[nodiscard]] bool is_heartbeat(const AppendEntries& message);
+
+/// A request for consensus.
+struct DecodedRequest {
+    consensus::Sender from;
+    consensus::Message message;       ///< a SnapshotRequest still without its payload
+    std::uint64_t snapshot_bytes{0};  ///< that follow on the connection and must be read before any answer
+    std::optional<Reply> refusal;     ///< if set, send this response without involving consensus
+};
+
+/// Converts a request; entries keep sharing the receive buffer. The connection must be closed on an error: a
+/// gap before or between the entries, an undecodable configuration, or a negative size.
+[[nodiscard]] Result<DecodedRequest, ErrorText> to_consensus(Request request);
+
+/// Converts a response. An error string or a nil body becomes ErrorReply.
+[[nodiscard]] consensus::Message to_consensus(Rpc rpc, const Reply& reply);
+
+/// The id in a response's header, as a view into `reply`. Go leaves it empty for snapshots and TimeoutNow.
+[[nodiscard]] std::string_view responder_id(const Reply& reply);
+
+/// Converts an outgoing request. The caller adds the entries of an append or the payload of a snapshot.
+/// `message` must be a request.
+[[nodiscard]] Request request_of(const consensus::Sender& self, const consensus::Message& message,
+                                 std::uint64_t snapshot_bytes = 0);
+/// Converts the response to a request of type `rpc`. An ErrorReply gets an ordinary body, all zero, as Go's
+/// handlers give it.
+/// `message` must be a response of the matching type.
+[[nodiscard]] Reply reply_of(const consensus::Sender& self, Rpc rpc, const consensus::Message& message);
+
+}  // namespace conductor::wire
