@@ -69,7 +69,7 @@ endfunction()
 
 foreach(module IN ITEMS
     lib/base lib/runtime lib/http lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/transport lib/raft/node
-    metrics config payload peer_status control chain_log rpc
+    conductor/metrics conductor/config conductor/payload conductor/peer_status conductor/control conductor/chain_log conductor/rpc
     plugin relay cluster_view conductorctl daemon)
   add_subdirectory(${module})
 endforeach()

@@ -6,8 +6,8 @@
 #include <iostream>
 
 #include "core/cluster_view/cluster.hpp"
-#include "core/config/load.hpp"
-#include "core/config/local_daemon.hpp"
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/local_daemon.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"

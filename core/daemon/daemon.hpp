@@ -12,7 +12,14 @@
 #include <string>
 
 #include "core/cluster_view/live_page.hpp"
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/metrics/metrics.hpp"
+#include "core/conductor/rpc/commit_handler.hpp"
+#include "core/conductor/rpc/methods.hpp"
+#include "core/conductor/rpc/metrics_observer.hpp"
+#include "core/conductor/rpc/metrics_route.hpp"
+#include "core/conductor/rpc/node_upstream.hpp"
+#include "core/conductor/rpc/routes.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
@@ -29,13 +36,6 @@
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/io_threads.hpp"
-#include "core/metrics/metrics.hpp"
-#include "core/rpc/commit_handler.hpp"
-#include "core/rpc/methods.hpp"
-#include "core/rpc/metrics_observer.hpp"
-#include "core/rpc/metrics_route.hpp"
-#include "core/rpc/node_upstream.hpp"
-#include "core/rpc/routes.hpp"
 
 namespace conductor::daemon {
 

@@ -4,12 +4,12 @@
 #include <filesystem>
 #include <utility>
 
+#include "core/conductor/rpc/conductor_methods.hpp"
+#include "core/conductor/rpc/operator_methods.hpp"
+#include "core/conductor/rpc/status_methods.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/rpc/conductor_methods.hpp"
-#include "core/rpc/operator_methods.hpp"
-#include "core/rpc/status_methods.hpp"
 
 namespace conductor::daemon {
 

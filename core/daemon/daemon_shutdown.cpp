@@ -6,9 +6,9 @@
 #include <csignal>
 #include <thread>
 
+#include "core/conductor/rpc/pending.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/rpc/pending.hpp"
 
 namespace conductor::daemon {
 

@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/relay/relay.hpp"
 

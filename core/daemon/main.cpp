@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <cstdio>
 
-#include "core/config/load.hpp"
+#include "core/conductor/config/load.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"

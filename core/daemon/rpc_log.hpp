@@ -2,7 +2,7 @@
 // Any thread.
 #pragma once
 
-#include "core/rpc/observer.hpp"
+#include "core/conductor/rpc/observer.hpp"
 
 namespace conductor::daemon {
 

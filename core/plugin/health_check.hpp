@@ -1,12 +1,12 @@
 // Calls a health check plugin for the control loop and validates its finding. Thresholds and the combination of
-// several checks are in core/control. Core thread; calls back through Post.
+// several checks are in core/conductor/control. Core thread; calls back through Post.
 #pragma once
 
 #include <cstdint>
 #include <functional>
 #include <string>
 
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
 #include "core/plugin/instance.hpp"
 
 namespace conductor::plugin {

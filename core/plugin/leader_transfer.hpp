@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "core/control/action.hpp"
+#include "core/conductor/control/action.hpp"
 #include "core/lib/base/ordinal.hpp"
 #include "core/plugin/instance.hpp"
 

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config/toml.hpp"
+#include "core/conductor/config/toml.hpp"
 #include "core/plugin/profile_text.hpp"
 
 namespace conductor::plugin {

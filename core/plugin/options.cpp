@@ -7,8 +7,8 @@
 #include <fstream>
 #include <optional>
 
-#include "core/config/go_values.hpp"
-#include "core/config/tables.hpp"
+#include "core/conductor/config/go_values.hpp"
+#include "core/conductor/config/tables.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"

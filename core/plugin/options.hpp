@@ -9,7 +9,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/config/toml.hpp"
+#include "core/conductor/config/toml.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/descriptor.hpp"
 

@@ -13,9 +13,9 @@
 #include <string_view>
 #include <utility>
 
+#include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/base/log_line.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/metrics/metrics.hpp"
 
 namespace conductor::plugin {
 

@@ -5,10 +5,10 @@
 #include <optional>
 #include <vector>
 
-#include "core/config/go_values.hpp"
-#include "core/config/options.hpp"
-#include "core/config/tables.hpp"
-#include "core/config/toml.hpp"
+#include "core/conductor/config/go_values.hpp"
+#include "core/conductor/config/options.hpp"
+#include "core/conductor/config/tables.hpp"
+#include "core/conductor/config/toml.hpp"
 
 namespace conductor::plugin {
 namespace {

@@ -4,7 +4,7 @@
 #include <span>
 #include <system_error>
 
-#include "core/config/tables.hpp"
+#include "core/conductor/config/tables.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/plugin/text.hpp"
 

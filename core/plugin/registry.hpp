@@ -12,7 +12,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/config/resolved.hpp"
+#include "core/conductor/config/resolved.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/note.hpp"

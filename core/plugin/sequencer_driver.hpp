@@ -7,7 +7,7 @@
 #include <optional>
 #include <string>
 
-#include "core/control/action.hpp"
+#include "core/conductor/control/action.hpp"
 #include "core/lib/base/ordinal.hpp"
 #include "core/plugin/instance.hpp"
 

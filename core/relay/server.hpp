@@ -9,9 +9,9 @@
 #include <map>
 #include <optional>
 
+#include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/runtime/log_rate_limiter.hpp"
 #include "core/lib/runtime/task_group.hpp"
-#include "core/metrics/metrics.hpp"
 #include "core/relay/current_block.hpp"
 #include "core/relay/options.hpp"
 #include "core/relay/websocket.hpp"

@@ -5,9 +5,9 @@
 // response of op-geth.
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/json_view.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/plugins/driver_fixture.hpp"

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <thread>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/floor_server.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"

@@ -10,9 +10,9 @@
 #include <string>
 #include <vector>
 
+#include "core/conductor/payload/hex_kernel.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/json_scan.hpp"
-#include "core/payload/hex_kernel.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/unit/payload/recipe.hpp"
 
 using namespace conductor;

@@ -9,7 +9,7 @@
 #include <fstream>
 #include <thread>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/process_cost.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"

@@ -16,7 +16,7 @@
 #include <optional>
 #include <thread>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/plugin/health_check.hpp"
 #include "core/plugin/process_guard.hpp"
 #include "core/plugin/registry.hpp"

@@ -17,10 +17,10 @@
 #include <random>
 #include <thread>
 
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/io_threads.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/payload/transcode.hpp"
 #include "core/relay/server.hpp"
 #include "tests/bench/process_cost.hpp"
 #include "tests/bench/report.hpp"

@@ -10,7 +10,7 @@
 #include <sstream>
 #include <thread>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/integration/sequencing.hpp"
 #include "tests/unit/payload/recipe.hpp"

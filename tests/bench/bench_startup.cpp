@@ -10,7 +10,7 @@
 #include <filesystem>
 #include <functional>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/recorded_blocks.hpp"

@@ -8,7 +8,7 @@
 #include <fstream>
 #include <thread>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/unit/payload/recipe.hpp"
 

@@ -6,7 +6,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/demo/steps.hpp"
 
 namespace conductor::demo {

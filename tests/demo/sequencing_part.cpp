@@ -3,7 +3,7 @@
 #include <cstdlib>
 #include <map>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/demo/parts.hpp"
 #include "tests/demo/steps.hpp"
 #include "tests/support/commit_account.hpp"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/conductor/payload/hex_kernel.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/payload/hex_kernel.hpp"
 
 using namespace conductor::payload;
 

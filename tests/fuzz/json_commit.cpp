@@ -3,10 +3,10 @@
 // trip.
 #include <string>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/check.hpp"
 #include "core/lib/base/json_scan.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
 
 using namespace conductor;
 using namespace conductor::payload;

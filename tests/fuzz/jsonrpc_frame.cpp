@@ -1,9 +1,9 @@
 // Responses must be valid JSON for every id and method name, and no parameters may crash the decoders.
 #include <string>
 
+#include "core/conductor/rpc/jsonrpc_frame.hpp"
+#include "core/conductor/rpc/params.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/rpc/jsonrpc_frame.hpp"
-#include "core/rpc/params.hpp"
 
 using namespace conductor;
 using namespace conductor::rpc;

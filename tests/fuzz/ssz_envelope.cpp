@@ -2,11 +2,11 @@
 // hashable. Invalid SSZ must yield an error message.
 #include <algorithm>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/layout.hpp"
+#include "core/conductor/payload/transcode.hpp"
+#include "core/conductor/payload/unsafe_head.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/layout.hpp"
-#include "core/payload/transcode.hpp"
-#include "core/payload/unsafe_head.hpp"
 
 using namespace conductor;
 using namespace conductor::payload;

@@ -2,7 +2,7 @@
 // call these members, so they are not linked into the daemon.
 #include <algorithm>
 
-#include "core/control/policy.hpp"
+#include "core/conductor/control/policy.hpp"
 
 namespace conductor::control {
 

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <vector>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/draft.hpp"
+#include "core/conductor/payload/keccak.hpp"
+#include "core/conductor/payload/rlp.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/draft.hpp"
-#include "core/payload/keccak.hpp"
-#include "core/payload/rlp.hpp"
 
 namespace conductor::simnode {
 

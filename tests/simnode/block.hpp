@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "core/payload/envelope.hpp"
+#include "core/conductor/payload/envelope.hpp"
 
 namespace conductor::simnode {
 

@@ -1,9 +1,9 @@
 // A block as op-geth returns it, with the keys in alphabetical order.
 #include <algorithm>
 
+#include "core/conductor/payload/keccak.hpp"
+#include "core/conductor/payload/list_root.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/keccak.hpp"
-#include "core/payload/list_root.hpp"
 #include "tests/simnode/block.hpp"
 #include "tests/simnode/json.hpp"
 

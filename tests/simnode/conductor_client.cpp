@@ -4,8 +4,8 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/runtime/clock.hpp"
-#include "core/payload/transcode.hpp"
 
 namespace conductor::simnode {
 

@@ -1,8 +1,8 @@
 #include <array>
 
+#include "core/conductor/payload/scalar.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/json_write.hpp"
-#include "core/payload/scalar.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/simnode/json.hpp"
 #include "tests/simnode/methods.hpp"
 

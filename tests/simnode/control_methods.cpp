@@ -1,7 +1,7 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/simnode/fault_spec.hpp"
 #include "tests/simnode/json.hpp"
 #include "tests/simnode/methods.hpp"

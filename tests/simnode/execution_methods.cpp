@@ -1,7 +1,7 @@
 #include <array>
 
+#include "core/conductor/payload/scalar.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/scalar.hpp"
 #include "tests/simnode/json.hpp"
 #include "tests/simnode/methods.hpp"
 

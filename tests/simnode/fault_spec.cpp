@@ -2,7 +2,7 @@
 
 #include <charconv>
 
-#include "core/rpc/jsonrpc_frame.hpp"
+#include "core/conductor/rpc/jsonrpc_frame.hpp"
 
 namespace conductor::simnode {
 namespace {

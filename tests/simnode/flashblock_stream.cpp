@@ -1,9 +1,9 @@
 #include "tests/simnode/flashblock_stream.hpp"
 
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/simnode/json.hpp"
 
 namespace conductor::simnode {

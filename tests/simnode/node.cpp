@@ -4,9 +4,9 @@
 #include <boost/asio/this_coro.hpp>
 #include <boost/asio/use_awaitable.hpp>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/runtime/clock.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
 
 namespace conductor::simnode {
 

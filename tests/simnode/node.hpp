@@ -8,8 +8,8 @@
 #include <deque>
 #include <memory>
 
+#include "core/conductor/rpc/methods.hpp"
 #include "core/lib/runtime/task_group.hpp"
-#include "core/rpc/methods.hpp"
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/conductor_client.hpp"
 #include "tests/simnode/gossip.hpp"

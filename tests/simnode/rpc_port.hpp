@@ -7,9 +7,9 @@
 #include <map>
 #include <memory>
 
+#include "core/conductor/rpc/dispatcher.hpp"
 #include "core/lib/http/handler.hpp"
 #include "core/lib/http/server.hpp"
-#include "core/rpc/dispatcher.hpp"
 #include "tests/simnode/faults.hpp"
 
 namespace conductor::simnode {

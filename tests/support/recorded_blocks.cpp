@@ -6,9 +6,9 @@
 #include <cstring>
 #include <stdexcept>
 
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/hex.hpp"
 #include "core/lib/base/json_buffer.hpp"
-#include "core/payload/transcode.hpp"
 
 namespace conductor::test {
 namespace {

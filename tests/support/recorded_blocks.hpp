@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/payload/envelope.hpp"
+#include "core/conductor/payload/envelope.hpp"
 
 namespace conductor::test {
 

@@ -8,10 +8,10 @@
 #include <filesystem>
 #include <ostream>
 
-#include "core/chain_log/data_directory.hpp"
+#include "core/conductor/chain_log/data_directory.hpp"
+#include "core/conductor/config/local_daemon.hpp"
 #include "core/conductorctl/cluster/session.hpp"
 #include "core/conductorctl/commands.hpp"
-#include "core/config/local_daemon.hpp"
 #include "core/lib/base/text.hpp"
 
 namespace conductor::conductorctl {

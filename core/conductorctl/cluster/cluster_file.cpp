@@ -4,8 +4,8 @@
 #include <cstdlib>
 #include <filesystem>
 
-#include "core/config/load.hpp"
-#include "core/config/toml.hpp"
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/toml.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <boost/asio/co_spawn.hpp>
 
-#include "core/config/load.hpp"
-#include "core/config/local_daemon.hpp"
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/local_daemon.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"

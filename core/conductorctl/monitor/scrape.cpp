@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <set>
 
-#include "core/metrics/exposition.hpp"
+#include "core/conductor/metrics/exposition.hpp"
 
 namespace conductor::conductorctl::monitor {
 

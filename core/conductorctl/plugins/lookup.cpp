@@ -2,8 +2,8 @@
 
 #include <system_error>
 
-#include "core/config/local_daemon.hpp"
-#include "core/config/tables.hpp"
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/conductor/config/tables.hpp"
 
 namespace conductor::conductorctl {
 

@@ -3,8 +3,8 @@
 #include <ostream>
 #include <set>
 
+#include "core/conductor/config/options.hpp"
 #include "core/conductorctl/commands.hpp"
-#include "core/config/options.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/plugin/network_lookup.hpp"

@@ -7,6 +7,7 @@
 #include <boost/asio/use_awaitable.hpp>
 #include <memory>
 
+#include "core/conductor/rpc/pending.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/raft/transport/dial_errors.hpp"
@@ -14,7 +15,6 @@
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/lib/runtime/resolver.hpp"
-#include "core/rpc/pending.hpp"
 
 namespace conductor::daemon {
 

@@ -8,10 +8,10 @@
 #include <optional>
 #include <string>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/control/interfaces.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/peer_status/table.hpp"
 #include "core/lib/runtime/task_group.hpp"
-#include "core/peer_status/table.hpp"
 
 namespace conductor::daemon {
 

@@ -7,10 +7,10 @@
 #include <optional>
 #include <set>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
+#include "core/conductor/peer_status/table.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
-#include "core/peer_status/table.hpp"
 #include "core/plugin/leader_transfer.hpp"
 
 namespace conductor::daemon {

@@ -3,9 +3,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "core/conductor/payload/block_hash.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/payload/block_hash.hpp"
 
 namespace conductor::daemon {
 

@@ -10,7 +10,7 @@
 #include <mutex>
 #include <thread>
 
-#include "core/control/interfaces.hpp"
+#include "core/conductor/control/interfaces.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/runtime/log_rate_limiter.hpp"
 

@@ -4,9 +4,9 @@
 
 #include <optional>
 
+#include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/base/ordinal.hpp"
-#include "core/peer_status/table.hpp"
 
 namespace conductor::daemon {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/config/load.hpp"
+#include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/http/endpoint.hpp"
 #include "core/lib/runtime/clock.hpp"

@@ -7,11 +7,11 @@
 #include <string>
 #include <vector>
 
-#include "core/config/settings.hpp"
-#include "core/control/interfaces.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/metrics/gauge_values.hpp"
+#include "core/conductor/peer_status/poller.hpp"
 #include "core/daemon/cluster/allow_check.hpp"
-#include "core/metrics/gauge_values.hpp"
-#include "core/peer_status/poller.hpp"
 
 namespace conductor::daemon {
 

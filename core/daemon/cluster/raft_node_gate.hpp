@@ -4,8 +4,8 @@
 
 #include <atomic>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/control/interfaces.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/control/interfaces.hpp"
 
 namespace conductor::daemon {
 

@@ -8,7 +8,7 @@
 #include <string>
 #include <utility>
 
-#include "core/control/interfaces.hpp"
+#include "core/conductor/control/interfaces.hpp"
 
 namespace conductor::daemon {
 

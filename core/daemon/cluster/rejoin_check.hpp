@@ -18,10 +18,10 @@
 #include <string>
 #include <vector>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/config/settings.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/peer_status/membership_query.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
-#include "core/peer_status/membership_query.hpp"
 
 namespace conductor::daemon {
 

@@ -6,7 +6,7 @@
 
 #include <algorithm>
 #include <boost/asio/post.hpp>
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
 #include "core/lib/runtime/clock.hpp"
 
 namespace conductor::daemon {

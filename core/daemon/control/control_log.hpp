@@ -5,9 +5,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/control/health_scheduler.hpp"
-#include "core/control/loop_interfaces.hpp"
-#include "core/metrics/metrics.hpp"
+#include "core/conductor/control/health_scheduler.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
+#include "core/conductor/metrics/metrics.hpp"
 
 namespace conductor::daemon {
 

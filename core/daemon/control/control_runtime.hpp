@@ -7,11 +7,12 @@
 #include <optional>
 #include <string>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/config/settings.hpp"
-#include "core/control/control_loop.hpp"
-#include "core/control/reminders.hpp"
-#include "core/control/status_provider.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/control/control_loop.hpp"
+#include "core/conductor/control/reminders.hpp"
+#include "core/conductor/control/status_provider.hpp"
+#include "core/conductor/metrics/metrics.hpp"
 #include "core/daemon/cluster/cluster_admin.hpp"
 #include "core/daemon/cluster/cluster_port.hpp"
 #include "core/daemon/cluster/outage_watch.hpp"
@@ -26,7 +27,6 @@
 #include "core/daemon/node/node_probe.hpp"
 #include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
-#include "core/metrics/metrics.hpp"
 
 namespace conductor::daemon {
 

@@ -1,9 +1,9 @@
 // Builds the settings of the control loop from the configuration. Pure.
 #pragma once
 
-#include "core/config/settings.hpp"
-#include "core/control/health_scheduler.hpp"
-#include "core/control/policy.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/control/health_scheduler.hpp"
+#include "core/conductor/control/policy.hpp"
 #include "core/daemon/node/chain_facts.hpp"
 
 namespace conductor::daemon {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
 #include "core/daemon/node/chain_facts.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"

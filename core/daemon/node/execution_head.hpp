@@ -10,9 +10,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/conductor/peer_status/table.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
-#include "core/peer_status/table.hpp"
 
 namespace conductor::daemon {
 

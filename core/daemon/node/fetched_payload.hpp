@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/payload/envelope.hpp"
-#include "core/peer_status/table.hpp"
+#include "core/conductor/payload/envelope.hpp"
+#include "core/conductor/peer_status/table.hpp"
 
 namespace conductor::daemon {
 

@@ -8,8 +8,8 @@
 #include <optional>
 #include <string>
 
+#include "core/conductor/metrics/metrics.hpp"
 #include "core/lib/base/clock.hpp"
-#include "core/metrics/metrics.hpp"
 #include "core/plugin/ports.hpp"
 
 namespace conductor::daemon {

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/check.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
 
 namespace conductor::daemon {
 

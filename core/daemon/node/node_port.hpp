@@ -9,7 +9,7 @@
 #include <optional>
 #include <string>
 
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/plugin/sequencer_driver.hpp"
 

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
 
 namespace conductor::daemon {
 

@@ -4,9 +4,9 @@
 // disk or the other members.
 #pragma once
 
-#include "core/control/interfaces.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/rpc/methods.hpp"
 #include "core/daemon/operator/probes.hpp"
-#include "core/rpc/methods.hpp"
 
 namespace conductor::daemon {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/cluster_view/report.hpp"
-#include "core/control/state_table.hpp"
+#include "core/conductor/control/state_table.hpp"
 
 namespace conductor::daemon {
 

@@ -6,9 +6,9 @@
 
 #include <boost/asio/awaitable.hpp>
 
-#include "core/control/interfaces.hpp"
-#include "core/rpc/methods.hpp"
-#include "core/rpc/proxy.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/rpc/methods.hpp"
+#include "core/conductor/rpc/proxy.hpp"
 
 namespace conductor::daemon {
 

@@ -15,7 +15,7 @@
 #include <string>
 #include <utility>
 
-#include "core/control/interfaces.hpp"
+#include "core/conductor/control/interfaces.hpp"
 #include "core/daemon/operator/override_record.hpp"
 #include "core/lib/base/clock.hpp"
 #include "core/lib/raft/storage/file.hpp"

@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/peer_status/address_book.hpp"
 #include "core/daemon/node/chain_facts.hpp"
-#include "core/peer_status/address_book.hpp"
 
 namespace conductor::daemon {
 

@@ -9,14 +9,14 @@
 #include <string>
 #include <vector>
 
-#include "core/control/health_scheduler.hpp"
-#include "core/control/reload.hpp"
-#include "core/control/status_provider.hpp"
+#include "core/conductor/control/health_scheduler.hpp"
+#include "core/conductor/control/reload.hpp"
+#include "core/conductor/control/status_provider.hpp"
+#include "core/conductor/metrics/metrics.hpp"
 #include "core/daemon/node/node_gauges.hpp"
 #include "core/daemon/plugins/check_plan.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
-#include "core/metrics/metrics.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/leader_transfer.hpp"
 

@@ -6,7 +6,7 @@
 #include <thread>
 #include <utility>
 
-#include "core/config/load.hpp"
+#include "core/conductor/config/load.hpp"
 #include "core/lib/runtime/logging.hpp"
 
 namespace conductor::daemon {

@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
 #include "core/daemon/plugins/plugin_requests.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/registry.hpp"

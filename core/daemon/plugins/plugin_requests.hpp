@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config/settings.hpp"
+#include "core/conductor/config/settings.hpp"
 #include "core/lib/base/result.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/options.hpp"

@@ -10,8 +10,8 @@
 #include <thread>
 #include <vector>
 
-#include "core/config/settings.hpp"
-#include "core/control/reload.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/control/reload.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 
 namespace conductor::daemon {

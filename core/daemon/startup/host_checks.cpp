@@ -4,7 +4,8 @@
 #include <boost/asio/ip/address.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "core/config/validate.hpp"
+#include "core/conductor/config/validate.hpp"
+#include "core/conductor/rpc/proxy.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/flashblocks.hpp"
@@ -13,7 +14,6 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/raft/transport/dial_errors.hpp"
-#include "core/rpc/proxy.hpp"
 
 namespace conductor::daemon {
 

@@ -3,13 +3,13 @@
 
 #include <string>
 
-#include "core/chain_log/chain_log.hpp"
-#include "core/config/settings.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
+#include "core/conductor/config/settings.hpp"
+#include "core/conductor/rpc/node_upstream.hpp"
+#include "core/conductor/rpc/routes.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
 #include "core/lib/raft/storage/log_store.hpp"
-#include "core/rpc/node_upstream.hpp"
-#include "core/rpc/routes.hpp"
 
 namespace conductor::daemon {
 

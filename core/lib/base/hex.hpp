@@ -1,4 +1,5 @@
-// Hexadecimal text for messages, logs and tests. Commits use the faster core/payload/hex_kernel. Pure.
+// Hexadecimal text for messages, logs and tests. Commits use the faster core/conductor/payload/hex_kernel.
+// Pure.
 #pragma once
 
 #include <cstdint>

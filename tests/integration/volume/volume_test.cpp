@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 #include <filesystem>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/integration/conductord.hpp"
 #include "tests/support/sites.hpp"
 #include "tests/unit/payload/recipe.hpp"

@@ -5,8 +5,8 @@
 #include <cstdint>
 #include <vector>
 
+#include "core/conductor/payload/layout.hpp"
 #include "core/lib/raft/consensus/random.hpp"
-#include "core/payload/layout.hpp"
 
 namespace conductor::sim {
 

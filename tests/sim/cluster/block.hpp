@@ -3,7 +3,7 @@
 
 #include <cstdint>
 
-#include "core/payload/envelope.hpp"
+#include "core/conductor/payload/envelope.hpp"
 
 namespace conductor::sim {
 

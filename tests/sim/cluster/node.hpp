@@ -13,9 +13,9 @@
 #include <vector>
 
 #include "checker.hpp"
-#include "core/control/action.hpp"
+#include "core/conductor/control/action.hpp"
+#include "core/conductor/payload/unsafe_head.hpp"
 #include "core/lib/raft/consensus/membership.hpp"
-#include "core/payload/unsafe_head.hpp"
 #include "disk.hpp"
 #include "network.hpp"
 #include "node_clock.hpp"

@@ -6,7 +6,7 @@
 #include <optional>
 
 #include "checker.hpp"
-#include "core/control/action.hpp"
+#include "core/conductor/control/action.hpp"
 #include "core/lib/base/bytes.hpp"
 
 namespace conductor::sim {

@@ -4,7 +4,7 @@
 #include <sstream>
 
 #include "block.hpp"
-#include "core/control/describe.hpp"
+#include "core/conductor/control/describe.hpp"
 
 namespace conductor::sim {
 

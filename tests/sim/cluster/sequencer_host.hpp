@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "core/control/control_loop.hpp"
+#include "core/conductor/control/control_loop.hpp"
 #include "node.hpp"
 #include "sequencer.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/chain_log/data_directory.hpp"
+#include "core/conductor/chain_log/data_directory.hpp"
 
 #include "core/lib/raft/consensus/raft.hpp"
 #include "tests/unit/chain_log/small_block.hpp"

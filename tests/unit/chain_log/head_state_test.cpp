@@ -1,4 +1,4 @@
-#include "core/chain_log/head_state.hpp"
+#include "core/conductor/chain_log/head_state.hpp"
 
 #include <catch2/catch.hpp>
 #include <random>

@@ -3,7 +3,7 @@
 
 #include <vector>
 
-#include "core/payload/layout.hpp"
+#include "core/conductor/payload/layout.hpp"
 
 namespace conductor::test {
 

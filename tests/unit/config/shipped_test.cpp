@@ -7,9 +7,9 @@
 #include <iterator>
 #include <map>
 
-#include "core/config/help.hpp"
-#include "core/config/local_daemon.hpp"
-#include "core/config/options.hpp"
+#include "core/conductor/config/help.hpp"
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/conductor/config/options.hpp"
 #include "core/lib/base/text.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/config/support.hpp"

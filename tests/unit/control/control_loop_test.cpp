@@ -1,5 +1,5 @@
 // ControlLoop carries out each decision once and in order, and never blocks.
-#include "core/control/control_loop.hpp"
+#include "core/conductor/control/control_loop.hpp"
 
 #include "tests/unit/control/loop_fixture.hpp"
 

@@ -1,5 +1,5 @@
 // The schedule of health checks: intervals, rounds and timeouts.
-#include "core/control/health_scheduler.hpp"
+#include "core/conductor/control/health_scheduler.hpp"
 
 #include <catch2/catch.hpp>
 

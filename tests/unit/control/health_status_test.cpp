@@ -1,4 +1,4 @@
-#include "core/control/health_status.hpp"
+#include "core/conductor/control/health_status.hpp"
 
 #include "tests/unit/control/support.hpp"
 

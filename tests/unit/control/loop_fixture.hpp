@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "core/control/control_loop.hpp"
+#include "core/conductor/control/control_loop.hpp"
 #include "tests/unit/control/support.hpp"
 
 namespace conductor::control::test {

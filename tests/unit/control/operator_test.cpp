@@ -1,5 +1,5 @@
 // Operators' requests (pause, resume, waiver, override, shutdown), and the behaviour of a paused leader.
-#include "core/control/policy.hpp"
+#include "core/conductor/control/policy.hpp"
 
 #include "tests/unit/control/support.hpp"
 

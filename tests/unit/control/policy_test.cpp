@@ -1,6 +1,6 @@
 // The policy beyond the numbered scenarios: siblings, queries of the node, strategies, failures, late
 // responses, log lines and counts.
-#include "core/control/policy.hpp"
+#include "core/conductor/control/policy.hpp"
 
 #include "tests/unit/control/support.hpp"
 

@@ -1,5 +1,5 @@
 // The status line and the warnings about states that last, in virtual time.
-#include "core/control/reminders.hpp"
+#include "core/conductor/control/reminders.hpp"
 
 #include "tests/unit/control/support.hpp"
 

@@ -1,5 +1,5 @@
 // Each step of starting the sequencer, and each reason for a failure.
-#include "core/control/sequencer_start.hpp"
+#include "core/conductor/control/sequencer_start.hpp"
 
 #include "tests/unit/control/start_attempt.hpp"
 

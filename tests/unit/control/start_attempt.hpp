@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/control/sequencer_start.hpp"
+#include "core/conductor/control/sequencer_start.hpp"
 #include "tests/unit/control/support.hpp"
 
 namespace conductor::control::test {

@@ -1,5 +1,5 @@
 // Every row of the state table, with op-conductor's rules and with the additions of conductord.
-#include "core/control/state_table.hpp"
+#include "core/conductor/control/state_table.hpp"
 
 #include "tests/unit/control/support.hpp"
 

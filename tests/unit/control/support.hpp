@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "core/control/policy.hpp"
+#include "core/conductor/control/policy.hpp"
 
 namespace conductor::control::test {
 

@@ -1,5 +1,5 @@
 // Leadership does not circle without limit while no member can sequence.
-#include "core/control/transfer_rate_limit.hpp"
+#include "core/conductor/control/transfer_rate_limit.hpp"
 
 #include "tests/unit/control/support.hpp"
 

@@ -5,7 +5,7 @@
 
 #include <atomic>
 
-#include "core/control/loop_interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "tests/unit/plugins/recorded.hpp"
 

@@ -1,4 +1,4 @@
-#include "core/metrics/metrics.hpp"
+#include "core/conductor/metrics/metrics.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_future.hpp>
@@ -6,11 +6,11 @@
 #include <cmath>
 #include <thread>
 
+#include "core/conductor/rpc/metrics_observer.hpp"
+#include "core/conductor/rpc/metrics_route.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/runtime/io_threads.hpp"
-#include "core/rpc/metrics_observer.hpp"
-#include "core/rpc/metrics_route.hpp"
 #include "tests/unit/metrics/scrape.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 

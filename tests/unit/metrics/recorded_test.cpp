@@ -5,8 +5,8 @@
 #include <fstream>
 #include <set>
 
-#include "core/metrics/metrics.hpp"
-#include "core/rpc/metrics_observer.hpp"
+#include "core/conductor/metrics/metrics.hpp"
+#include "core/conductor/rpc/metrics_observer.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/metrics/scrape.hpp"
 

@@ -23,7 +23,7 @@ std::set<std::string> names_in(const std::string& text) {
 }  // namespace
 
 TEST_CASE("the daemon serves every metric that a dashboard or an alert uses", "[metrics][packaging]") {
-    const auto served = names_in(file_of("core/metrics/catalogue.hpp"));
+    const auto served = names_in(file_of("core/conductor/metrics/catalogue.hpp"));
     REQUIRE(served.size() > 40);
     for (const auto* path :
          {"packaging/dashboards/conductord.json", "packaging/dashboards/conductord.rules.yml"}) {

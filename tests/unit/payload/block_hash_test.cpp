@@ -1,12 +1,12 @@
-#include "core/payload/block_hash.hpp"
+#include "core/conductor/payload/block_hash.hpp"
 
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/keccak.hpp"
+#include "core/conductor/payload/layout.hpp"
+#include "core/conductor/payload/list_root.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/keccak.hpp"
-#include "core/payload/layout.hpp"
-#include "core/payload/list_root.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
 using namespace conductor;

@@ -5,7 +5,7 @@
 #include <map>
 #include <set>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/payload/vectors.hpp"
 

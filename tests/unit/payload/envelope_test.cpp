@@ -1,10 +1,10 @@
-#include "core/payload/envelope.hpp"
+#include "core/conductor/payload/envelope.hpp"
 
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/layout.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/layout.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
 using namespace conductor;

@@ -1,7 +1,7 @@
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
 using namespace conductor;

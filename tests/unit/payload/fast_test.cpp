@@ -2,9 +2,9 @@
 #include <random>
 #include <thread>
 
+#include "core/conductor/payload/hex_kernel.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/hex_kernel.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
 using namespace conductor;

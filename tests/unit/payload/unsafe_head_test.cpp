@@ -1,9 +1,9 @@
-#include "core/payload/unsafe_head.hpp"
+#include "core/conductor/payload/unsafe_head.hpp"
 
 #include <catch2/catch.hpp>
 
-#include "core/payload/layout.hpp"
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/layout.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/unit/payload/vectors.hpp"
 
 using namespace conductor;

@@ -1,5 +1,5 @@
 // The membership query against conductors that are in a cluster, in none, or silent, and against other servers.
-#include "core/peer_status/membership_query.hpp"
+#include "core/conductor/peer_status/membership_query.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>

@@ -1,13 +1,13 @@
 // The poller against conductord, op-conductor, and members that respond late, never or with garbage.
-#include "core/peer_status/poller.hpp"
+#include "core/conductor/peer_status/poller.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <catch2/catch.hpp>
 #include <map>
 #include <mutex>
 
+#include "core/conductor/peer_status/status_json.hpp"
 #include "core/lib/runtime/clock.hpp"
-#include "core/peer_status/status_json.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/tls_server.hpp"

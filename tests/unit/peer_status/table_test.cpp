@@ -1,4 +1,4 @@
-#include "core/peer_status/table.hpp"
+#include "core/conductor/peer_status/table.hpp"
 
 #include <algorithm>
 #include <catch2/catch.hpp>

@@ -3,7 +3,7 @@
 #include <catch2/catch.hpp>
 #include <vector>
 
-#include "core/config/tables.hpp"
+#include "core/conductor/config/tables.hpp"
 
 using namespace conductor::plugin;
 

@@ -10,14 +10,14 @@
 #include <string>
 #include <vector>
 
-#include "core/control/interfaces.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/rpc/commit_handler.hpp"
+#include "core/conductor/rpc/conductor_methods.hpp"
+#include "core/conductor/rpc/operator_methods.hpp"
+#include "core/conductor/rpc/proxy.hpp"
+#include "core/conductor/rpc/routes.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/runtime/io_threads.hpp"
-#include "core/rpc/commit_handler.hpp"
-#include "core/rpc/conductor_methods.hpp"
-#include "core/rpc/operator_methods.hpp"
-#include "core/rpc/proxy.hpp"
-#include "core/rpc/routes.hpp"
 
 namespace conductor::rpc::test {
 

@@ -3,9 +3,9 @@
 // Each accepted payload must have the same bytes and block hash.
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/keccak.hpp"
 #include "core/lib/base/hex.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/keccak.hpp"
 #include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"

@@ -1,14 +1,14 @@
 // The parsers and helpers of the HTTP and RPC servers, without sockets.
 #include <catch2/catch.hpp>
 
+#include "core/conductor/rpc/jsonrpc_frame.hpp"
+#include "core/conductor/rpc/params.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/body_pool.hpp"
 #include "core/lib/http/media_type.hpp"
 #include "core/lib/http/message.hpp"
 #include "core/lib/http/request_head.hpp"
 #include "core/lib/http/url_path.hpp"
-#include "core/rpc/jsonrpc_frame.hpp"
-#include "core/rpc/params.hpp"
 
 using namespace conductor;
 using namespace conductor::rpc;

@@ -5,7 +5,7 @@
 #include <map>
 #include <sstream>
 
-#include "core/rpc/jsonrpc_frame.hpp"
+#include "core/conductor/rpc/jsonrpc_frame.hpp"
 #include "tests/unit/rpc/fixture.hpp"
 #include "tests/unit/rpc/raw_client.hpp"
 #include "tests/unit/rpc/recordings.hpp"

@@ -1,5 +1,5 @@
 // The JSON of the status methods, and that they wait for the core thread.
-#include "core/rpc/status_methods.hpp"
+#include "core/conductor/rpc/status_methods.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/io_context.hpp>

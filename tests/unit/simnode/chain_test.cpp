@@ -2,9 +2,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "core/lib/http/gzip.hpp"
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/fault_spec.hpp"
 #include "tests/simnode/gunzip.hpp"

@@ -4,7 +4,7 @@
 #include <boost/asio/use_future.hpp>
 #include <stdexcept>
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 
 namespace conductor::simnode::test {
 

@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/payload/envelope.hpp"
+#include "core/conductor/payload/envelope.hpp"
 #include "tests/simnode/rpc_port.hpp"
 
 namespace conductor::simnode::test {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <set>
 
-#include "core/payload/block_hash.hpp"
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/block_hash.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/support/conductor_daemon.hpp"
 #include "tests/support/simnode_process.hpp"
 #include "tests/unit/simnode/conductor_double.hpp"

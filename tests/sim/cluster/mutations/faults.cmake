@@ -147,17 +147,17 @@ plant(writes_on_after_an_error lib/raft/storage/disk_log.cpp
   [[    return failure_ ? failure_ :]] [[    return PLANTED ? std::optional<StoreError>{} : failure_ ? failure_ :]])
 
 # ---- the control loop ----
-plant(takes_silence_for_consent control/sequencer_start.cpp
+plant(takes_silence_for_consent conductor/control/sequencer_start.cpp
   [[    if (!silent.empty() && !inputs.waived) {]] [[    if (!PLANTED && !silent.empty() && !inputs.waived) {]])
-plant(starts_beside_an_override control/sequencer_start.cpp
+plant(starts_beside_an_override conductor/control/sequencer_start.cpp
   [[        if (row.status.overridden != peer_status::Tristate::yes) continue;]]
   [[        if (PLANTED || row.status.overridden != peer_status::Tristate::yes) continue;]])
-plant(starts_on_any_head control/sequencer_start.cpp
+plant(starts_on_any_head conductor/control/sequencer_start.cpp
   [[    if (head.hash == node_.hash) return start(inputs, head);]]
   [[    if (PLANTED || head.hash == node_.hash) return start(inputs, PLANTED ? node_ : head);]])
-plant(acts_while_paused control/policy.cpp
+plant(acts_while_paused conductor/control/policy.cpp
   [[    if (paused_or_not_ready()) return while_idle();]] [[    if (paused_or_not_ready() && !PLANTED) return while_idle();]])
-plant(passes_leadership_round control/transfer_rate_limit.cpp
+plant(passes_leadership_round conductor/control/transfer_rate_limit.cpp
   [[    if (transfers < free)]] [[    if (PLANTED || transfers < free)]])
 
 # ---- the simulated node loop ----

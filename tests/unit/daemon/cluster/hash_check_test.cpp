@@ -9,7 +9,7 @@
 #include <cstdlib>
 #include <set>
 
-#include "core/payload/block_hash.hpp"
+#include "core/conductor/payload/block_hash.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 
 using namespace conductor;

@@ -3,9 +3,9 @@
 
 #include <catch2/catch.hpp>
 
+#include "core/conductor/rpc/metrics_route.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/startup/part_options.hpp"
-#include "core/rpc/metrics_route.hpp"
 
 using namespace conductor;
 using namespace conductor::daemon;

@@ -1,7 +1,7 @@
 // NodePort with the real op-node driver and recorded responses.
 #include "core/daemon/node/node_port.hpp"
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/daemon/port_doubles.hpp"

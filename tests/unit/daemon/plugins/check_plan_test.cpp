@@ -1,7 +1,7 @@
 // A real check as the control loop calls it, and the plan that is derived from its configuration.
 #include "core/daemon/plugins/check_plan.hpp"
 
-#include "core/control/status_provider.hpp"
+#include "core/conductor/control/status_provider.hpp"
 #include "core/daemon/control/control_log.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "tests/unit/daemon/port_doubles.hpp"

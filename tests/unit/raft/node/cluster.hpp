@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/chain_log/chain_log.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 #include "tests/unit/raft/node/run_until.hpp"

@@ -1,5 +1,5 @@
 // The node loop with the conductor's state machine, on real threads and a disk that hangs or fails on command.
-#include "core/chain_log/chain_log.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
 
 #include "tests/unit/raft/node/one_node.hpp"
 

@@ -5,7 +5,7 @@
 #include <set>
 #include <utility>
 
-#include "core/chain_log/chain_log.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/support/recorded_blocks.hpp"
 #include "tests/unit/raft/node/memory_store.hpp"

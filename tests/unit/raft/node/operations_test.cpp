@@ -1,7 +1,7 @@
 // Reads, transfers and membership changes in a cluster of one.
-#include "core/chain_log/chain_log.hpp"
+#include "core/conductor/chain_log/chain_log.hpp"
 
-#include "core/payload/transcode.hpp"
+#include "core/conductor/payload/transcode.hpp"
 #include "tests/unit/raft/node/one_node.hpp"
 
 using namespace conductor;

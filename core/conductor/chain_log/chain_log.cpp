@@ -1,0 +1,93 @@
+#include "core/conductor/chain_log/chain_log.hpp"
+
+#include <boost/asio/post.hpp>
+#include <utility>
+
+#include "core/conductor/payload/transcode.hpp"
+
+namespace conductor::chain_log {
+namespace {
+
+using JsonText = Result<std::string, ErrorText>;
+
+raft_node::RequestDone as_request(control::CommitDone done) {
+    return [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
+        if (result) return done({});
+        const auto error = result.error();
+        done(control::CommitError{error.text, error.from_state_machine, error.outcome_unknown});
+    };
+}
+
+JsonText json_of(const Bytes& command, const PayloadPosition& expected) {
+    const auto envelope = payload::payload_of_entry(command);
+    if (!envelope) return ErrorText{envelope.error().precise};
+    if (envelope->hash != expected.hash)
+        return ErrorText{"payload " + std::to_string(expected.number.value()) + " has another hash in the log"};
+    return JsonText{boost::system::in_place_value, payload::envelope_to_json(*envelope)};
+}
+
+}  // namespace
+
+ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
+                   std::unique_ptr<storage::LogStore> store, raft_node::Links& links, const Events& events)
+    : HeadState{events.head_moved},
+      // NOLINTNEXTLINE(cppcoreguidelines-slicing): the loop gets only its own options and events
+      NodeLoop{core, options, std::move(store), links, *this, events},
+      executor_{core.get_executor()},
+      refuse_siblings_{options.refuse_siblings},
+      sibling_refused_{events.sibling_refused} {}
+
+void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
+    boost::asio::post(executor_, [this, envelope = std::move(envelope), reply = as_request(std::move(done))] {
+        if (const auto error = check_proposal(envelope.ssz.size())) return reply(*error);
+        // If a sibling were acknowledged, two blocks of the same height could be published.
+        if (refuse_siblings_ && has_sibling(envelope, applied_index())) {
+            sibling_refused_();
+            return reply(raft_node::RequestError{std::nullopt, "conflicting payload at head"});
+        }
+        // op-node repeats a commit that timed out. A second entry would add load to a disk that is already
+        // slow.
+        if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
+    });
+}
+
+void ChainLog::reset_head(const payload::Envelope& envelope, control::CommitDone done) {
+    propose(payload::reset_entry(envelope), as_request(std::move(done)));
+}
+
+void ChainLog::confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done) {
+    read_index([this, done = std::move(done)](const Result<Term, raft_node::RequestError>& term) {
+        if (!term) return done(term.error());
+        done(ConfirmedHead{*term, head_position(), oldest_ancestor()});
+    });
+}
+
+void ChainLog::payload_json(BlockNumber number, std::function<void(JsonText)> done) {
+    auto place = head_position();
+    const bool is_head = place && place->number == number;
+    if (!is_head) place = is_running() ? former_head(number) : std::nullopt;
+    if (!place) return done(ErrorText{"payload " + std::to_string(number.value()) + " is not in the log"});
+
+    run_on_disk([this, in_memory = is_head ? snapshot() : Bytes{}, at = *place,
+                 done = std::move(done)](storage::LogStore& store) -> raft_node::DiskWorker::Completion {
+        if (!in_memory.empty()) return std::bind_front(done, json_of(in_memory, at));
+        const auto entry = store.read(at.index);
+        if (entry) return std::bind_front(done, json_of(entry->data, at));
+        return [this, at, done, error = entry.error()] {
+            if (error.code == storage::StoreErrc::corrupt_record) report_unreadable(at.index, error);
+            done(ErrorText{error.text});
+        };
+    });
+}
+
+control::LeaderView ChainLog::leader() const {
+    const auto known = NodeLoop::leader();
+    return {known.id, known.address};
+}
+
+control::MembershipView ChainLog::membership() const {
+    auto latest = members();
+    return {std::move(latest.servers), latest.index, latest.index != LogIndex{}};
+}
+
+}  // namespace conductor::chain_log

@@ -1,0 +1,66 @@
+// The Raft node of a conductor: the generic node loop with the unsafe head as its state machine. It commits
+// payloads, rejects a second block at the same height, and reads payloads back for a lagging sequencer. The
+// methods of Committer and RaftView are thread-safe. All others run on the core thread.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/conductor/chain_log/head_state.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/lib/raft/node/node_loop.hpp"
+
+namespace conductor::chain_log {
+
+struct Options : raft_node::NodeOptions {
+    bool refuse_siblings{true};  ///< `commit.on-sibling` is `refuse`
+};
+
+struct Events : raft_node::NodeEvents {
+    HeadState::HeadMoved head_moved = [](const auto&) {};
+    std::function<void()> sibling_refused = [] {};
+};
+
+/// The replicated head at a moment when a quorum confirmed this node as leader.
+struct ConfirmedHead {
+    Term term;
+    std::optional<PayloadPosition> head;       ///< empty if no payload was ever committed
+    std::optional<BlockNumber> postable_from;  ///< payload_json() can return every block from here to `head`
+};
+
+// HeadState is the first base because it must outlive the loop's disk thread.
+class ChainLog final : private HeadState,
+                       public raft_node::NodeLoop,
+                       public control::Committer,
+                       public control::RaftView {
+public:
+    ChainLog(boost::asio::io_context& core, const Options& options, std::unique_ptr<storage::LogStore> store,
+             raft_node::Links& links, const Events& events);
+
+    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// Makes `envelope` the head regardless of its number. The caller must have checked that all members run
+    /// conductord: op-conductor does not understand the entry and would keep the old head.
+    void reset_head(const payload::Envelope& envelope, control::CommitDone done);
+    /// Confirms the leadership and returns a head that includes every earlier commit.
+    void confirm(std::function<void(Result<ConfirmedHead, raft_node::RequestError>)> done);
+    /// Returns the head or a former head as a JSON envelope. The disk thread reads and converts it.
+    void payload_json(BlockNumber number, std::function<void(Result<std::string, ErrorText>)> done);
+
+    using HeadState::former_head;
+    using HeadState::head;
+    using HeadState::head_position;
+
+    [[nodiscard]] bool holds_lease() const override { return NodeLoop::holds_lease(); }
+    [[nodiscard]] std::string not_ready() const override { return NodeLoop::not_ready(); }
+    [[nodiscard]] control::LeaderView leader() const override;
+    [[nodiscard]] control::MembershipView membership() const override;
+
+private:
+    boost::asio::io_context::executor_type executor_;
+    bool refuse_siblings_;
+    std::function<void()> sibling_refused_;
+};
+
+}  // namespace conductor::chain_log

@@ -1,0 +1,112 @@
+#include "core/conductor/chain_log/data_directory.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include "core/lib/raft/consensus/membership.hpp"
+#include "core/lib/raft/storage/posix_files.hpp"
+#include "core/lib/raft/storage/volume.hpp"
+
+namespace conductor::chain_log {
+namespace {
+
+// The lost members may have reached terms that this member never saw. The new entry must not have the index
+// and term of one of their entries, or Raft would take the two for equal.
+constexpr std::uint64_t term_jump = 1000;
+
+}  // namespace
+
+Result<DataDirectory, ErrorText> DataDirectory::open(const std::string& path) {
+    struct stat vote{};
+    if (::stat((path + "/vote").c_str(), &vote) == 0 && vote.st_uid != ::geteuid())
+        return ErrorText{path + " belongs to another user; run this command with: sudo -u '#" +
+                         std::to_string(vote.st_uid) + "'"};
+    static storage::PosixFiles files;
+    storage::StoreOptions options;
+    options.directory = path;
+    return open(files, storage::fit_to_volume(files, options).options);
+}
+
+Result<DataDirectory, ErrorText> DataDirectory::open(storage::FileSystem& files,
+                                                     const storage::StoreOptions& options) {
+    if (const auto vote = files.open(options.directory + "/vote", storage::OpenMode::read); !vote)
+        return ErrorText{"no conductord data directory (<raft.storage.dir>/<raft.server.id>): " +
+                         to_string(vote.error())};
+    auto store = storage::LogStore::open(files, options);
+    if (!store) return ErrorText{store.error().text};
+    DataDirectory directory{std::move(*store)};
+    if (const auto read = directory.read_contents(); !read) return ErrorText{read.error().text};
+    return directory;
+}
+
+Result<void, storage::StoreError> DataDirectory::read_contents() {
+    const auto& stored = store_->recovered();
+    Result<void, storage::StoreError> outcome;
+    const auto readable = [&](const auto& read) {
+        if (read) return true;
+        if (read.error().code != storage::StoreErrc::corrupt_record) outcome = read.error();
+        contents_.damage = read.error().text +
+                           "; recover another member, or start this one once with storage.give-up-unreadable";
+        return false;
+    };
+
+    HeadState state;
+    if (stored.snapshot) {
+        contents_.configuration = stored.snapshot->configuration;
+        contents_.last = stored.snapshot->last;
+        if (const auto bytes = store_->snapshot_payload(); readable(bytes))
+            if (const auto restored = state.restore(contents_.last.index, *bytes); !restored)
+                contents_.damage = "the stored snapshot does not decode: " + restored.error().text;
+    }
+    const auto covered = contents_.last.index;
+    for (const auto& entry : stored.entries) {
+        if (entry.position.index <= covered) continue;
+        contents_.last = entry.position;
+        if (entry.configuration) contents_.configuration = *entry.configuration;
+        const auto read = store_->read(entry.position.index);
+        // Every member skips a command that does not decode.
+        if (readable(read) && entry.type == consensus::EntryType::command)
+            (void)state.apply(entry.position.index, read->data);
+    }
+    contents_.head = state.head_position();
+
+    const auto& hard = stored.hard_state;
+    contents_.term = hard.term;
+    const bool catching_up = hard.vote_term == consensus::HardState::held || hard.acked_end > contents_.last;
+    if (catching_up && contents_.damage.empty())
+        contents_.damage =
+            "this member was still fetching the leader's log and may lack blocks; recover another member if "
+            "one is left";
+    return outcome;
+}
+
+Result<void, ErrorText> DataDirectory::make_sole_voter(const ServerId& id, const std::string& address) {
+    const consensus::Configuration sole{{{id, address, consensus::Suffrage::voter}}};
+    if (const auto fault = consensus::fault_of(sole)) return ErrorText{*fault};
+    if (contents_.last.index == LogIndex{})
+        return ErrorText{"the log is empty, so there is nothing to recover"};
+
+    const Term term{contents_.term.value() + term_jump};
+    consensus::Entry entry;
+    entry.position = {term, contents_.last.index.next()};
+    entry.type = consensus::EntryType::configuration;
+    entry.configuration = std::make_shared<consensus::Configuration>(sole);
+
+    storage::StoreWrite append;
+    append.hard_state = store_->recovered().hard_state;
+    append.hard_state->term = term;
+    append.entries.push_back(wire::encode_entry(entry));
+    // A held vote is released by a second write: after a crash it must not count in the old configuration.
+    storage::StoreWrite release;
+    release.hard_state = consensus::HardState{term, term, consensus::HardState::itself};
+    for (const auto* write : {&append, &release})
+        if (const auto written = store_->write({write, 1}); !written) return ErrorText{written.error().text};
+    if (const auto sealed = store_->idle(); !sealed) return ErrorText{sealed.error().text};
+
+    contents_.configuration = sole;
+    contents_.term = term;
+    contents_.last = entry.position;
+    return {};
+}
+
+}  // namespace conductor::chain_log

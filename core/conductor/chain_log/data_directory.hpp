@@ -1,0 +1,48 @@
+// Offline access to the data directory of a stopped member, for `conductorctl recover`. Opening takes the
+// directory's lock and runs the same crash recovery as a start of the daemon. Every call blocks.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/conductor/chain_log/head_state.hpp"
+#include "core/lib/raft/storage/file.hpp"
+#include "core/lib/raft/storage/log_store.hpp"
+
+namespace conductor::chain_log {
+
+struct DirectoryContents {
+    consensus::Configuration configuration;  ///< the newest one in the log; empty if the member never joined
+    Term term;
+    consensus::Position last;             ///< of the last log entry
+    std::optional<PayloadPosition> head;  ///< the head once the whole log is committed
+    /// Empty, or why the log may lack blocks that this member acknowledged, and what the operator can do.
+    std::string damage;
+};
+
+class DataDirectory {
+public:
+    /// Opens `<raft.storage.dir>/<raft.server.id>`. Fails if the directory holds no store, if a daemon is using
+    /// it, or if it belongs to another user: the daemon could not write to the files that this process creates.
+    [[nodiscard]] static Result<DataDirectory, ErrorText> open(const std::string& path);
+    /// The same on another file system, without the check of the user.
+    [[nodiscard]] static Result<DataDirectory, ErrorText> open(storage::FileSystem& files,
+                                                               const storage::StoreOptions& options);
+
+    [[nodiscard]] const DirectoryContents& contents() const noexcept { return contents_; }
+
+    /// Appends a configuration whose only member is the voter `id` at `address`. No entry is removed, so the
+    /// next start commits the whole log. After a crash the call can be repeated. All other members must stay
+    /// stopped until their directories are wiped. The caller decides whether `damage` is acceptable.
+    [[nodiscard]] Result<void, ErrorText> make_sole_voter(const ServerId& id, const std::string& address);
+
+private:
+    explicit DataDirectory(std::unique_ptr<storage::LogStore> store) : store_{std::move(store)} {}
+    [[nodiscard]] Result<void, storage::StoreError> read_contents();
+
+    std::unique_ptr<storage::LogStore> store_;
+    DirectoryContents contents_;
+};
+
+}  // namespace conductor::chain_log

@@ -1,0 +1,135 @@
+#include "core/conductor/chain_log/head_state.hpp"
+
+#include <algorithm>
+
+#include "core/conductor/payload/layout.hpp"
+
+namespace conductor::chain_log {
+namespace {
+
+namespace layout = payload::layout;
+
+constexpr std::size_t hash_end = layout::block_hash + 32;
+
+PayloadPosition position_in(ByteSpan ssz, LogIndex index) {
+    PayloadPosition position{BlockNumber{layout::u64_at(&ssz[layout::block_number])}, {}, {}, index};
+    std::copy_n(&ssz[layout::block_hash], position.hash.bytes.size(), position.hash.bytes.begin());
+    std::copy_n(&ssz[layout::parent_hash], position.parent.bytes.size(), position.parent.bytes.begin());
+    return position;
+}
+
+auto first_from(auto& payloads, LogIndex index) {
+    return std::ranges::lower_bound(payloads, index, {}, &PayloadPosition::index);
+}
+
+}  // namespace
+
+std::size_t HeadState::prefix_bytes() const {
+    return payload::reset_prefix.size() + hash_end;
+}
+
+void HeadState::entry_stored(LogIndex index, ByteSpan command) {
+    const bool reset = payload::is_reset_entry(command);
+    if (reset) command = command.subspan(payload::reset_prefix.size());
+    const auto place = first_from(payloads_, index);
+    const bool known = place != payloads_.end() && place->index == index;
+    if (!known && command.size() >= hash_end)
+        payloads_.insert(place, Indexed{position_in(command, index), reset, false});
+}
+
+void HeadState::log_truncated(LogIndex from) {
+    payloads_.erase(first_from(payloads_, from), payloads_.end());
+}
+
+void HeadState::log_compacted(LogIndex first_kept) {
+    payloads_.erase(payloads_.begin(), first_from(payloads_, first_kept));
+}
+
+void HeadState::ignore(LogIndex index) {
+    payloads_.erase(first_from(payloads_, index), first_from(payloads_, index.next()));
+}
+
+std::optional<PayloadPosition> HeadState::head_after(LogIndex applied, LogIndex to) const {
+    auto current = position_;
+    for (auto entry = first_from(payloads_, applied.next()); entry != payloads_.end() && entry->index <= to;
+         ++entry)
+        if (entry->replaces(current)) current = *entry;
+    return current;
+}
+
+std::optional<LogIndex> HeadState::last_effective(LogIndex applied, LogIndex to) const {
+    const auto last = head_after(applied, to);
+    return last && last->index > applied ? std::optional{last->index} : std::nullopt;
+}
+
+bool HeadState::has_sibling(const payload::Envelope& envelope, LogIndex applied) const {
+    const auto newest = head_after(applied, LogIndex{UINT64_MAX});
+    return newest && newest->number == envelope.number && newest->parent == envelope.parent &&
+           newest->hash != envelope.hash;
+}
+
+// Also marks the payloads that the node loop skipped: a lagging sequencer may need them.
+void HeadState::advance_position(LogIndex to) {
+    const auto from = position_ ? position_->index.next() : LogIndex{};
+    for (auto entry = first_from(payloads_, from); entry != payloads_.end() && entry->index <= to; ++entry) {
+        entry->was_head = entry->replaces(position_);
+        if (entry->was_head) position_ = *entry;
+    }
+}
+
+Result<void, ErrorText> HeadState::apply(LogIndex index, const Bytes& command) {
+    // If a skipped reset entry lowered the number, this payload must not be compared with the old head.
+    const bool effective = position_ && last_effective(position_->index, index) == index;
+    auto next = effective ? payload::UnsafeHead{} : head_;
+    const auto result = next.apply(command);
+    if (!result.accepted()) {
+        ignore(index);
+        return ErrorText{result.error};
+    }
+    if (result.effect == payload::Effect::not_newer) return {};
+    head_ = std::move(next);
+    advance_position(index);
+    position_ = position_in(snapshot().span(), index);
+    if (head_moved_) head_moved_(*head_.head());
+    return {};
+}
+
+Result<void, ErrorText> HeadState::check_snapshot(const Bytes& state) const {
+    if (const auto restored = payload::UnsafeHead{}.restore(state); !restored)
+        return ErrorText{restored.error().text};
+    return {};
+}
+
+Result<void, ErrorText> HeadState::restore(LogIndex last, const Bytes& state) {
+    if (const auto restored = head_.restore(state); !restored) return ErrorText{restored.error().precise};
+    const auto& envelope = head_.head();
+    position_.reset();
+    advance_position(last);
+    if (!envelope || !position_ || position_->hash != envelope->hash) {
+        log_compacted(last.next());  // the entries up to `last` do not lead to this head
+        position_.reset();
+        if (envelope) position_ = position_in(state.span(), last);
+    }
+    if (envelope && head_moved_) head_moved_(*envelope);
+    return {};
+}
+
+std::optional<PayloadPosition> HeadState::former_head(BlockNumber number) const {
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend(); ++entry)
+        if (entry->was_head && entry->number == number) return *entry;
+    return std::nullopt;
+}
+
+std::optional<BlockNumber> HeadState::oldest_ancestor() const {
+    if (!position_) return std::nullopt;
+    const PayloadPosition* oldest = &*position_;
+    std::uint64_t seen = 0;
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend() && seen < history_limit; ++entry) {
+        if (!entry->was_head) continue;
+        ++seen;
+        if (entry->hash == oldest->parent && entry->number.next() == oldest->number) oldest = &*entry;
+    }
+    return oldest->number;
+}
+
+}  // namespace conductor::chain_log

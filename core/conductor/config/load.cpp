@@ -1,0 +1,288 @@
+#include "core/conductor/config/load.hpp"
+
+#include <algorithm>
+
+#include "core/conductor/config/addresses.hpp"
+#include "core/conductor/config/dump.hpp"
+#include "core/conductor/config/flags.hpp"
+#include "core/conductor/config/help.hpp"
+#include "core/conductor/config/raw_value.hpp"
+#include "core/conductor/config/validate.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::config {
+namespace {
+
+using logging::DeferredLine;
+using logging::Level;
+
+DeferredLine application_failed(const std::string& message) {
+    return {Level::crit, "Application failed", {{"message", message}}};
+}
+
+constexpr const char* read_error_prefix = "failed to read config: ";
+
+class Loader {
+public:
+    Loader(std::span<const std::string> arguments, const Dependencies& deps)
+        : deps_{deps}, variables_{read_environment(deps.environment)}, flags_{parse_flags(arguments)} {
+        out_.log.color = deps.output_is_terminal;
+        apply_sources();
+        for (const auto& problem : variables_.malformed) problems_.push_back({read_error_prefix, problem});
+        for (const auto& problem : flags_.malformed) problems_.push_back({read_error_prefix, problem});
+    }
+
+    Loaded run() {
+        if (!variables_.problems.empty() || flags_.problem) return refuse_usage();
+        if (flags_.help) return finish({0, help_text(deps_.version, deps_.networks()), {}});
+        if (flags_.version) return finish({0, version_text(deps_.version), {}});
+
+        auto settings = read_settings();
+        find_problems(settings);
+        log_notes();
+        settings.network.rollup_config = read_rollup_config();
+        out_.log = settings.log;
+        out_.effective = effective_json(values_, file_, settings.peers.rpc);
+        for (const auto& problem : problems_) out_.problems.push_back(problem.prefix + problem.text);
+
+        if (values_.flag("check-config")) {
+            if (problems_.empty()) out_.checked = std::move(settings);
+            return finish(check_result(out_.problems));
+        }
+        if (!problems_.empty())
+            return finish({1, {}, application_failed("failed to setup: " + joined(problems_))});
+        out_.lines.push_back({Level::info, "effective configuration", {{"config", out_.effective}}});
+        out_.outcome = std::move(settings);
+        return std::move(out_);
+    }
+
+    Settings read_settings() {
+        read_files();
+        apply_sources();
+        if (is_compat_go()) {
+            values_ = Resolved{true};
+            apply_sources();
+        } else {
+            take_id_from_prefix();
+        }
+        apply_profile();
+        auto settings = make_settings(values_, file_, deps_.output_is_terminal);
+        settings.peers.rpc = peers();
+        settings.network.unknown = unknown_network_;
+        return settings;
+    }
+
+    /// The problems found while reading. Variables come first, as in op-conductor.
+    [[nodiscard]] std::vector<std::string> input_problems() const {
+        auto all = variables_.problems;
+        if (flags_.problem) all.push_back(*flags_.problem);
+        for (const auto& problem : problems_) all.push_back(problem.text);
+        return all;
+    }
+
+private:
+    Loaded finish(Exit exit) {
+        out_.outcome = std::move(exit);
+        return std::move(out_);
+    }
+
+    void warn(std::string message, decltype(DeferredLine::fields) fields) {
+        out_.lines.push_back({Level::warn, std::move(message), std::move(fields)});
+    }
+
+    Loaded refuse_usage() {
+        if (values_.flag("check-config")) return finish(check_result(input_problems()));
+        const auto problem = text::join(input_problems(), "; ");
+        return finish({1, "Incorrect Usage: " + problem + "\n\n" + help_text(deps_.version, deps_.networks()),
+                       application_failed(problem)});
+    }
+
+    [[nodiscard]] bool is_compat_go() const { return values_.text("compat") == "go"; }
+
+    void apply_sources() {
+        for (const auto& assignment : file_.options) values_.set(assignment);
+        for (const auto& assignment : variables_.set) values_.set(assignment);
+        for (const auto& assignment : flags_.given) values_.set(assignment);
+    }
+
+    void read_files() {
+        const auto& path = values_.text("config");
+        if (path.empty()) return;
+        const bool readable = (!values_.given("config") && !deps_.files.exists(path)) || read_one(path);
+        const auto directory = path.substr(0, path.rfind('/') + 1) + "conf.d";  // npos + 1 is 0
+        if (readable && deps_.files.exists(directory)) {
+            const auto opened = deps_.files.read(directory);
+            if (!opened && opened.error().text != "is a directory") cannot_open(directory, opened.error());
+        }
+        auto names = deps_.files.list(directory);
+        std::ranges::sort(names);
+        for (const auto& name : names)
+            if (name.ends_with(".toml")) read_one((directory + "/").append(name));
+        for (const auto& problem : file_.problems) problems_.push_back({read_error_prefix, problem});
+    }
+
+    bool read_one(const std::string& path) {
+        const auto content = deps_.files.read(path);
+        if (content)
+            read_file(file_, content->text, path);
+        else
+            cannot_open(path, content.error());
+        return content.has_value();
+    }
+
+    void cannot_open(const std::string& path, const ErrorText& error) {
+        file_.incomplete = true;
+        file_.problems.push_back("open " + path + ": " + error.text);
+    }
+
+    // op-conductor's runbook sets this variable, although op-conductor does not read it.
+    void take_id_from_prefix() {
+        const auto found = deps_.environment.find("RAFT_SERVER_ID_PREFIX");
+        if (values_.given("raft.server.id") || found == deps_.environment.end() || found->second.empty())
+            return;
+        const auto* option = find_option("raft.server.id");
+        std::vector<std::string> malformed;
+        const auto id = check_raw_value(*option, found->first, found->second, malformed);
+        for (const auto& problem : malformed) problems_.push_back({read_error_prefix, problem});
+        values_.set({option, Value{id}, Source::variable, found->first});
+        warn("OP_CONDUCTOR_RAFT_SERVER_ID is not set, RAFT_SERVER_ID_PREFIX serves as server id", {{"id", id}});
+    }
+
+    void apply_profile() {
+        const auto network = values_.text("network");
+        if (network.empty() || !deps_.profile) return;
+        const auto profile = deps_.profile(network);
+        if (!profile) return profile_failed(network, profile.error().text);
+        for (const auto& [name, written] : *profile) {
+            const auto origin = "profile " + go_quote(network) + ": " + name;
+            const auto* option = find_option(name);
+            if (option == nullptr)
+                problems_.push_back({read_error_prefix, origin + ": no such option"});
+            else if (const auto value = parse_value(*option, written))
+                values_.set({option, *value, Source::profile, origin});
+            else
+                problems_.push_back({read_error_prefix, origin + ": " + value.error().reason});
+        }
+    }
+
+    static bool profile_sets(const std::string& name) { return name.starts_with("healthcheck."); }
+
+    // An unknown network is an error only if the operator relies on its profile for required options.
+    void profile_failed(const std::string& network, const std::string& reason) {
+        unknown_network_ = deps_.unknown_network && deps_.unknown_network(network);
+        if (unknown_network_ && std::ranges::none_of(missing_options(values_), profile_sets))
+            return warn("unknown network, continuing without its profile",
+                        {{"network", network}, {"hint", reason}, {"event", "network_unknown"}});
+        file_.rejected.emplace("network.profile");
+        problems_.push_back({"failed to read config: failed to load rollup config: ",
+                             "invalid network: " + go_quote(network) + (reason.empty() ? "" : "; " + reason)});
+    }
+
+    // A flag or variable replaces the whole list of the files.
+    [[nodiscard]] std::vector<PeerRpc> peers() const {
+        if (!values_.given("peers.rpc")) return file_.peers;
+        std::vector<PeerRpc> out;
+        for (const auto& item : values_.list("peers.rpc"))
+            if (auto peer = parse_peer(item)) out.push_back(std::move(*peer));
+        return out;
+    }
+
+    // Omits the problems that only follow from an earlier one.
+    void find_problems(const Settings& settings) {
+        std::vector<Problem> found;
+        for (const auto& name : missing_options(values_))
+            if (!file_.rejected.contains(name) &&
+                !(profile_sets(name) && file_.rejected.contains("network.profile")))
+                found.push_back(
+                    {"failed to read config: missing required flags: ", "flag " + name + " is required"});
+        for (auto& problem : validate(values_, settings.peers.rpc)) {
+            const auto subject = problem.text.substr(0, problem.text.find(": ")) + ": ";
+            const auto is_placeholder = [&](const Problem& earlier) {
+                return earlier.text.starts_with(subject) && earlier.text.ends_with(placeholder_reason);
+            };
+            if (std::ranges::none_of(problems_, is_placeholder)) found.push_back(std::move(problem));
+        }
+
+        // op-conductor starts despite a stray argument if the options before it suffice.
+        if (flags_.flags_ignored && (!found.empty() || values_.flag("check-config")))
+            return problems_.push_back({read_error_prefix, flags_.stray});
+        if (!flags_.stray.empty())
+            warn("ignoring the rest of the command line", {{"err", flags_.stray}, {"event", "stray_argument"}});
+        if (!file_.incomplete) problems_.insert(problems_.end(), found.begin(), found.end());
+    }
+
+    void log_notes() {
+        if (!variables_.services.empty())
+            warn(
+                "ignoring the variables that Kubernetes sets for Services; enableServiceLinks: false removes "
+                "them",
+                {{"services", text::join(variables_.services, ",")}, {"event", "service_links_ignored"}});
+        for (const auto& name : variables_.unknown)
+            warn("Unknown env var", {{"prefix", "OP_CONDUCTOR"}, {"env_var", name}});
+        const Resolved defaults;
+        for (const auto& option : options()) {
+            const std::string name{option.name};
+            if (!option.no_effect.empty() && values_.value(name) != defaults.value(name))
+                warn("option has no effect", {{"option", name}, {"why", std::string{option.no_effect}}});
+            if (name.ends_with("body-limit-mb") && values_.integer(name) > largest_body_mb)
+                warn("body limit is reduced to 256 MB", {{"option", name}});
+            if (option.need == Need::required_by_go && !values_.given(name) && !is_compat_go() &&
+                problems_.empty())
+                out_.lines.push_back({Level::info,
+                                      "option is not set, using its default",
+                                      {{"option", name}, {"value", std::string{option.default_value}}}});
+        }
+    }
+
+    // Only checks that warn use the rollup configuration, so a missing or invalid file does not stop the start.
+    std::string read_rollup_config() {
+        const auto& path = values_.text("rollup.config");
+        if (path.empty()) return {};
+        if (!values_.text("network").empty() && !unknown_network_) {
+            out_.lines.push_back(
+                {Level::error,
+                 "Cannot configure network and rollup-config at the same time, the rollup config is "
+                 "ignored",
+                 {{"network", values_.text("network")}, {"rollup_config", path}}});
+            return {};
+        }
+        auto content = deps_.files.read(path);
+        if (content && json::View::parse(content->text).is_object()) return std::move(content->text);
+        const auto error = content ? "failed to decode rollup config: not a JSON object"
+                                   : "failed to read rollup config: open " + path + ": " + content.error().text;
+        warn("rollup config is not used", {{"path", path}, {"err", error}});
+        return {};
+    }
+
+    const Dependencies& deps_;
+    const Variables variables_;
+    const Flags flags_;
+    FileContents file_;
+    Resolved values_;
+    bool unknown_network_{false};
+    std::vector<Problem> problems_;
+    Loaded out_{{}, {}, Exit{}, {}, {}, {}};
+};
+
+}  // namespace
+
+Loaded load(std::span<const std::string> arguments, const Dependencies& deps) {
+    return Loader{arguments, deps}.run();
+}
+
+Settings load_unchecked(const Dependencies& deps, std::vector<std::string>& problems) {
+    Loader loader{{}, deps};
+    auto settings = loader.read_settings();
+    for (auto& problem : loader.input_problems()) problems.push_back(std::move(problem));
+    return settings;
+}
+
+Exit check_result(const std::vector<std::string>& problems) {
+    if (problems.empty()) return {0, "the configuration is valid\n", {}};
+    const auto count = std::to_string(problems.size()) + (problems.size() == 1 ? " problem\n" : " problems\n");
+    return {1, text::join(problems, "\n") + "\n" + count, {}};
+}
+
+}  // namespace conductor::config

@@ -1,0 +1,27 @@
+// Finds the configuration of the conductord on this host, for conductorctl: the packaged environment file, the
+// TOML files and the caller's own variables. Flags of the daemon are not visible here. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/conductor/config/load.hpp"
+
+namespace conductor::config {
+
+struct LocalDaemon {
+    Settings settings;                  ///< not validated; required options may be empty
+    std::string rpc_url;                ///< with a loopback address if the daemon listens on all addresses
+    std::string rpc_source;             ///< the variable or file that sets the port; empty for the default
+    std::vector<std::string> problems;  ///< files and values that could not be read
+};
+
+/// A variable in `environment` takes precedence over the same one in `env_file`, which may be absent.
+[[nodiscard]] LocalDaemon find_local_daemon(Environment environment, const Files& files,
+                                            const std::string& env_file = "/etc/conductord/conductord.env");
+
+/// Parses a file as systemd's `EnvironmentFile=` does; see systemd.exec(5).
+[[nodiscard]] Environment parse_environment_file(std::string_view content);
+
+}  // namespace conductor::config

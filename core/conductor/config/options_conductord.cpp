@@ -1,0 +1,195 @@
+#include "core/conductor/config/options.hpp"
+
+// The options that op-conductor v1.19 does not have: conductord's own, and those of later or forked
+// versions. options.hpp explains how to add one.
+namespace conductor::config {
+namespace {
+
+constexpr std::string_view one_store = "there is only one log store";
+
+// Name, type, default, help text, traits.
+constexpr Option conductord_table[]{
+    Option("beta.extra-networks", Type::boolean, "false", "Deprecated: all networks are known.",
+           {.no_effect = "all networks are known"}),
+    Option("check-config", Type::boolean, "false",
+           "Check the configuration, print every problem and exit: with 0 if it is valid, else with 1.",
+           {.has_variable = false, .in_file = false}),
+    Option("commit.check-hash", Type::choice, "async",
+           "Verify the block hash of each payload. async: after the commit, and report a mismatch. sync: "
+           "before the commit, and reject a mismatch. off: never.",
+           {.choices = "off async sync"}),
+    Option("commit.on-sibling", Type::choice, "refuse",
+           "How to answer a payload that has the number and parent of the replicated head but another hash. "
+           "refuse: return an error. go: ignore it and return success.",
+           {.go_default = "go", .choices = "refuse go"}),
+    Option("commit.strict", Type::boolean, "true",
+           "Reject payloads that op-conductor would accept and silently change.", {.go_default = "false"}),
+    Option("compat", Type::choice, "none",
+           "go: use op-conductor's defaults and rules, except where conductord's protect stored data. Options "
+           "that are set explicitly still apply.",
+           {.choices = "none go"}),
+    Option("config", Type::text, "/etc/conductord/conductord.toml",
+           "TOML file with further options; conf.d/*.toml next to it is read afterwards. The default file may "
+           "be absent. Empty: read no file.",
+           {.in_file = false}),
+    Option("control.catchup-timeout", Type::duration_or_auto, "auto",
+           "How long a leader waits for its lagging node before it transfers leadership. auto: 3 x "
+           "healthcheck.unsafe-interval. 0: no limit.",
+           {.go_default = "0s", .least = "0s"}),
+    Option("control.fencing", Type::boolean, "true", "Alias of control.warn-active-sequencer.",
+           {.alias_of = "control.warn-active-sequencer"}),
+    Option("control.interval", Type::seconds, "0", "Alias of healthcheck.interval, as conductor-rs names it.",
+           {.has_variable = false, .alias_of = "healthcheck.interval", .in_file = false}),
+    Option("control.recovery-grace", Type::duration_or_auto, "auto",
+           "How long an unhealthy leader waits for its sequencer to recover. auto: 3 x "
+           "healthcheck.unsafe-interval, at least 30s.",
+           {.least = "0s"}),
+    Option("control.retry-max", Type::duration, "2s",
+           "Longest delay between retries of a failed action while no sequencer is active.",
+           {.positive = true}),
+    Option("control.retry-min", Type::duration, "50ms", "Delay before the first retry of a failed action.",
+           {.positive = true}),
+    Option("control.startup-grace", Type::duration_or_auto, "auto",
+           "How long after startup an active sequencer keeps running while no leader is known. auto: 2 x "
+           "raft.election-timeout + 1s.",
+           {.go_default = "0s", .least = "0s"}),
+    Option("control.stop-soft-timeout", Type::duration, "1s",
+           "How long a leadership transfer waits for the sequencer to stop.", {.least = "0s"}),
+    Option("control.warn-active-sequencer", Type::boolean, "true",
+           "When this member becomes leader, log a warning if another sequencer is still active. That "
+           "sequencer is not stopped."),
+    Option("execution.header-cache-size", Type::integer, "1000", "Number of block headers to cache.",
+           {.no_effect = "this program caches no headers"}),
+    Option("execution.rpc-timeout", Type::duration, "10s", "Timeout of a call to the execution client.",
+           {.positive = true}),
+    Option("execution.ws-url", Type::text, "", "WebSocket URL of the execution client.",
+           {.no_effect = "chain events are not followed"}),
+    Option("healthcheck.failures-to-unhealthy", Type::count, "1",
+           "Consecutive failed checks after which the node is unhealthy.", {.least = "1"}),
+    Option("healthcheck.successes-to-healthy", Type::count, "1",
+           "Consecutive passed checks after which the node is healthy again.", {.least = "1"}),
+    Option("healthcheck.timeout", Type::duration, "5s",
+           "Timeout of a health check. A check that times out has failed.", {.positive = true}),
+    Option("log.compat", Type::boolean, "true", "Keep the op-conductor log messages that alert rules match."),
+    Option("node.rpc-timeout", Type::duration, "10s", "Timeout of a call to op-node.", {.positive = true}),
+    Option("paused.persist", Type::boolean, "false", "Keep the paused state across restarts."),
+    Option("paused.yield-leadership", Type::boolean, "true",
+           "If this member is elected while paused, transfer leadership once to a healthy, unpaused member.",
+           {.go_default = "false"}),
+    Option("peers.poll-interval", Type::duration, "1s",
+           "Interval between status requests to the other conductors.", {.positive = true}),
+    Option("peers.poll-timeout", Type::duration, "300ms", "Timeout of a status request to another conductor.",
+           {.positive = true}),
+    Option("peers.rpc", Type::list, "",
+           "RPC URLs of the other conductors, as id=url pairs. The list may include this member."),
+    Option("plugins.allow", Type::list, "",
+           "Ids of the plugins that may be loaded; a final * matches any suffix. Empty: bundled plugins and "
+           "those named in the TOML file.",
+           {.has_variable = false}),
+    Option("plugins.directories", Type::list, "",
+           "Directories that are searched for plugins before the bundled one.", {.has_variable = false}),
+    Option("plugins.drafts", Type::boolean, "false", "Load plugins whose interface is still a draft.",
+           {.has_variable = false}),
+    Option("plugins.trust", Type::choice, "root",
+           "Required owner of plugin files. root: only root. user: also the user of this process, for "
+           "development.",
+           {.choices = "root user", .has_variable = false}),
+    Option("proxy.methods", Type::list,
+           "eth_getBlockByNumber,miner_setMaxDASize,optimism_syncStatus,optimism_outputAtBlock,optimism_"
+           "rollupConfig,admin_sequencerActive",
+           "Methods that the proxy forwards."),
+    Option("raft.allow-cidr", Type::list, "", "Networks from which Raft connections are accepted. Empty: all."),
+    Option("raft.apply-timeout", Type::duration, "5s",
+           "How long a commit waits for the Raft log to accept its payload.", {.positive = true}),
+    Option("raft.backend", Type::text, "bbolt", "Store of the raft log: bbolt, mdb, pebble, badger or leveldb.",
+           {.no_effect = one_store}),
+    Option("raft.election-timeout", Type::duration_or_auto, "auto",
+           "How long a candidate waits for votes before it retries, randomized up to twice this value. auto: "
+           "raft.heartbeat-timeout, at least 1s.",
+           {.go_default = "1s"}),
+    Option("raft.empty-snapshots", Type::boolean, "false",
+           "Take snapshots even if no payload has been committed."),
+    Option("raft.fast-failover", Type::boolean, "true",
+           "Start an election 100ms after the leader's lease has expired, instead of after "
+           "raft.heartbeat-timeout, if the leader's host refuses connections or if all voters are conductord "
+           "with the same raft.lease-timeout.",
+           {.go_default = "false"}),
+    Option("raft.join", Type::choice, "auto",
+           "When a member with an empty data directory may vote. auto: if it may have been a voter, only after "
+           "it has caught up. new: at once; only for an id that never had data.",
+           {.choices = "auto new"}),
+    Option("raft.max-message-size", Type::size, "1GiB",
+           "Largest request or snapshot accepted from another member. An op-conductor leader sends up to 64 "
+           "payloads in one request."),
+    Option("raft.mdb.max-size", Type::size, "1GiB", "Size of an mdb store.", {.no_effect = one_store}),
+    Option("raft.storage.backend", Type::text, "boltdb", "Store of the raft log: boltdb or wal.",
+           {.no_effect = one_store}),
+    Option("raft.transfer-timeout", Type::duration, "5s", "Timeout of a leadership transfer.",
+           {.positive = true}),
+    Option("reorg-recovery.enabled", Type::boolean, "false", "Follow chain events to recover from reorgs.",
+           {.no_effect = "reorg recovery is not part of this program"}),
+    Option("rollup-boost.hold-partial", Type::boolean, "true",
+           "If rollup-boost is only partially healthy, keep leadership unless a healthier voter is known.",
+           {.go_default = "false"}),
+    Option("rollupboost.ws-ca", Type::text, "",
+           "PEM file with the certificate authorities for a wss:// builder. Empty: those of the system."),
+    Option("rollupboost.ws-max-message-size", Type::size, "10MiB",
+           "Larger messages from the builder are discarded.", {.least = "1KiB", .most = "256MiB"}),
+    Option("rpc.binary-body-limit-mb", Type::integer, "16",
+           "Size limit of the body of a binary commit (1 to 256).", {.unit = "MB"}),
+    Option("rpc.cors-origins", Type::list, "",
+           "Origins of web pages that may call state-changing methods. *: all.", {.go_default = "*"}),
+    Option("rpc.status-page", Type::boolean, "true",
+           "Serve the status of the cluster as a web page at /status."),
+    Option("sequencer.start-mode", Type::choice, "auto",
+           "How admin_startSequencer is called. hash-param: with the head's hash. parameterless: without. "
+           "auto: with the hash, then without if the node rejects the parameter.",
+           {.go_default = "hash-param", .choices = "hash-param parameterless auto"}),
+    Option("shutdown.transfer-leadership", Type::boolean, "true",
+           "On shutdown, a leader stops its sequencer and transfers leadership.", {.go_default = "false"}),
+    Option("storage.give-up-unreadable", Type::boolean, "false",
+           "Skip log entries that cannot be read, and allow this member to lead without them. Set it for one "
+           "start, and only if no other member has these entries."),
+    Option("storage.lock-wait", Type::duration, "30s",
+           "How long to wait if another process has locked the data directory. 0: fail at once.",
+           {.least = "0s"}),
+    Option("storage.retain-bytes", Type::size, "1GiB",
+           "Largest size of the log that is kept after a snapshot. raft.trailing-logs limits it too."),
+    Option("storage.stall-timeout", Type::duration, "2s",
+           "If a disk write takes longer, the leader steps down until the disk responds.", {.positive = true}),
+    Option("unsafe-repair-depth", Type::count, "32",
+           "How many payloads a leader posts to its node if the node lags behind the replicated head.",
+           {.go_default = "1"}),
+    Option("websocket.addr", Type::text, "0.0.0.0", "Address on which the flashblocks relay listens."),
+    Option("websocket.client-queue", Type::count, "256", "Number of messages that may wait for one client.",
+           {.least = "1", .most = "65536"}),
+    Option("websocket.compression", Type::boolean, "true",
+           "Use permessage-deflate for clients that ask for it."),
+    Option("websocket.force-text", Type::boolean, "false",
+           "Forward binary messages as text frames, as op-conductor does."),
+    Option(
+        "websocket.leader-only", Type::boolean, "false",
+        "A follower refuses flashblocks clients with HTTP 503, and a leader that steps down disconnects them."),
+    Option("websocket.max-clients", Type::count, "4096",
+           "Limit of flashblocks clients; further ones get HTTP 503.", {.least = "1"}),
+    Option("websocket.max-clients-per-address", Type::count, "0",
+           "Limit of clients from one IP address; further ones get HTTP 429. 0: no limit."),
+    Option("websocket.ping-interval", Type::duration, "15s",
+           "Interval between pings to each client and to the builder.", {.least = "10ms"}),
+    Option("websocket.pong-timeout", Type::duration, "10s",
+           "A connection that stays silent for this long after a ping is closed.", {.least = "10ms"}),
+    Option("websocket.replay-block", Type::boolean, "false",
+           "Send a new client the flashblocks of the current block."),
+    Option("websocket.slow-client", Type::choice, "drop",
+           "What happens if a client's queue is full. drop: disconnect the client. skip: continue with the "
+           "newest message.",
+           {.choices = "drop skip"}),
+};
+
+}  // namespace
+
+std::span<const Option> conductord_options() noexcept {
+    return conductord_table;
+}
+
+}  // namespace conductor::config

@@ -1,0 +1,24 @@
+// Finds file syntax that has leaked into the value of a variable or flag. `docker --env-file` and Kubernetes
+// pass on quotes, systemd passes on trailing comments, and a shell passes on carriage returns. Such a value
+// often parses, and the daemon would run with a wrong id or directory. Pure.
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/conductor/config/options.hpp"
+
+namespace conductor::config {
+
+inline constexpr const char* placeholder_reason = "a placeholder that was not replaced";
+
+/// If `raw` contains such syntax, adds one line to `problems` that names `origin` and all reasons. Returns the
+/// value without that syntax, so that the mistake causes no follow-up errors.
+[[nodiscard]] std::string check_raw_value(const Option& option, const std::string& origin, std::string_view raw,
+                                          std::vector<std::string>& problems);
+
+/// A value for an error message: quoted, with the credentials of URLs masked, also if the scheme is missing.
+[[nodiscard]] std::string quoted_value(std::string_view value);
+
+}  // namespace conductor::config

@@ -1,0 +1,230 @@
+#include "core/conductor/control/control_loop.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/go_duration.hpp"
+
+namespace conductor::control {
+
+// Wraps a callback, so that it does nothing once this object is destroyed.
+template <class Callback>
+auto ControlLoop::while_alive(Callback callback) const {
+    return [alive = std::weak_ptr{alive_}, inner = std::move(callback)](auto&&... arguments) {
+        if (!alive.expired()) inner(std::forward<decltype(arguments)>(arguments)...);
+    };
+}
+
+ControlLoop::ControlLoop(PolicySettings policy, const HealthSchedulerSettings& checks, Dependencies deps)
+    : deps_{std::move(deps)},
+      always_eligible_{!policy.yield_when_idle},
+      policy_{std::move(policy), deps_.core.now()},
+      scheduler_{checks, deps_.core.now()},
+      paused_{policy_.situation().paused} {
+    CONDUCTOR_CHECK(deps_.eligibility != nullptr);
+    CONDUCTOR_CHECK(deps_.request_exit != nullptr);
+    enqueue(Tick{});
+}
+
+ControlLoop::~ControlLoop() {
+    deps_.core.cancel_alarm();
+}
+
+// ---- events -------------------------------------------------------------------------------------------------
+
+void ControlLoop::elected(Term term) {
+    role_ = {.leads = true, .term = term, .leader_known = true};
+    enqueue(role_);
+}
+
+void ControlLoop::stepped_down(Term term) {
+    role_ = {.leads = false, .term = term, .leader_known = false};
+    enqueue(role_);
+}
+
+void ControlLoop::leader_changed(bool known) {
+    // This member may act as leader only after elected().
+    role_.leader_known = known;
+    enqueue(role_);
+}
+
+void ControlLoop::head_moved(Head head) {
+    // Only the newest head matters, and the replay at startup reports many.
+    if (!inbox_.empty() && std::holds_alternative<HeadMoved>(inbox_.back())) inbox_.pop_back();
+    enqueue(HeadMoved{head});
+}
+
+void ControlLoop::shut_down(std::function<void()> finished) {
+    stopped_.store(true);
+    if (finished_) return later(std::move(finished));
+    on_finished_.push_back(std::move(finished));
+    enqueue(StopRequest{});
+}
+
+// ---- operators' requests ------------------------------------------------------------------------------------
+
+template <class OperatorRequest>
+void ControlLoop::submit(OperatorDone done) {
+    later([this, done = std::move(done)]() mutable {
+        const OperatorRequestId id{++last_request_id_};
+        operator_requests_.emplace(id, std::move(done));
+        enqueue(OperatorRequest{id});
+    });
+}
+
+void ControlLoop::pause(std::string /*by*/, OperatorDone done) {
+    submit<PauseRequest>(std::move(done));
+}
+
+void ControlLoop::resume(OperatorDone done) {
+    submit<ResumeRequest>(std::move(done));
+}
+
+void ControlLoop::waive_peer_check(OperatorDone done) {
+    submit<WaivePeerCheckRequest>(std::move(done));
+}
+
+void ControlLoop::override_leader(LeaderOverride request, OperatorDone done) {
+    // The flag is set before posting, so that a restarted daemon reports its saved override even before the
+    // core thread runs.
+    const bool changes = overridden_.exchange(request.on) != request.on;
+    later([this, changes, request = std::move(request), done = std::move(done)] {
+        enqueue(OverrideSet{request.on});
+        if (!changes) return done({});
+        const LogField by{"by", request.by};
+        const LogField lasts{"lasts", request.lasts ? go_duration(*request.lasts) : "until cleared"};
+        if (request.on)
+            deps_.observer.write_log({Level::warn, "leadership is overridden", "override_set", {by, lasts}});
+        else
+            deps_.observer.write_log(
+                {Level::warn, "override of leadership is cleared", "override_cleared", {by}});
+        done({});
+    });
+}
+
+void ControlLoop::stop(OperatorDone done) {
+    later([this, done = std::move(done)] {
+        stopped_.store(true);  // makes the RPC response announce that the connection closes
+        done({});              // respond before the RPC server stops
+        deps_.request_exit();
+    });
+}
+
+// ---- turns -------------------------------------------------------------------------------------------------
+
+void ControlLoop::enqueue(Event event) {
+    inbox_.push_back(std::move(event));
+    request_turn();
+}
+
+void ControlLoop::later(std::function<void()> work) {
+    deps_.core.post([alive = std::weak_ptr{alive_}, work = std::move(work)] {
+        if (!alive.expired()) work();
+    });
+}
+
+void ControlLoop::request_turn() {
+    if (std::exchange(turn_requested_, true)) return;
+    later([this] { turn(); });
+}
+
+// Starts the health checks that are due, processes the queued events, and sets the alarm. An event that arrives
+// during the turn, such as an immediate response, gets the next turn.
+void ControlLoop::turn() {
+    // Raft may have lost its leader while the event that says so is still queued.
+    if (deps_.leader_contact) policy_.set_leader_contact(deps_.leader_contact().value_or(Instant::min()));
+    const auto now = deps_.core.now();
+    if (!finished_ && scheduler_.next_deadline(now) <= now) carry_out(scheduler_.wake(now, deps_.core.wall()));
+    for (auto& event : std::exchange(inbox_, {})) {
+        if (const auto* answered = std::get_if<Answered>(&event)) in_flight_.erase(answered->call);
+        carry_out(policy_.step(now, event));
+    }
+    if (const auto due = policy_.next_deadline(); due && *due <= now) carry_out(policy_.step(now, Tick{}));
+
+    if (const auto eligible = eligibility(); eligible != reported_eligibility_)
+        deps_.eligibility(reported_eligibility_ = eligible);
+    const auto ended = deps_.core.now();
+    deps_.observer.turn_ended(ended - turn_ended_.value_or(now));
+    turn_ended_ = ended;
+    turn_requested_ = false;
+    if (!inbox_.empty()) request_turn();
+    set_alarm();
+}
+
+void ControlLoop::set_alarm() {
+    if (finished_) return deps_.core.cancel_alarm();
+    auto next = scheduler_.next_deadline(deps_.core.now());
+    if (const auto due = policy_.next_deadline()) next = std::min(next, *due);
+    deps_.core.wake_at(next, while_alive([this] { request_turn(); }));
+}
+
+// Carries out the decision in the order of its members. The state is published first, so that a caller never
+// sees the old state after its response.
+void ControlLoop::carry_out(const Decision& decision) {
+    paused_.store(policy_.situation().paused);
+    healthy_.store(policy_.situation().health.healthy);
+    for (const auto call : decision.abandon)
+        if (const auto pending = in_flight_.extract(call)) port(pending.mapped()).abandon(call);
+    for (const auto& reply : decision.replies) {
+        const auto asked = operator_requests_.extract(reply.request_id);
+        CONDUCTOR_CHECK(!asked.empty());
+        asked.mapped()(reply.error);
+    }
+    for (const auto& action : decision.actions) perform(action);
+    for (const auto& line : decision.lines) deps_.observer.write_log(line);
+    for (const auto& count : decision.counts) deps_.observer.count(count);
+    if (!decision.finished || std::exchange(finished_, true)) return;
+    for (auto& finished : std::exchange(on_finished_, {})) later(std::move(finished));
+}
+
+void ControlLoop::perform(const Action& action) {
+    const auto where = target_of(action.task);
+    in_flight_.emplace(action.call, where);
+    const auto answered = [this, call = action.call](Answer answer) {
+        if (in_flight_.contains(call)) enqueue(Answered{call, std::move(answer)});  // unless abandoned
+    };
+    port(where).make(action, while_alive(answered));
+}
+
+void ControlLoop::carry_out(const SchedulerOutput& step) {
+    if (step.wall_jumped)
+        deps_.observer.write_log(
+            {Level::warn, "the wall clock has jumped, skipping one round of health checks", "wall_jumped", {}});
+    if (step.health) {
+        if (step.ended) deps_.observer.round_ended(*step.health);
+        note_health(*step.health);
+        enqueue(HealthReported{*step.health, step.again});
+    }
+    for (const auto& begin : step.begin) {
+        CONDUCTOR_CHECK(begin.check < deps_.checks.size());
+        const auto found = [this, begin, begun = deps_.core.now()](const std::optional<Finding>& finding) {
+            if (finding) deps_.observer.check_ended(begin.check, deps_.core.now() - begun, *finding);
+            carry_out(scheduler_.found(deps_.core.now(), begin.run_id, finding));
+            request_turn();  // the next deadline may have moved
+        };
+        deps_.checks[begin.check]->judge(begin.limit, while_alive(found));
+    }
+}
+
+void ControlLoop::note_health(const HealthStatus& health) {
+    const bool same =
+        health.healthy == health_.healthy && health.degraded == health_.degraded && health.text == health_.text;
+    if (!health_since_ || !same) health_since_ = deps_.core.now();
+    health_ = health;
+}
+
+CallPort& ControlLoop::port(CallTarget which) {
+    return which == CallTarget::node ? deps_.node : deps_.raft;
+}
+
+Eligibility ControlLoop::eligibility() const {
+    const auto& situation = policy_.situation();
+    Eligibility now;
+    now.eligible = always_eligible_ || (!situation.paused && situation.ready);
+    now.other_eligible = std::ranges::any_of(situation.peers.rows, peer_status::eligible);
+    if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
+    return now;
+}
+
+}  // namespace conductor::control

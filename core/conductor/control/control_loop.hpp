@@ -1,0 +1,126 @@
+// Runs the policy: passes events to it in order of arrival, makes the calls that it requests, and schedules the
+// health checks. It makes no decisions and never blocks. An event may be reported from inside a Raft step, so
+// it is only queued, and a posted turn processes the queue. An operator gets the response in the turn that
+// decides the request. Responses to abandoned calls are dropped. Core thread.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <vector>
+
+#include "core/conductor/control/health_scheduler.hpp"
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/control/loop_interfaces.hpp"
+#include "core/conductor/control/policy.hpp"
+
+namespace conductor::control {
+
+class ControlLoop final : public ControlView, public ControlOperator {
+public:
+    struct Dependencies {
+        CoreLoop& core;
+        CallPort& node;
+        CallPort& raft;
+        ControlObserver& observer;
+        std::vector<HealthCheck*> checks;  ///< as HealthSchedulerSettings::checks
+        /// Called at the end of a turn that has changed the eligibility.
+        std::function<void(const Eligibility&)> eligibility;
+        std::function<void()>
+            request_exit;  ///< an operator asks the process to stop; calls shut_down() in turn
+        /// Optional. Returns the time of the last message from the leader that this member follows.
+        std::function<std::optional<Instant>()> leader_contact{};
+    };
+    /// All references in `deps` outlive this object. Posts the first turn, which asks the node whether it
+    /// sequences.
+    ControlLoop(PolicySettings policy, const HealthSchedulerSettings& checks, Dependencies deps);
+    ~ControlLoop() override;
+    ControlLoop(const ControlLoop&) = delete;
+    ControlLoop& operator=(const ControlLoop&) = delete;
+
+    // Events from Raft. Report them in Raft's order, so that a loss of leadership arrives before the result of
+    // the transfer that caused it.
+    void elected(Term term);
+    void stepped_down(Term term);
+    void leader_changed(bool known);
+    void head_moved(Head head);
+    /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
+    void sibling_refused() { enqueue(SiblingRefused{}); }
+
+    // Other events.
+    void peers_seen(peer_status::View view) { enqueue(PeersSeen{std::move(view)}); }
+    void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
+    void started_by_hand() { enqueue(StartedByHand{}); }
+    /// op-node has confirmed that it uses a conductor, and the store is open.
+    void node_ready() { enqueue(NodeReady{}); }
+    /// Stops the sequencer and transfers leadership if needed (docs/design/control-loop.md#shutdown).
+    /// `finished` is called within `shutdown_limit`.
+    void shut_down(std::function<void()> finished);
+
+    void pause(std::string by, OperatorDone done) override;
+    void resume(OperatorDone done) override;
+    void waive_peer_check(OperatorDone done) override;
+    void override_leader(LeaderOverride request, OperatorDone done) override;
+    void stop(OperatorDone done) override;
+
+    [[nodiscard]] bool paused() const override { return paused_.load(); }
+    [[nodiscard]] bool stopped() const override { return stopped_.load(); }
+    [[nodiscard]] bool sequencer_healthy() const override { return healthy_.load(); }
+    [[nodiscard]] bool leader_overridden() const override { return overridden_.load(); }
+
+    /// Core thread.
+    [[nodiscard]] const Policy& policy() const noexcept { return policy_; }
+    [[nodiscard]] std::vector<CheckReport> health_report() const { return scheduler_.report(deps_.core.now()); }
+    /// The time of the last change of the health status; empty before the first result. Core thread.
+    [[nodiscard]] std::optional<Instant> health_since() const noexcept { return health_since_; }
+
+private:
+    template <class Callback>
+    [[nodiscard]] auto while_alive(Callback callback) const;
+    template <class OperatorRequest>
+    void submit(OperatorDone done);
+    void enqueue(Event event);
+    void later(std::function<void()> work);
+    void request_turn();
+    void turn();
+    void carry_out(const Decision& decision);
+    void perform(const Action& action);
+    void carry_out(const SchedulerOutput& step);
+    void note_health(const HealthStatus& health);
+    [[nodiscard]] CallPort& port(CallTarget which);
+    void set_alarm();
+    [[nodiscard]] Eligibility eligibility() const;
+
+    Dependencies deps_;
+    const bool always_eligible_;  ///< `paused.yield-leadership` is off
+    Eligibility reported_eligibility_;
+    Policy policy_;
+    HealthScheduler scheduler_;
+    HealthStatus health_;
+    std::optional<Instant> health_since_;
+
+    std::deque<Event> inbox_;
+    bool turn_requested_{false};
+    std::optional<Instant> turn_ended_;  ///< end of the previous turn
+    bool finished_{false};
+
+    RoleChanged role_;  ///< as Raft reported it last
+
+    std::uint64_t last_request_id_{0};
+    std::map<OperatorRequestId, OperatorDone> operator_requests_;
+    std::vector<std::function<void()>> on_finished_;
+    std::map<Call, CallTarget> in_flight_;  ///< neither abandoned nor answered
+
+    // Read by other threads.
+    std::atomic<bool> paused_;
+    std::atomic<bool> stopped_{false};
+    std::atomic<bool> healthy_{true};
+    std::atomic<bool> overridden_{false};
+
+    std::shared_ptr<void> alive_{std::make_shared<bool>()};  // last member, so callbacks are disabled first
+};
+
+}  // namespace conductor::control

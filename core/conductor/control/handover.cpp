@@ -1,0 +1,150 @@
+#include "core/conductor/control/handover.hpp"
+
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+
+namespace conductor::control {
+
+HandOverRun::HandOverRun(Instant now, ServerId self, HandOverRequest request, Duration stop_soft_timeout)
+    : self_{std::move(self)}, request_{std::move(request)}, stop_soft_deadline_{now + stop_soft_timeout} {
+    ranked_ = !request_.targets.empty();
+}
+
+HandOverStep HandOverRun::begin() {
+    if (!request_.stop) return begin_transfer();
+    stop_ = Part::running;
+    HandOverStep step;
+    step.node = StopSequencer{};
+    return step;
+}
+
+HandOverStep HandOverRun::node_answered(bool stopped, const std::string& error) {
+    CONDUCTOR_CHECK(stop_ == Part::running);
+    stop_ = stopped ? Part::done : Part::failed;
+    stop_error_ = error;
+    // The transfer follows even if the stop has failed.
+    return transfer_ == Part::none ? begin_transfer() : HandOverStep{};
+}
+
+HandOverStep HandOverRun::tick(Instant now) {
+    const auto due = next_deadline();
+    return due && now >= *due ? begin_transfer() : HandOverStep{};
+}
+
+std::optional<Instant> HandOverRun::next_deadline() const {
+    if (stop_ != Part::running || transfer_ != Part::none) return std::nullopt;
+    return stop_soft_deadline_;
+}
+
+void HandOverRun::leadership_lost() {
+    if (!transfer_ended()) transfer_ = Part::done;
+}
+
+HandOverStep HandOverRun::begin_transfer() {
+    HandOverStep step;
+    transfer_ = Part::running;
+    step.lines.push_back({Level::info, "transferring leadership", "lead_transfer", {{"server", self_.text()}}});
+    if (ranked_)
+        try_next(step);
+    else
+        step.raft = RankTargets{request_.cause, request_.failed};
+    return step;
+}
+
+void HandOverRun::try_next(HandOverStep& step) {
+    if (target_index_ < request_.targets.size()) {
+        step.lines.push_back(attempt_line());
+        step.raft = TransferLeadership{request_.targets[target_index_]};
+        return;
+    }
+    const auto* all_failed =
+        round_robin_ ? "round-robin transfer failed for all voters, falling back to default leader transfer"
+                     : "all strategy targets failed, falling back to default leader transfer";
+    if (!request_.targets.empty()) step.lines.push_back({Level::warn, all_failed, "", {}});
+    fallback_ = true;
+    step.raft = TransferLeadership{};
+}
+
+Line HandOverRun::attempt_line() const {
+    const auto& target = request_.targets[target_index_];
+    if (!round_robin_)
+        return {Level::info, "transferring leadership to target", "", {{"target", target.text()}}};
+    return {Level::info,
+            "round-robin transferring leadership",
+            "",
+            {{"from", self_.text()},
+             {"to", target.text()},
+             {"targetAddr",
+              target_index_ < round_robin_->addresses.size() ? round_robin_->addresses[target_index_] : ""},
+             {"attempt", target_index_ + 1},
+             {"totalVoters", round_robin_->voters}}};
+}
+
+void HandOverRun::target_failed(HandOverStep& step, const std::string& why) {
+    const auto& target = request_.targets[target_index_];
+    step.failed.push_back(target);
+    Line line{Level::warn,
+              "failed to transfer leadership to target, trying next",
+              "",
+              {{"target", target.text()}, {"err", why}}};
+    if (round_robin_) {
+        line.message = "failed to transfer leadership to voter, trying next";
+        line.fields.push_back({"attempt", target_index_ + 1});
+    }
+    step.lines.push_back(std::move(line));
+    ++target_index_;
+}
+
+HandOverStep HandOverRun::raft_answered(const Answer& answer) {
+    CONDUCTOR_CHECK(transfer_ == Part::running);
+    HandOverStep step;
+    const auto* failed = std::get_if<Failed>(&answer);
+
+    if (!ranked_) {
+        ranked_ = true;
+        if (const auto* ranked = std::get_if<Ranked>(&answer)) {
+            request_.targets = ranked->targets;
+            round_robin_ = ranked->round_robin;
+        }
+        if (failed)
+            step.lines.push_back(
+                {Level::warn,
+                 "failed to select leadership transfer targets, falling back to default selection",
+                 "",
+                 {{"err", failed->text}}});
+        try_next(step);
+        return step;
+    }
+
+    // As in op-conductor, "not the leader" and "transfer in progress" count as success.
+    if (!failed || failed->kind == FailureKind::not_leader ||
+        failed->kind == FailureKind::transfer_in_progress) {
+        transfer_ = Part::done;
+        step.counts.push_back({Counter::transfers, true});
+        return step;
+    }
+
+    transfer_error_ = failed->text;
+    if (!fallback_) {
+        target_failed(step, failed->text);
+        // If a rule of the policy named the targets, Raft's own choice is not tried: it would ignore that rule.
+        if (target_index_ < request_.targets.size() || request_.cause != Cause::policy) {
+            try_next(step);
+            return step;
+        }
+    }
+    transfer_ = Part::failed;
+    step.counts.push_back({Counter::transfers, false});
+    step.lines.push_back(
+        {Level::error, "failed to transfer leadership", "lead_transfer_failed", {{"err", transfer_error_}}});
+    return step;
+}
+
+std::string HandOverRun::error() const {
+    std::string text = stop_ == Part::failed ? stop_error_ : std::string{};
+    if (transfer_ == Part::failed) text += (text.empty() ? "" : "\n") + transfer_error_;
+    return text;
+}
+
+}  // namespace conductor::control

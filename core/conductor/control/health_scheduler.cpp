@@ -1,0 +1,144 @@
+#include "core/conductor/control/health_scheduler.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+
+namespace conductor::control {
+
+namespace {
+
+std::vector<CheckSettings> settings_of(const std::vector<CheckPlan>& plans) {
+    std::vector<CheckSettings> settings;
+    settings.reserve(plans.size());
+    for (const auto& plan : plans) settings.push_back(plan.settings);
+    return settings;
+}
+
+// Missed runs are skipped.
+void move_past(Instant& due, Duration interval, Instant now) {
+    if (due > now) return;
+    due += ((now - due) / interval + 1) * interval;
+}
+
+// Ignores the detail, which is only logged and changes with every run.
+bool same_status(HealthStatus a, HealthStatus b) {
+    a.detail.clear();
+    b.detail.clear();
+    return a == b;
+}
+
+}  // namespace
+
+HealthScheduler::HealthScheduler(const HealthSchedulerSettings& settings, Instant now)
+    : round_interval_{settings.round_interval},
+      aggregator_{settings_of(settings.checks)},
+      wall_{settings.wall_tolerance},
+      next_round_{now + settings.round_interval} {
+    CONDUCTOR_CHECK(round_interval_ > Duration::zero());
+    checks_.reserve(settings.checks.size());
+    for (const auto& plan : settings.checks) {
+        CONDUCTOR_CHECK(plan.interval > Duration::zero());
+        checks_.push_back({plan.interval, plan.limit, now + plan.interval, std::nullopt, std::nullopt});
+    }
+}
+
+SchedulerOutput HealthScheduler::wake(Instant now, std::chrono::nanoseconds wall) {
+    SchedulerOutput step;
+    expire(now);
+    close_if_over(now, step);
+    const bool round_begins = now >= next_round_;
+    if (round_begins) {
+        if (open_) close(now, step);
+        move_past(next_round_, round_interval_, now);
+        open_ = true;
+        reported_early_ = false;
+        step.wall_jumped = wall_.jumped(now, wall);
+        if (step.wall_jumped) aggregator_.skip_next();
+    }
+    begin_due(now, round_begins, step);
+    close_if_over(now, step);
+    report_if_changed(now, step);
+    return step;
+}
+
+SchedulerOutput HealthScheduler::found(Instant now, CheckRunId run_id, const std::optional<Finding>& finding) {
+    SchedulerOutput step;
+    const auto check = std::find_if(checks_.begin(), checks_.end(), [&](const Check& candidate) {
+        return candidate.running && candidate.running->run_id == run_id;
+    });
+    if (check == checks_.end()) return step;
+    if (finding) check->took = now - check->running->begun;
+    check->running.reset();
+    awaited_.erase(run_id);
+    if (finding) (void)aggregator_.record(now, static_cast<std::size_t>(check - checks_.begin()), *finding);
+    close_if_over(now, step);
+    report_if_changed(now, step);
+    return step;
+}
+
+Instant HealthScheduler::next_deadline(Instant now) const {
+    auto next = next_round_;
+    for (const auto& check : checks_) {
+        next = std::min(next, check.due);
+        if (check.running) next = std::min(next, check.running->deadline);
+    }
+    if (const auto held = aggregator_.next_deadline(now)) next = std::min(next, *held);
+    return next;
+}
+
+std::vector<CheckReport> HealthScheduler::report(Instant now) const {
+    auto reports = aggregator_.report(now);
+    for (std::size_t i = 0; i < reports.size(); ++i) reports[i].took = checks_[i].took;
+    return reports;
+}
+
+// A timeout proves nothing about the sequencer, so its result is "unknown". HealthAggregator decides how long
+// that is tolerated.
+void HealthScheduler::expire(Instant now) {
+    for (std::size_t i = 0; i < checks_.size(); ++i) {
+        auto& running = checks_[i].running;
+        if (!running || now < running->deadline) continue;
+        awaited_.erase(running->run_id);
+        checks_[i].took = now - running->begun;
+        running.reset();
+        (void)aggregator_.record(now, i,
+                                 {CheckStatus::unknown, FaultClass::hard, {}, "no answer within its limit"});
+    }
+}
+
+void HealthScheduler::begin_due(Instant now, bool round_begins, SchedulerOutput& step) {
+    for (std::size_t i = 0; i < checks_.size(); ++i) {
+        auto& check = checks_[i];
+        if (now < check.due) continue;
+        move_past(check.due, check.interval, now);
+        if (check.running) continue;
+        const CheckRunId run_id{++runs_};
+        check.running = {run_id, now, now + check.limit};
+        if (round_begins) awaited_.insert(run_id);
+        step.begin.push_back({run_id, i, check.limit});
+    }
+}
+
+void HealthScheduler::close_if_over(Instant now, SchedulerOutput& step) {
+    if (open_ && awaited_.empty()) close(now, step);
+}
+
+void HealthScheduler::close(Instant now, SchedulerOutput& step) {
+    open_ = false;
+    awaited_.clear();
+    auto health = aggregator_.health(now);
+    step.again = reported_early_ && same_status(health, reported_);
+    step.health = reported_ = std::move(health);
+    step.ended = true;
+}
+
+void HealthScheduler::report_if_changed(Instant now, SchedulerOutput& step) {
+    auto health = aggregator_.health(now);
+    if (same_status(health, reported_)) return;
+    step.health = reported_ = std::move(health);
+    reported_early_ = open_;
+}
+
+}  // namespace conductor::control

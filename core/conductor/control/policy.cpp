@@ -1,0 +1,416 @@
+// The policy processes events and chooses the next action. The files policy_*.cpp carry the actions out.
+#include "core/conductor/control/policy.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+
+namespace conductor::control {
+
+void apply_go_compat(PolicySettings& settings) {
+    settings.yield_when_idle = false;
+    settings.rules.hold_partial = false;
+    // op-conductor transfers leadership whenever it is unhealthy. Elections are faster here, so without a small
+    // delay leadership would return several hundred times a second.
+    settings.transfer_rate.first = settings.transfer_rate.most = std::chrono::milliseconds{100};
+    settings.transfer_at_shutdown = false;
+    settings.rules.startup_grace = false;
+    settings.rules.start_after_failed_transfer = false;
+    settings.start.repairs = false;
+    settings.start.starts_on_empty_log = false;
+    settings.start.waits_for_peers = false;
+}
+
+Policy::Policy(PolicySettings settings, Instant now)
+    : settings_{std::move(settings)},
+      now_{now},
+      start_{settings_.start},
+      backoff_{settings_.backoff},
+      transfer_rate_{settings_.transfer_rate} {
+    s_.grace_from = now;
+    s_.paused = settings_.paused;
+    s_.ready = settings_.ready;
+    s_.active = settings_.active;
+    // As in op-conductor, the initial state is follower and healthy.
+    s_.prev = {false, true, s_.active == Active::yes};
+    prev_presumed_ = s_.active == Active::unknown;
+}
+
+Decision Policy::step(Instant now, const Event& event) {
+    now_ = now;
+    out_ = {};
+    s_.peers.expire(now);
+    std::visit([this](const auto& alternative) { on(alternative); }, event);
+    expire();
+    advance();
+    health_is_new_ = false;
+    out_.finished = finished_;
+    return std::move(out_);
+}
+
+// ---- events ------------------------------------------------------------------------------------------------
+
+void Policy::on(const RoleChanged& event) {
+    s_.hears_leader = event.leader_known || event.leads;
+    s_.leader_known = s_.leader_known || s_.hears_leader;
+    // A new term means that leadership was lost and regained between two events.
+    const bool new_term = event.leads && s_.leads && event.term != s_.term;
+    const bool lost = s_.leads && (!event.leads || new_term);
+    const bool gained = event.leads && (!s_.leads || new_term);
+    s_.term = event.term;
+    if (lost) leadership_lost();
+    if (gained) leadership_gained();
+}
+
+void Policy::leadership_lost() {
+    s_.leads = false;
+    // A transfer is counted here and not at its response, after which this member may still lead.
+    if (settle_until_ || (run_ && run_->transfer_begun())) transfer_rate_.handed_over(now_);
+    reset_backoff();
+    log(Level::info, "Leadership status changed", "leader_lost",
+        {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
+    start_.reset();
+    start_failure_.reset();
+    start_failing_since_.reset();
+    settle_until_.reset();
+    waived_ = false;
+    s_.sibling = s_.needs_restart = s_.transfer_failed = s_.wait_is_over = false;
+    s_.waiting_since.reset();
+
+    if (plan_ == Plan::start) abort_plan();
+    if (plan_ == Plan::yield) {
+        out_.counts.push_back({Counter::transfers, true});
+        abort_plan();
+    }
+    if (plan_ != Plan::hand_over) return;
+    // The transfer has succeeded or is no longer possible. A running stop continues as a plan of its own.
+    if (run_->transfer_begun() && !run_->transfer_ended()) out_.counts.push_back({Counter::transfers, true});
+    run_->leadership_lost();
+    abandon(raft_);
+    if (run_->ended()) return conclude_hand_over();
+    if (s_.stopping) return;
+    action_succeeded();
+    run_.reset();
+    plan_ = Plan::stop;
+    action_ = LoopAction::stop;
+    entry_ = s_.loop_state();
+}
+
+void Policy::leadership_gained() {
+    s_.leads = true;
+    reset_backoff();
+    log(Level::info, "Leadership status changed", "leader_gained",
+        {{"server", settings_.self.text()}, {"leader", true}, {"term", s_.term.value()}});
+    elected_idle_ = paused_or_not_ready();
+    yielded_ = warned_no_successor_ = false;
+    // Leadership has returned soon after a transfer, so that target counts as failed.
+    if (last_transfer_at_ && !last_target_.empty() && now_ - *last_transfer_at_ < settings_.target_memory)
+        failed_targets_[last_target_] = now_;
+    for (const auto& row : s_.peers.rows) {
+        if (!settings_.warn_active_sequencer || row.status.active != peer_status::Tristate::yes) continue;
+        // The start does not wait for that sequencer, because it cannot commit its blocks.
+        out_.counts.push_back({Counter::two_active, true});
+        log(Level::warn, "another sequencer is still active", "two_active", {{"peer", row.member.id.text()}});
+    }
+}
+
+void Policy::on(const HealthReported& event) {
+    const auto before = std::exchange(s_.health, event.health);
+    health_is_new_ = !event.again;
+    refresh_due_ = true;
+    if (event.again) return;
+    const auto error = event.health.healthy ? LogField{"error", nullptr} : LogField{"error", event.health.text};
+    log(Level::debug, "received health update", "", {{"server", settings_.self.text()}, error});
+    if (!event.health.healthy)
+        log(Level::error, "Sequencer is unhealthy", "unhealthy",
+            {{"server", settings_.self.text()}, {"err", event.health.text}});
+    if (event.health.healthy != before.healthy)
+        log(Level::info, "Health state changed", "health_changed",
+            {{"old", before.healthy}, {"new", event.health.healthy}});
+    if (event.health.healthy) {
+        s_.transfer_failed = s_.wait_is_over = false;
+        s_.waiting_since.reset();
+    }
+    if (event.health.healthy != before.healthy || event.health.fault != before.fault) reset_backoff();
+}
+
+void Policy::on(const PeersSeen& event) {
+    const auto same = [](const peer_status::PeerEntry& a, const peer_status::PeerEntry& b) {
+        return a.asked == b.asked && a.status.overridden == b.status.overridden &&
+               a.status.active == b.status.active;
+    };
+    // The obstacle to a start may be gone, so retry now. The backoff keeps its length, so that a flapping
+    // member cannot cause a busy loop.
+    const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
+    s_.peers = event.view;
+    s_.peers.expire(now_);
+    if (changed && start_failure_ && start_failure_->hold) retry_at_.reset();
+}
+
+void Policy::on(const HeadMoved& event) {
+    if (!newest_ || event.head.number > newest_->number) {
+        s_.progress_at = now_;
+        transfer_rate_.reset();
+    } else if (s_.leads && event.head != *newest_) {
+        // Only an operator's reset moves the head without raising it. Nodes above the new head are on the
+        // abandoned branch and must not prevent the start.
+        waived_ = true;
+    }
+    newest_ = event.head;
+}
+
+void Policy::on(const NodeReady&) {
+    // Earlier queries may have failed only because the driver or the node was still starting.
+    awaits_active_ = !s_.ready && s_.active == Active::unknown;
+    s_.ready = true;
+    s_.grace_from = now_;  // the startup grace period begins now
+    refresh_due_ = true;
+    reset_backoff();
+}
+
+void Policy::on(const MembershipChanged& event) {
+    if (event.in_cluster && !s_.in_cluster) s_.grace_from = now_;  // the grace period begins again
+    s_.in_cluster = event.in_cluster;
+}
+
+void Policy::on(const SiblingRefused&) {
+    // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
+    if (s_.leads && !paused_or_not_ready()) s_.sibling = true;
+}
+
+void Policy::on(const PauseRequest& event) {
+    s_.paused = true;
+    abort_plan();
+    finished_ = finished_ || s_.stopping;  // a paused member has nothing to do at shutdown
+    s_.waiting_since.reset();
+    reset_backoff();
+    out_.replies.push_back({event.request_id, {}});
+    answer_resumes("cannot resume because it was paused meanwhile");
+    log(Level::info, "OpConductor has been paused", "paused", {});
+}
+
+void Policy::on(const ResumeRequest& event) {
+    if (s_.stopping) {
+        out_.replies.push_back({event.request_id, "cannot resume because the conductor is stopping"});
+        return;
+    }
+    if (!s_.paused) {
+        out_.replies.push_back({event.request_id, {}});
+        log(Level::info, "OpConductor has been resumed", "resumed", {});
+        reset_backoff();
+        return;
+    }
+    // A query that began before the resume may return an outdated state.
+    if (refreshing()) abandon(node_);
+    resumes_.push_back(event.request_id);
+    issue(AskActive{});
+}
+
+void Policy::on(const WaivePeerCheckRequest& event) {
+    if (!s_.leads) {
+        out_.replies.push_back({event.request_id, "node is not the leader"});
+        return;
+    }
+    waived_ = true;
+    reset_backoff();
+    out_.replies.push_back({event.request_id, {}});
+    log(Level::warn, "the check of the peers is waived until the next start", "peers_waived", {});
+}
+
+void Policy::on(const StopRequest&) {
+    if (std::exchange(s_.stopping, true)) return;
+    const bool ends_stop = plan_ == Plan::stop && !s_.leads && settings_.transfer_at_shutdown;
+    if (!ends_stop) abort_plan();
+    answer_resumes("cannot resume because the conductor is stopping");
+    begin_shutdown();
+}
+
+void Policy::on(const Answered& event) {
+    for (auto* pending : {&node_, &raft_}) {
+        if (!*pending || (*pending)->call != event.call) continue;
+        const auto task = (*pending)->task;
+        pending->reset();
+        deliver(task, event.answer);
+        return;
+    }
+    // The call was abandoned, so its response is ignored.
+}
+
+void Policy::deliver(const Task& task, const Answer& answer) {
+    if (std::holds_alternative<AskActive>(task)) return active_reported(answer);
+    switch (plan_) {
+        case Plan::stop:
+            return stop_ended(answer);
+        case Plan::start:
+            return carry_out(start_.answered(now_, answer, start_inputs()));
+        case Plan::hand_over:
+        case Plan::yield:
+            return hand_over_answered(task, answer);
+        case Plan::none:
+            break;
+    }
+    CONDUCTOR_CHECK(plan_ != Plan::none);  // every other call belongs to a plan
+}
+
+/// Ends the backoff after a success or a change of state, because a failed action may work now.
+void Policy::reset_backoff() {
+    backoff_.reset();
+    retry_at_.reset();
+    errors_.reset();
+}
+
+// ---- time --------------------------------------------------------------------------------------------------
+
+// The policy enforces the time limits itself, so that a port that never responds cannot block it.
+void Policy::expire() {
+    for (auto* pending : {&node_, &raft_}) {
+        if (!*pending || now_ < (*pending)->deadline) continue;
+        const auto task = (*pending)->task;
+        abandon(*pending);
+        deliver(task, Failed{FailureKind::timed_out, "context deadline exceeded"});
+    }
+    if (start_wait_ && now_ >= *start_wait_) {
+        start_wait_.reset();
+        carry_out(start_.waited());
+    }
+    if (run_) carry_out(run_->tick(now_));
+    if (settle_until_ && now_ >= *settle_until_) settle_until_.reset();
+    if (shutdown_deadline_ && now_ >= *shutdown_deadline_) {
+        abort_plan();
+        finished_ = true;
+    }
+}
+
+std::optional<Instant> Policy::next_deadline() const {
+    if (finished_) return std::nullopt;
+    std::optional<Instant> next;
+    const auto consider = [&](const std::optional<Instant>& when) {
+        if (when && (!next || *when < *next)) next = when;
+    };
+    if (node_) consider(node_->deadline);
+    if (raft_) consider(raft_->deadline);
+    consider(start_wait_);
+    if (run_) consider(run_->next_deadline());
+    consider(shutdown_deadline_);
+    for (const auto& row : s_.peers.rows) consider(row.expires);
+    if (s_.stopping && plan_ == Plan::none) consider(retry_at_);
+    if (paused_or_not_ready() || s_.stopping) return next;
+    consider(retry_at_);
+    consider(recheck_at_);
+    consider(settle_until_);
+    return next;
+}
+
+// ---- the next action ----------------------------------------------------------------------------------------
+
+void Policy::advance() {
+    if (finished_) return;
+    if (s_.stopping) {
+        // During shutdown only a failed stop is retried.
+        if (plan_ == Plan::none && (!retry_at_ || now_ >= *retry_at_)) begin_stop(LoopAction::stop);
+        return;
+    }
+    if (paused_or_not_ready()) return while_idle();
+    if (s_.leads) s_.started_by = StartedBy::loop;
+    if (s_.leads && awaits_active_) {
+        if (!node_) issue(AskActive{});
+        return;
+    }
+
+    s_.transfer_held_until = transfer_held_until();
+    const auto choice = next_action(now_, s_, settings_.rules);
+    recheck_at_ = choice.recheck_at;
+    cancel_outdated_plan(choice);
+    if (plan_ != Plan::none) return;
+    if (settle_until_ || (retry_at_ && now_ < *retry_at_)) return refresh_if_due();
+    retry_at_.reset();
+    apply_choice(choice);
+}
+
+void Policy::while_idle() {
+    recheck_at_.reset();
+    consider_yield();
+    refresh_if_due();
+}
+
+// A plan continues only while the state table still asks for that kind of action.
+void Policy::cancel_outdated_plan(const Choice& choice) {
+    const bool starting = choice.action == LoopAction::start || choice.action == LoopAction::start_stalled;
+    if (plan_ == Plan::start && !starting) abort_plan();
+    if (plan_ == Plan::start && action_ != choice.action) {
+        // The start counts as begun in the new row. If the chain has stalled meanwhile, the leader then waits
+        // for health after the start.
+        action_ = choice.action;
+        entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
+    }
+    // If leadership has returned during a stop, the stop gets `stop_soft_timeout` instead of the full
+    // `node_limit`.
+    const bool stopping = choice.action == LoopAction::stop || choice.action == LoopAction::stop_sibling;
+    if (plan_ == Plan::stop && !stopping && s_.leads && node_)
+        node_->deadline = std::min(node_->deadline, now_ + settings_.stop_soft_timeout);
+}
+
+void Policy::apply_choice(const Choice& choice) {
+    if (choice.ends_wait) s_.wait_is_over = true;
+    if (choice.action != LoopAction::wait) s_.waiting_since.reset();
+    action_ = choice.action;
+    entry_ = choice.keeps_prev ? s_.prev : s_.loop_state();
+    switch (choice.action) {
+        case LoopAction::follow_unhealthy:
+            if (health_is_new_)
+                log(Level::error, "server (follower) is not healthy", "follower_unhealthy",
+                    {{"server", settings_.self.text()}});
+            [[fallthrough]];
+        case LoopAction::follow:
+        case LoopAction::sequence:
+            if (s_.leads) transfer_rate_.reset();
+            action_succeeded();
+            return refresh_if_due();
+        case LoopAction::grace:
+        case LoopAction::leave_running:
+        case LoopAction::hold_partial:
+        case LoopAction::hold_fault:
+        case LoopAction::hold_leadership:
+            return refresh_if_due();
+        case LoopAction::wait: {
+            const std::string waiting = "waiting for sequencing to become healthy by itself";
+            if (!s_.waiting_since) {
+                s_.waiting_since = now_;
+                recheck_at_ = next_action(now_, s_, settings_.rules).recheck_at;
+            }
+            log_failed_step(waiting, "waiting");
+            return refresh_if_due();
+        }
+        case LoopAction::ask_active:
+            if (!refreshing()) issue(AskActive{});
+            return;
+        case LoopAction::stop:
+        case LoopAction::stop_sibling:
+            return begin_stop(choice.action);
+        case LoopAction::start:
+        case LoopAction::start_stalled:
+            return begin_start(choice.action);
+        case LoopAction::transfer:
+        case LoopAction::hand_over:
+            log(Level::debug, "entering action with status", "", {{"status", to_text(entry_)}});
+            return begin_hand_over(Cause::unhealthy);
+    }
+}
+
+// Asks the node whether it sequences: after every round of health checks, and after a stop.
+void Policy::refresh_if_due() {
+    if (!refresh_due_ || node_) return;
+    issue(AskActive{});
+}
+
+bool Policy::refreshing() const {
+    return node_ && std::holds_alternative<AskActive>(node_->task);
+}
+
+bool Policy::start_wedged(Instant now) const {
+    return (start_failing_since_ && now - *start_failing_since_ > settings_.wedged_after) ||
+           (start_failure_ && start_failure_->alarm);
+}
+
+}  // namespace conductor::control

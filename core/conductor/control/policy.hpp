@@ -1,0 +1,255 @@
+// The control loop as a state machine: step(now, event) → decision (docs/design/control-loop.md). It keeps the
+// sequencer in step with leadership. state_table chooses the action, sequencer_start and handover carry it out,
+// and backoff delays retries. ControlLoop makes the calls and passes their results in. The policy uses no
+// clock, network or entropy, and never waits, so a pause takes effect in the step that receives it. Pure; core
+// thread. Copies are independent.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/conductor/control/action.hpp"
+#include "core/conductor/control/backoff.hpp"
+#include "core/conductor/control/describe.hpp"
+#include "core/conductor/control/handover.hpp"
+#include "core/conductor/control/sequencer_start.hpp"
+#include "core/conductor/control/state_table.hpp"
+#include "core/conductor/control/transfer_rate_limit.hpp"
+#include "core/lib/base/clock.hpp"
+
+namespace conductor::control {
+
+/// Identifies an operator's request. The caller chooses it and never reuses it.
+using OperatorRequestId = Ordinal<struct OperatorRequestIdTag>;
+
+struct PolicySettings {
+    ServerId self;
+    bool paused{false};  ///< at start
+    bool ready{true};    ///< at start; if false, NodeReady follows
+    Active active{Active::unknown};
+    LoopRules rules;
+    StartSettings start;
+    BackoffSettings backoff;
+    TransferRateSettings transfer_rate;
+    bool yield_when_idle{true};                           ///< `paused.yield-leadership`
+    bool transfer_at_shutdown{true};                      ///< `shutdown.transfer-leadership`
+    bool warn_active_sequencer{true};                     ///< warn about another active sequencer
+    Duration stop_soft_timeout{std::chrono::seconds{1}};  ///< `control.stop-soft-timeout`
+    Duration node_limit{std::chrono::seconds{10}};        ///< `node.rpc-timeout`: one call to the node
+    Duration refresh_limit{std::chrono::seconds{5}};      ///< for AskActive
+    Duration confirm_limit{std::chrono::seconds{5}};      ///< `raft.apply-timeout`
+    Duration transfer_limit{std::chrono::seconds{5}};     ///< `raft.transfer-timeout`
+    Duration rank_limit{std::chrono::milliseconds{500}};
+    Duration settle_limit{std::chrono::seconds{1}};  ///< for stepping down after a successful transfer
+    Duration shutdown_limit{std::chrono::seconds{5}};
+    Duration wedged_after{std::chrono::seconds{10}};   ///< failing starts raise `start_wedged` after this
+    Duration target_memory{std::chrono::seconds{30}};  ///< a failed transfer target is avoided this long
+};
+/// Applies `compat=go`: turns off the rules that op-conductor lacks, except those that protect data.
+void apply_go_compat(PolicySettings& settings);
+
+// ---- events ------------------------------------------------------------------------------------------------
+
+struct Tick {};  ///< next_deadline() has come
+struct RoleChanged {
+    bool leads{false};
+    Term term;
+    bool leader_known{false};  ///< this member or another is known to lead now
+};
+/// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
+/// sequences.
+struct HealthReported {
+    HealthStatus health;
+    bool again{false};  ///< already reported in this round, so it is not logged again
+};
+struct PeersSeen {
+    peer_status::View view;
+};
+struct HeadMoved {
+    Head head;
+};  ///< the replicated head, as applied here
+/// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
+struct NodeReady {};
+struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
+struct MembershipChanged {
+    bool in_cluster{true};
+};
+struct StartedByHand {};  ///< the previous process left a sequencer running that it had not started
+struct OverrideSet {
+    bool on{false};
+};
+struct PauseRequest {
+    OperatorRequestId request_id;
+};
+struct ResumeRequest {
+    OperatorRequestId request_id;
+};
+struct WaivePeerCheckRequest {
+    OperatorRequestId request_id;
+};
+struct StopRequest {};  ///< shut down; answered by Decision::finished
+struct Answered {
+    Call call;
+    Answer answer;
+};
+using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
+                           MembershipChanged, StartedByHand, OverrideSet, PauseRequest, ResumeRequest,
+                           WaivePeerCheckRequest, StopRequest, Answered>;
+
+// ---- decisions ---------------------------------------------------------------------------------------------
+
+struct Reply {
+    OperatorRequestId request_id;
+    std::string error;  ///< empty on success
+};
+
+/// The caller carries these out in the order of the members.
+struct Decision {
+    std::vector<Call> abandon;  ///< calls to cancel; their responses are ignored
+    std::vector<Reply> replies;
+    std::vector<Action> actions;  ///< at most one per CallTarget is in flight
+    std::vector<Line> lines;
+    std::vector<Count> counts;
+    bool finished{false};  ///< the shutdown is complete, and the process may exit
+};
+
+class Policy {
+public:
+    Policy(PolicySettings settings, Instant now);
+
+    [[nodiscard]] Decision step(Instant now, const Event& event);
+    /// The latest time for the next Tick, which may be in the past. Empty if there is no deadline.
+    [[nodiscard]] std::optional<Instant> next_deadline() const;
+    /// Reports the time of the last message from the leader, for the following steps.
+    void set_leader_contact(Instant at) { s_.leader_contact = at; }
+
+    [[nodiscard]] const Situation& situation() const { return s_; }
+    /// The failure of the last start; empty if it succeeded or there was none in this term.
+    [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return start_failure_; }
+    /// Starts have been failing for `wedged_after`, or the failure needs an operator.
+    [[nodiscard]] bool start_wedged(Instant now) const;
+    /// The state relative to `now`: policies with equal texts behave equally. Defined in
+    /// tests/model/fingerprint.cpp.
+    [[nodiscard]] std::string fingerprint(Instant now) const;
+
+private:
+    enum class Plan : std::uint8_t { none, stop, start, hand_over, yield };
+    struct PendingCall {
+        Call call;
+        Task task;
+        Instant deadline;
+    };
+
+    // Events (policy.cpp).
+    void on(const Tick&) {}
+    void on(const RoleChanged& event);
+    void on(const HealthReported& event);
+    void on(const PeersSeen& event);
+    void on(const HeadMoved& event);
+    void on(const NodeReady&);
+    void on(const SiblingRefused&);
+    void on(const MembershipChanged& event);
+    void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
+    void on(const OverrideSet& event) { s_.overridden = event.on; }
+    void on(const PauseRequest& event);
+    void on(const ResumeRequest& event);
+    void on(const WaivePeerCheckRequest& event);
+    void on(const StopRequest&);
+    void on(const Answered& event);
+    void leadership_lost();
+    void leadership_gained();
+    void reset_backoff();
+    void expire();
+    void deliver(const Task& task, const Answer& answer);
+
+    // The choice of the next action (policy.cpp).
+    void advance();
+    void while_idle();
+    void cancel_outdated_plan(const Choice& choice);
+    void apply_choice(const Choice& choice);
+    void refresh_if_due();
+
+    // Actions (policy_sequencer.cpp, policy_transfer.cpp).
+    void begin_stop(LoopAction action);
+    void stop_ended(const Answer& answer);
+    void begin_start(LoopAction action);
+    void carry_out(StartStep step);
+    void started(const Started& started);
+    void refused(const StartFailure& refusal);
+    /// If `targets` is empty, the transfer strategy ranks the voters.
+    void begin_hand_over(Cause cause, std::vector<ServerId> targets = {});
+    void carry_out(HandOverStep step);
+    void hand_over_answered(const Task& task, const Answer& answer);
+    void conclude_hand_over();
+    /// The end of the rate limit on transfers; empty if a transfer is allowed now.
+    [[nodiscard]] std::optional<Instant> transfer_held_until() const;
+    void consider_yield();
+    void begin_shutdown();
+    void active_reported(const Answer& answer);
+    /// Records the result of a stop in state, metrics and log. Returns the error, if any.
+    std::string note_stop(const Answer& answer);
+
+    // Calls, retries and log lines (policy_calls.cpp).
+    void issue(Task task);
+    void abandon(std::optional<PendingCall>& pending);
+    void abort_plan();
+    void answer_resumes(const std::string& error);
+    void action_succeeded();
+    void action_failed(const std::string& error, const char* action, const char* reason);
+    void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
+    void log_step(const char* message, const char* event);
+    void log_failed_step(const std::string& error, const char* event);
+    [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
+    [[nodiscard]] bool refreshing() const;
+    [[nodiscard]] StartInputs start_inputs() const { return {s_.term, s_.peers, waived_, newest_}; }
+    [[nodiscard]] Duration limit_of(const Task& task) const;
+    [[nodiscard]] std::vector<FailedTarget> failed_targets() const;
+
+    PolicySettings settings_;
+    Situation s_;
+    Instant now_;
+    Decision out_;
+    std::uint64_t calls_{0};
+
+    Plan plan_{Plan::none};
+    LoopAction action_{LoopAction::follow};  ///< the action that the plan carries out
+    LoopState entry_;                        ///< the state in which that action began
+    std::optional<PendingCall> node_;
+    std::optional<PendingCall> raft_;
+    SequencerStart start_;
+    std::optional<Instant> start_wait_;
+    std::optional<HandOverRun> run_;
+
+    Backoff backoff_;
+    TransferRateLimit transfer_rate_;
+    std::optional<Instant> retry_at_;
+    std::optional<Instant> recheck_at_;
+    std::optional<Instant> settle_until_;
+    std::optional<Instant> shutdown_deadline_;
+    bool finished_{false};
+    bool refresh_due_{true};
+    bool awaits_active_{false};  ///< a leader does not act until the first query after NodeReady has ended
+    bool stop_denied_{false};    ///< the node confirmed a stop but kept sequencing
+    bool health_is_new_{false};
+    std::vector<OperatorRequestId> resumes_;
+    std::optional<Head> newest_;
+    bool waived_{false};
+
+    bool prev_presumed_{false};  ///< `prev.active` is a guess until the node responds
+    bool elected_idle_{false};   ///< elected while paused or not ready
+    bool yielded_{false};        ///< has tried to yield in this term
+    bool warned_no_successor_{false};
+    std::map<ServerId, Instant> failed_targets_;
+    ServerId last_target_;
+    std::optional<Instant> last_transfer_at_;
+
+    std::optional<StartFailure> start_failure_;
+    std::optional<Instant> start_failing_since_;
+    RepeatFilter errors_;
+};
+
+}  // namespace conductor::control

@@ -1,0 +1,109 @@
+// The policy issues and abandons calls, schedules retries, and logs the result of an action.
+#include <utility>
+
+#include "core/conductor/control/policy.hpp"
+#include "core/lib/base/check.hpp"
+
+namespace conductor::control {
+
+void Policy::issue(Task task) {
+    const auto target = target_of(task);
+    auto& pending = target == CallTarget::node ? node_ : raft_;
+    if (target == CallTarget::node && refreshing()) abandon(node_);  // any call replaces AskActive
+    CONDUCTOR_CHECK(!pending.has_value());
+
+    const bool starts = std::holds_alternative<StartSequencer>(task);
+    const bool stops = std::holds_alternative<StopSequencer>(task);
+    if (starts || stops) CONDUCTOR_CHECK(!paused_or_not_ready());  // invariant "quiet pause"
+    if (starts) CONDUCTOR_CHECK(s_.leads);                         // invariant "confirmed start"
+    if (std::holds_alternative<AskActive>(task)) refresh_due_ = false;
+    if (starts) log_step("starting sequencer", "seq_start");
+    if (stops) log_step("stopping sequencer", "seq_stop");
+    if (std::holds_alternative<PostPayload>(task)) log(Level::debug, "posting unsafe head to op-node", "", {});
+    const auto limit = limit_of(task);
+    pending = PendingCall{Call{++calls_}, std::move(task), now_ + limit};
+    out_.actions.push_back({pending->call, pending->task, limit});
+}
+
+Duration Policy::limit_of(const Task& task) const {
+    if (target_of(task) == CallTarget::node)
+        return std::holds_alternative<AskActive>(task) ? settings_.refresh_limit : settings_.node_limit;
+    if (std::holds_alternative<RankTargets>(task)) return settings_.rank_limit;
+    if (std::holds_alternative<TransferLeadership>(task)) return settings_.transfer_limit;
+    return settings_.confirm_limit;
+}
+
+void Policy::abandon(std::optional<PendingCall>& pending) {
+    if (!pending) return;
+    // A call from the current step has not been made yet, so it is simply removed.
+    const auto is_this_call = [&](const Action& action) { return action.call == pending->call; };
+    if (std::erase_if(out_.actions, is_this_call) == 0) out_.abandon.push_back(pending->call);
+    pending.reset();
+}
+
+void Policy::abort_plan() {
+    if (node_ && (std::holds_alternative<StartSequencer>(node_->task) ||
+                  std::holds_alternative<StopSequencer>(node_->task))) {
+        s_.active = Active::unknown;
+        refresh_due_ = true;
+        log(Level::warn, "call to the sequencer was given up, its outcome is unknown", "",
+            {{"action", std::string{name_of(node_->task)}}});
+    }
+    abandon(node_);
+    abandon(raft_);
+    start_wait_.reset();
+    start_.abandon();
+    run_.reset();
+    plan_ = Plan::none;
+}
+
+void Policy::answer_resumes(const std::string& error) {
+    for (const auto request : std::exchange(resumes_, {})) out_.replies.push_back({request, error});
+}
+
+void Policy::action_succeeded() {
+    reset_backoff();
+    if (entry_ == s_.prev) return;
+    log(Level::info, "state changed", "state_changed",
+        {{"prev_state", to_text(s_.prev)}, {"new_state", to_text(entry_)}});
+    out_.counts.push_back({.counter = Counter::state_changes, .success = true, .loop_state = entry_});
+    s_.prev = entry_;
+    prev_presumed_ = false;
+}
+
+void Policy::action_failed(const std::string& error, const char* action, const char* reason) {
+    const bool produces = s_.leads && s_.health.healthy && s_.active == Active::yes;
+    const bool other_leads = !s_.leads && s_.hears_leader;
+    const bool has_time = (produces || other_leads) && !s_.stopping;
+    retry_at_ = now_ + backoff_.next(has_time ? Urgency::tolerable : Urgency::halted);
+    out_.counts.push_back(
+        {.counter = Counter::failures, .success = false, .loop_state = {}, .action = action, .reason = reason});
+    log(Level::debug, "exiting action with status and error", "",
+        {{"status", to_text(entry_)}, {"err", error}});
+    log_failed_step(error, "step_failed");
+}
+
+void Policy::log_failed_step(const std::string& error, const char* event) {
+    const auto held = errors_.pass(now_, error);
+    if (!held) return;
+    const LogField err{"err", error};
+    const LogField status{"status", to_text(entry_)};
+    const auto fields =
+        *held == 0 ? std::vector{err, status} : std::vector{err, status, LogField{"repeated", *held}};
+    log(Level::error, "failed to execute step, queueing another one to retry", event, fields);
+}
+
+void Policy::log(Level level, const char* message, const char* event, std::vector<LogField> fields) {
+    out_.lines.push_back({level, message, event, std::move(fields)});
+}
+
+void Policy::log_step(const char* message, const char* event) {
+    const auto loop_state = s_.loop_state();
+    log(Level::info, message, event,
+        {{"server", settings_.self.text()},
+         {"leader", loop_state.leader},
+         {"healthy", loop_state.healthy},
+         {"active", loop_state.active}});
+}
+
+}  // namespace conductor::control

@@ -1,0 +1,455 @@
+#include "core/conductor/control/sequencer_start.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+
+namespace conductor::control {
+
+namespace {
+
+constexpr const char* mismatch = "unsafe head mismatch";
+
+const Failed* failure_in(const Answer& answer) {
+    return std::get_if<Failed>(&answer);
+}
+
+// The result of a successful call. Its type follows from the call (action.hpp).
+template <class T>
+const T& result_in(const Answer& answer) {
+    CONDUCTOR_CHECK(std::holds_alternative<T>(answer));
+    return std::get<T>(answer);
+}
+
+// True if the node responded with an error, so it has certainly not started.
+bool certain(FailureKind kind) {
+    return kind == FailureKind::remote_error || kind == FailureKind::refused ||
+           kind == FailureKind::bad_config || kind == FailureKind::unsupported;
+}
+
+// The voter whose node has the highest block above `floor`; null if there is none.
+const peer_status::PeerEntry* highest_voter_above(const peer_status::View& peers, BlockNumber floor) {
+    const peer_status::PeerEntry* highest = nullptr;
+    for (const auto& row : peers.rows) {
+        if (!row.member.voter || !row.status.head || row.status.head->number <= floor) continue;
+        highest = &row;
+        floor = row.status.head->number;
+    }
+    return highest;
+}
+
+}  // namespace
+
+StartStep SequencerStart::begin(const StartInputs& inputs) {
+    replicated_.reset();
+    postable_from_.reset();
+    const auto held = peer_obstacle(inputs);
+    return {held ? refuse(*held) : confirm(), {}};
+}
+
+StartStep SequencerStart::answered(Instant now, const Answer& answer, const StartInputs& inputs) {
+    auto action = next_step(now, answer, inputs);
+    return {std::move(action), std::exchange(lines_, {})};
+}
+
+StartAction SequencerStart::next_step(Instant now, const Answer& answer, const StartInputs& inputs) {
+    switch (phase_) {
+        case Phase::confirming:
+            return confirmed(answer, inputs);
+        case Phase::reading_head:
+            return head_read(now, answer, inputs);
+        case Phase::reading_block:
+            return block_read(answer, inputs);
+        case Phase::posting:
+            return posted(now, answer, inputs);
+        case Phase::inserting:
+            return inserted(now, answer, inputs);
+        case Phase::fetching:
+            return fetched(answer);
+        case Phase::committing:
+            return committed(answer);
+        case Phase::starting:
+            return started(answer);
+        case Phase::idle:
+            break;
+    }
+    CONDUCTOR_CHECK(phase_ != Phase::idle);  // every response belongs to an attempt
+    return {};
+}
+
+StartStep SequencerStart::waited() const {
+    CONDUCTOR_CHECK(phase_ == Phase::inserting);
+    return {Task{AskHead{}}, {}};
+}
+
+void SequencerStart::reset() {
+    phase_ = Phase::idle;
+    behind_since_.reset();
+    too_large_.reset();
+    warned_unknown_ = false;
+}
+
+// Confirms leadership and the replicated head by a read-index request. This is repeated after every repair,
+// because both may have changed meanwhile.
+StartAction SequencerStart::confirm() {
+    phase_ = Phase::confirming;
+    return Task{ConfirmLeadership{}};
+}
+
+StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& inputs) {
+    const std::string prefix = "unable to retrieve unsafe head from consensus: ";
+    if (const auto* failed = failure_in(answer))
+        return refuse(
+            {.why = StartRefusal::unconfirmed, .text = prefix + "failed to apply barrier: " + failed->text});
+    const auto& confirmed = result_in<Confirmed>(answer);
+    if (confirmed.term != inputs.term)
+        return refuse({.why = StartRefusal::unconfirmed, .text = prefix + "leadership changed meanwhile"});
+    replicated_ = confirmed.head;
+    postable_from_ = confirmed.postable_from;
+    if (!replicated_ && !settings_.starts_on_empty_log)
+        return refuse({.why = StartRefusal::no_unsafe_head, .text = "no unsafe head"});
+    phase_ = Phase::reading_head;
+    return Task{AskHead{}};
+}
+
+StartAction SequencerStart::head_read(Instant now, const Answer& answer, const StartInputs& inputs) {
+    if (const auto* failed = failure_in(answer))
+        return refuse({.why = StartRefusal::head_unreadable,
+                       .text = "failed to get latest unsafe block from EL during compareUnsafeHead phase: " +
+                               failed->text,
+                       .alarm = failed->kind == FailureKind::bad_config});
+    node_ = result_in<HeadIs>(answer).head;
+    if (settings_.waits_for_peers) warn_unknown(inputs);
+    return replicated_ ? compare(now, inputs) : from_empty(now, inputs);
+}
+
+StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
+    const auto& head = *replicated_;
+    lines_.push_back({Level::debug,
+                      "comparing unsafe head",
+                      "",
+                      {{"consensus", head.number.value()}, {"node", node_.number.value()}}});
+    if (head.hash == node_.hash) behind_since_.reset();
+
+    // A voter can be above the replicated head only after an override, and those blocks must not be lost
+    // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
+    // itself.
+    if (settings_.waits_for_peers && !inputs.waived) {
+        if (const auto* highest = highest_voter_above(inputs.peers, std::max(head.number, node_.number))) {
+            const StartFailure because{
+                .why = StartRefusal::peer_ahead,
+                .text = "voter " + highest->member.id.text() + " is above the replicated head",
+                .blocked_by = {highest->member.id},
+                .hold = true,
+                .alarm = true};
+            if (auto hand_over = transfer_to(now, {highest}, because)) return *hand_over;
+            return refuse(because);
+        }
+    }
+
+    if (head.hash == node_.hash) return start(inputs, head);
+    lines_.push_back({Level::warn,
+                      "latest unsafe block in consensus is not the same as the one in op-node",
+                      "head_mismatch",
+                      {{"consensus_hash", to_hex(head.hash)},
+                       {"consensus_num", head.number.value()},
+                       {"node_hash", to_hex(node_.hash)},
+                       {"node_num", node_.number.value()}}});
+    if (node_.number < head.number) return repair_gap(now, inputs);
+    if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
+    if (node_.number == head.number) return on_fork();
+    phase_ = Phase::reading_block;
+    return Task{AskBlock{head.number}};
+}
+
+// No payload was ever committed, so only the members know where the chain stands. Every voter must have
+// reported, unless the operator has waived the check (docs/design/control-loop.md#empty-log).
+StartAction SequencerStart::from_empty(Instant now, const StartInputs& inputs) {
+    StartFailure refusal{
+        .why = StartRefusal::no_unsafe_head, .text = "no unsafe head", .hold = true, .alarm = true};
+    if (node_.hash == BlockHash{}) return refuse(refusal);  // the node is not initialized yet
+
+    std::vector<ServerId> silent;
+    std::vector<ServerId> active;
+    for (const auto& row : inputs.peers.rows) {
+        if (!row.member.voter) continue;
+        const auto& status = row.status;
+        if (status.active == peer_status::Tristate::yes) active.push_back(row.member.id);
+        if (!status.head || status.active == peer_status::Tristate::unknown ||
+            status.overridden == peer_status::Tristate::unknown)
+            silent.push_back(row.member.id);
+        if (status.head && status.head->number == node_.number && status.head->hash != node_.hash)
+            refusal.blocked_by.push_back(row.member.id);
+    }
+    if (!active.empty()) {
+        refusal.why = StartRefusal::peer_active;
+        refusal.blocked_by = active;
+        return refuse(refusal);
+    }
+    if (const auto* highest = highest_voter_above(inputs.peers, node_.number)) {
+        refusal.why = StartRefusal::peer_ahead;
+        refusal.blocked_by = {highest->member.id};
+        if (auto hand_over = transfer_to(now, {highest}, refusal)) return *hand_over;
+        return refuse(refusal);
+    }
+    if (!silent.empty() && !inputs.waived) {
+        refusal.blocked_by = silent;
+        return refuse(refusal);
+    }
+    if (!refusal.blocked_by.empty()) return refuse(refusal);
+    return start(inputs, node_);
+}
+
+// Posts the missing payloads in ascending order, if the log has all of them.
+StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
+    if (!behind_since_) behind_since_ = now;
+    const auto gap = replicated_->number.value() - node_.number.value();
+    const auto next = node_.number.next();
+    if (!settings_.repairs) {
+        if (gap == 1) return post_next(next);
+        return refuse({.why = StartRefusal::behind, .text = mismatch});
+    }
+    const bool in_log = postable_from_ && *postable_from_ <= next;
+    const bool node_accepts = !too_large_ || *too_large_ < next;
+    const bool can_post = in_log && node_accepts;
+    if (can_post && gap <= settings_.depth) return post_next(next);
+    const bool can_post_all = can_post && settings_.depth > 1;  // a depth of 1 asks for op-conductor's rule
+    if (can_post_all && !voter_may_be_above_node(inputs)) return post_next(next);
+
+    const bool overdue = now - *behind_since_ >= settings_.catchup_timeout;
+    const StartFailure because{.why = node_accepts ? StartRefusal::behind : StartRefusal::post_too_large,
+                               .text = mismatch,
+                               .alarm = overdue || !node_accepts};
+    // If the node refuses a payload, leadership is transferred at once. Otherwise gossip gets
+    // `control.catchup-timeout` first.
+    if (overdue || !node_accepts) {
+        if (auto hand_over = to_voter_at_head(now, inputs, because)) return *hand_over;
+        if (auto hand_over = to_nearer_voter(now, inputs, because)) return *hand_over;
+        if (can_post_all) return post_next(next);
+    }
+    return refuse(because);
+}
+
+// If no voter is above this node, gossip cannot deliver the missing blocks. This happens after a long outage:
+// op-node publishes no block older than a minute, so if the catching-up sequencer is lost, its blocks exist
+// only in the log. An op-conductor, or a voter that has never responded, reports no head but usually has the
+// blocks.
+bool SequencerStart::voter_may_be_above_node(const StartInputs& inputs) const {
+    return std::ranges::any_of(inputs.peers.rows, [&](const peer_status::PeerEntry& row) {
+        const auto& status = row.status;
+        const bool above = status.head && status.head->number > node_.number;
+        const bool head_unknown = status.protocol == peer_status::Protocol::go || !row.age;
+        return row.member.voter && (above || head_unknown);
+    });
+}
+
+StartAction SequencerStart::post_next(BlockNumber number) {
+    phase_ = Phase::posting;
+    posting_ = number;
+    return Task{PostPayload{number}};
+}
+
+StartAction SequencerStart::posted(Instant now, const Answer& answer, const StartInputs& inputs) {
+    if (const auto* failed = failure_in(answer)) {
+        lines_.push_back({Level::error,
+                          "failed to post unsafe head payload envelope to op-node",
+                          "post_failed",
+                          {{"err", failed->text}}});
+        if (failed->kind != FailureKind::refused)
+            return refuse({.why = StartRefusal::post_failed, .text = failed->text});
+        if (failed->text.find("bad block hash") != std::string::npos)
+            return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
+        too_large_ = posting_;
+        return repair_gap(now, inputs);
+    }
+    // op-conductor starts at once, although the node usually refuses because the payload is not its head yet.
+    if (!settings_.repairs) return start(inputs, *replicated_);
+    phase_ = Phase::inserting;
+    insert_until_ = now + settings_.insert_limit;
+    return Task{AskHead{}};
+}
+
+// A long repair takes minutes. It is decided again after each block, because a voter with all blocks may have
+// returned.
+StartAction SequencerStart::inserted(Instant now, const Answer& answer, const StartInputs& inputs) {
+    if (const auto* head = std::get_if<HeadIs>(&answer)) {
+        node_ = head->head;
+        if (node_.number >= posting_)
+            return node_.number >= replicated_->number ? confirm() : repair_gap(now, inputs);
+    }
+    if (now >= insert_until_) return refuse({.why = StartRefusal::not_inserted, .text = mismatch});
+    return WaitUntil{std::min(now + settings_.poll_period, insert_until_)};
+}
+
+// The node is above the replicated head. Its newest block may be committed if the replicated head is an
+// ancestor of it.
+StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs) {
+    if (const auto* failed = failure_in(answer)) {
+        if (failed->kind == FailureKind::not_found) return on_fork();
+        return refuse({.why = StartRefusal::head_unreadable,
+                       .text = "failed to get block of the replicated head from EL: " + failed->text});
+    }
+    if (result_in<HeadIs>(answer).head.hash != replicated_->hash) {
+        if (!every_voter_has_node_head(inputs)) return on_fork();
+        lines_.push_back({Level::warn,
+                          "no voter's node has the replicated head, continuing on the head that all have",
+                          "head_superseded",
+                          {{"consensus_hash", to_hex(replicated_->hash)},
+                           {"consensus_num", replicated_->number.value()},
+                           {"node_hash", to_hex(node_.hash)},
+                           {"node_num", node_.number.value()}}});
+    }
+    phase_ = Phase::fetching;
+    return Task{FetchPayload{node_}};
+}
+
+// A commit that failed when the majority was lost stays in the log, and is committed when the majority returns.
+// By then an overridden sequencer may have replaced that block. All voters must agree on the new head, because
+// this node alone could belong to another chain.
+bool SequencerStart::every_voter_has_node_head(const StartInputs& inputs) const {
+    const auto& rows = inputs.peers.rows;
+    const auto agrees = [&](const peer_status::PeerEntry& row) {
+        return !row.member.voter || row.status.head == node_;
+    };
+    return std::ranges::any_of(rows, [](const peer_status::PeerEntry& row) { return row.member.voter; }) &&
+           std::ranges::all_of(rows, agrees);
+}
+
+StartAction SequencerStart::fetched(const Answer& answer) {
+    if (const auto* failed = failure_in(answer))
+        return refuse({.why = StartRefusal::payload_unavailable,
+                       .text = "the local head is ahead and its payload cannot be read: " + failed->text,
+                       .alarm = true});
+    phase_ = Phase::committing;
+    return Task{CommitPayload{node_}};
+}
+
+StartAction SequencerStart::committed(const Answer& answer) {
+    if (const auto* failed = failure_in(answer))
+        return refuse(
+            {.why = StartRefusal::commit_failed, .text = "failed to commit the local head: " + failed->text});
+    return confirm();
+}
+
+StartAction SequencerStart::on_fork() {
+    return refuse({.why = StartRefusal::fork, .text = mismatch, .alarm = true});
+}
+
+StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
+    // A member may have reported an override since this attempt began.
+    if (const auto held = peer_obstacle(inputs)) return refuse(*held);
+    if (inputs.newest && (!replicated_ || inputs.newest->number > replicated_->number)) return confirm();
+    phase_ = Phase::starting;
+    return Task{StartSequencer{head.hash}};
+}
+
+StartAction SequencerStart::started(const Answer& answer) {
+    if (const auto* failed = failure_in(answer))
+        return refuse({.why = StartRefusal::start_failed,
+                       .text = "failed to start sequencer: " + failed->text,
+                       .alarm = failed->kind == FailureKind::bad_config,
+                       .outcome_unknown = !certain(failed->kind)});
+    const Started started{result_in<Done>(answer).already, replicated_ ? replicated_->hash : node_.hash};
+    reset();
+    return started;
+}
+
+// An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
+std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inputs) const {
+    if (!settings_.waits_for_peers) return std::nullopt;
+    if (!inputs.peers.first_poll_ended())
+        return StartFailure{.why = StartRefusal::no_first_poll,
+                            .text = "peers have not been asked yet whether they are overridden",
+                            .hold = true};
+    StartFailure refusal{.why = StartRefusal::peer_overridden,
+                         .text = "another conductor is overridden:",
+                         .hold = true,
+                         .alarm = true};
+    for (const auto& row : inputs.peers.rows) {
+        if (row.status.overridden != peer_status::Tristate::yes) continue;
+        refusal.blocked_by.push_back(row.member.id);
+        refusal.text += " " + row.member.id.text();
+    }
+    if (refusal.blocked_by.empty()) return std::nullopt;
+    return refusal;
+}
+
+void SequencerStart::warn_unknown(const StartInputs& inputs) {
+    std::string names;
+    for (const auto& row : inputs.peers.rows)
+        if (row.status.overridden == peer_status::Tristate::unknown)
+            names += (names.empty() ? "" : ",") + row.member.id.text();
+    if (names.empty() || warned_unknown_) return;
+    warned_unknown_ = true;
+    lines_.push_back({Level::warn,
+                      "override state of some conductors is unknown, starting anyway",
+                      "peers_unknown",
+                      {{"unknown", names}}});
+}
+
+std::optional<StartAction> SequencerStart::to_voter_at_head(Instant now, const StartInputs& inputs,
+                                                            const StartFailure& because) {
+    std::vector<const peer_status::PeerEntry*> level;
+    for (const auto& row : inputs.peers.rows)
+        if (peer_status::candidate(row) && row.status.head == replicated_) level.push_back(&row);
+    return transfer_to(now, level, because);
+}
+
+// No voter has the replicated head, because its last blocks were committed but never gossiped. A voter that
+// lacks at most `depth` blocks can repair its node from the log. Without this rule this member would wait for
+// gossip while the chain stands still.
+std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const StartInputs& inputs,
+                                                           const StartFailure& because) {
+    const auto head = replicated_->number.value();
+    std::vector<const peer_status::PeerEntry*> nearer;
+    for (const auto& row : inputs.peers.rows) {
+        const auto& status = row.status;
+        if (!row.member.voter || !status.head) continue;
+        const auto number = status.head->number;
+        const bool can_be_repaired = number < replicated_->number && head - number.value() <= settings_.depth;
+        const bool too_large_for_it = too_large_ && number < *too_large_;
+        if (number > node_.number && can_be_repaired && !too_large_for_it) nearer.push_back(&row);
+    }
+    std::ranges::stable_sort(nearer, std::greater{}, [](const auto* row) { return row->status.head->number; });
+    return transfer_to(now, nearer, because);
+}
+
+// Health is ignored here: the target's head is needed, and a stalled chain makes every member look unhealthy.
+std::optional<StartAction> SequencerStart::transfer_to(Instant now,
+                                                       const std::vector<const peer_status::PeerEntry*>& voters,
+                                                       const StartFailure& because) {
+    HandOver hand_over{{}, because};
+    for (const auto* row : voters) {
+        const bool may_lead =
+            row->status.paused == peer_status::Tristate::no && row->status.ready != peer_status::Tristate::no;
+        if (!may_lead || tried(now, row->member.id)) continue;
+        hand_over.targets.push_back(row->member.id);
+        tried_[row->member.id] = now;
+    }
+    if (hand_over.targets.empty()) return std::nullopt;
+    phase_ = Phase::idle;
+    return hand_over;
+}
+
+bool SequencerStart::tried(Instant now, const ServerId& id) const {
+    const auto found = tried_.find(id);
+    return found != tried_.end() && now - found->second < settings_.target_memory;
+}
+
+StartAction SequencerStart::refuse(StartFailure refusal) {
+    phase_ = Phase::idle;
+    return refusal;
+}
+
+const char* name_of(StartRefusal why) noexcept {
+    constexpr const char* names[] = {
+        "unconfirmed",  "no_first_poll",       "peer_overridden", "peer_active",
+        "peer_ahead",   "no_unsafe_head",      "head_unreadable", "behind",
+        "not_inserted", "post_failed",         "post_too_large",  "payload_corrupt",
+        "fork",         "payload_unavailable", "commit_failed",   "start_failed"};
+    return names[static_cast<std::size_t>(why)];
+}
+
+}  // namespace conductor::control

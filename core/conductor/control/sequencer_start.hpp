@@ -1,0 +1,163 @@
+// The steps by which a leader starts its sequencer (docs/design/control-loop.md#starting-the-sequencer):
+// confirm leadership, compare the heads, post missing payloads or commit the node's newer head, and start on
+// exactly the replicated head. Each step is one call, and a failure is returned as a value. Silence of a member
+// never counts as consent. Pure: the policy makes the calls and passes their results in.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "core/conductor/control/action.hpp"
+#include "core/conductor/control/describe.hpp"
+#include "core/conductor/peer_status/table.hpp"
+#include "core/lib/base/clock.hpp"
+
+namespace conductor::control {
+
+struct StartSettings {
+    bool repairs{true};              ///< false: repair only a gap of one block, as op-conductor does
+    bool starts_on_empty_log{true};  ///< false: never start on an empty log
+    bool waits_for_peers{true};      ///< a member that is overridden or ahead prevents the start
+    std::uint64_t depth{32};         ///< `unsafe-repair-depth`; a larger gap is left to gossip if possible
+    Duration catchup_timeout{std::chrono::seconds{9}};  ///< `control.catchup-timeout`
+    Duration insert_limit{std::chrono::seconds{2}};     ///< for a posted payload to become the node's head
+    Duration poll_period{std::chrono::milliseconds{50}};
+    Duration target_memory{std::chrono::seconds{30}};  ///< minimum time between transfers to one member
+};
+
+enum class StartRefusal : std::uint8_t {
+    unconfirmed,      ///< leadership or the replicated head could not be confirmed
+    no_first_poll,    ///< the other members have not been polled yet
+    peer_overridden,  ///< another member reports leaderOverridden
+    peer_active,      ///< the log is empty, and another sequencer is active
+    peer_ahead,       ///< a voter's node is above the replicated head and cannot take over
+    no_unsafe_head,   ///< the log is empty, and reports of voters are missing or disagree
+    head_unreadable,  ///< the node did not return its head
+    behind,           ///< the node lacks more than can be posted
+    not_inserted,     ///< posted, but it did not become the node's head in time
+    post_failed,
+    post_too_large,       ///< the node refuses the payload; only gossip or another leader helps
+    payload_corrupt,      ///< the replicated payload has a wrong block hash; needs an operator
+    fork,                 ///< the node is on another branch; never rolled back automatically
+    payload_unavailable,  ///< the node is ahead, and its payload cannot be read
+    commit_failed,
+    start_failed,
+};
+[[nodiscard]] const char* name_of(StartRefusal why) noexcept;
+
+struct StartFailure {
+    StartRefusal why{};
+    std::string text;                    ///< op-conductor's text, if it has this error
+    std::vector<ServerId> blocked_by{};  ///< members that hold the start back
+    bool hold{false};                    ///< another member must change; a transfer alone does not help
+    bool alarm{false};                   ///< needs an operator
+    bool outcome_unknown{false};         ///< the sequencer may have started nevertheless
+};
+struct Started {
+    bool already{false};  ///< the sequencer was active before the call
+    BlockHash head;
+};
+struct WaitUntil {
+    Instant when;
+};
+/// Transfer leadership to one of these members, in order. Raft's own choice is not tried.
+struct HandOver {
+    std::vector<ServerId> targets;
+    StartFailure because;
+};
+using StartAction = std::variant<Task, WaitUntil, Started, StartFailure, HandOver>;
+
+struct StartStep {
+    StartAction action;
+    std::vector<Line> lines;
+};
+
+/// The current state, passed to each step.
+struct StartInputs {
+    Term term;
+    const peer_status::View& peers;
+    bool waived{false};          ///< `conductor_waivePeerCheck` is in force
+    std::optional<Head> newest;  ///< the replicated head as applied here just now
+};
+
+class SequencerStart {
+public:
+    explicit SequencerStart(StartSettings settings) : settings_{settings} {}
+
+    /// Begins a new attempt and discards a running one.
+    [[nodiscard]] StartStep begin(const StartInputs& inputs);
+    /// Processes the result of the last call.
+    [[nodiscard]] StartStep answered(Instant now, const Answer& answer, const StartInputs& inputs);
+    /// Continues after a WaitUntil.
+    [[nodiscard]] StartStep waited() const;
+    /// Ends the attempt, and keeps the state that belongs to the term.
+    void abandon() { phase_ = Phase::idle; }
+    /// Also clears the state of the term. Call it when leadership is lost or the sequencer runs.
+    void reset();
+
+    /// See Policy::fingerprint().
+    [[nodiscard]] std::string fingerprint(Instant now) const;
+
+private:
+    enum class Phase : std::uint8_t {
+        idle,
+        confirming,
+        reading_head,
+        reading_block,
+        posting,
+        inserting,
+        fetching,
+        committing,
+        starting
+    };
+
+    [[nodiscard]] StartAction next_step(Instant now, const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction confirm();
+    [[nodiscard]] StartAction confirmed(const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction head_read(Instant now, const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction compare(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
+    [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] bool every_voter_has_node_head(const StartInputs& inputs) const;
+    [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction inserted(Instant now, const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction fetched(const Answer& answer);
+    [[nodiscard]] StartAction committed(const Answer& answer);
+    [[nodiscard]] StartAction started(const Answer& answer);
+    [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
+    [[nodiscard]] StartAction on_fork();
+    [[nodiscard]] StartAction post_next(BlockNumber number);
+    [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
+    [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;
+    [[nodiscard]] std::optional<StartAction> to_voter_at_head(Instant now, const StartInputs& inputs,
+                                                              const StartFailure& because);
+    [[nodiscard]] std::optional<StartAction> to_nearer_voter(Instant now, const StartInputs& inputs,
+                                                             const StartFailure& because);
+    [[nodiscard]] std::optional<StartAction> transfer_to(
+        Instant now, const std::vector<const peer_status::PeerEntry*>& voters, const StartFailure& because);
+    [[nodiscard]] bool tried(Instant now, const ServerId& id) const;
+    [[nodiscard]] StartAction refuse(StartFailure refusal);
+    void warn_unknown(const StartInputs& inputs);
+
+    StartSettings settings_;
+    std::vector<Line> lines_;  ///< log lines of the current step
+    Phase phase_{Phase::idle};
+    std::optional<Head> replicated_;  ///< as confirmed in this attempt
+    std::optional<BlockNumber> postable_from_;
+    Head node_;  ///< the node's newest block
+    BlockNumber posting_;
+    Instant insert_until_{};
+    // Kept across the attempts of one term:
+    std::optional<Instant> behind_since_;
+    std::optional<BlockNumber> too_large_;
+    bool warned_unknown_{false};
+    // Kept across terms:
+    std::map<ServerId, Instant> tried_;
+};
+
+}  // namespace conductor::control

@@ -1,0 +1,109 @@
+#include "core/conductor/metrics/process.hpp"
+
+#include <sys/resource.h>
+#include <unistd.h>
+
+#include <cmath>
+#include <cstdint>
+#include <ctime>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "core/lib/base/text.hpp"
+
+namespace conductor::metrics {
+
+namespace {
+
+using prometheus::MetricType;
+
+// Field `number` of the line in /proc/self/stat, counted as in proc(5). Field 2 is the program's name in
+// parentheses, which may itself contain `)` and spaces.
+std::optional<double> stat_field(std::string_view line, std::size_t number) {
+    const auto fields = text::split(text::trim(line.substr(line.rfind(')') + 1)), ' ');
+    if (number - 3 >= fields.size()) return std::nullopt;
+    return text::to_integer<std::uint64_t>(fields[number - 3]);
+}
+
+// From the clocks, because systemd's ProcSubset=pid hides /proc/stat. Computed once, because alerts take a
+// change of the start time for a restart.
+double boot_time_s() {
+    const auto now_s = [](clockid_t clock) {
+        timespec time{};
+        ::clock_gettime(clock, &time);
+        return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_nsec) / 1e9;
+    };
+    static const double booted = std::floor(now_s(CLOCK_REALTIME) - now_s(CLOCK_BOOTTIME));
+    return booted;
+}
+
+std::optional<double> open_descriptors() {
+    std::error_code error;
+    double count = 0;
+    for (std::filesystem::directory_iterator entry{"/proc/self/fd", error}, end; entry != end;
+         entry.increment(error))
+        ++count;
+    return error ? std::nullopt : std::optional{count};
+}
+
+std::optional<double> limit_of(decltype(RLIMIT_AS) resource) {
+    rlimit limit{};
+    if (getrlimit(resource, &limit) != 0) return std::nullopt;
+    return static_cast<double>(limit.rlim_cur);
+}
+
+// A counter of the whole network namespace, as in other client libraries. In the file, each line of names is
+// followed by a line of numbers.
+std::optional<double> network_counter(std::string_view name) {
+    std::ifstream file{"/proc/self/net/netstat"};
+    for (std::string heading, row; std::getline(file, heading) && std::getline(file, row);) {
+        const auto names = text::split(heading, ' ');
+        const auto numbers = text::split(row, ' ');
+        for (std::size_t i = 0; i < names.size() && i < numbers.size(); ++i)
+            if (names[0] == "IpExt:" && names[i] == name) return text::to_integer<std::uint64_t>(numbers[i]);
+    }
+    return std::nullopt;
+}
+
+}  // namespace
+
+std::vector<prometheus::MetricFamily> process_families() {
+    std::vector<prometheus::MetricFamily> out;
+    const auto add = [&out](const char* name, const char* help, MetricType type, std::optional<double> value) {
+        if (!value) return;
+        prometheus::ClientMetric sample;
+        sample.counter.value = sample.gauge.value = *value;
+        out.push_back({name, help, type, {sample}});
+    };
+    std::string stat;
+    std::getline(std::ifstream{"/proc/self/stat"}, stat);
+    const auto tick_s = 1.0 / static_cast<double>(sysconf(_SC_CLK_TCK));
+    const auto user = stat_field(stat, 14);
+    const auto system = stat_field(stat, 15);
+    if (user && system)
+        add("process_cpu_seconds_total", "Total user and system CPU time spent in seconds.",
+            MetricType::Counter, (*user + *system) * tick_s);
+    add("process_max_fds", "Maximum number of open file descriptors.", MetricType::Gauge,
+        limit_of(RLIMIT_NOFILE));
+    add("process_network_receive_bytes_total", "Number of bytes received by the process over the network.",
+        MetricType::Counter, network_counter("InOctets"));
+    add("process_network_transmit_bytes_total", "Number of bytes sent by the process over the network.",
+        MetricType::Counter, network_counter("OutOctets"));
+    add("process_open_fds", "Number of open file descriptors.", MetricType::Gauge, open_descriptors());
+    if (const auto pages = stat_field(stat, 24))
+        add("process_resident_memory_bytes", "Resident memory size in bytes.", MetricType::Gauge,
+            *pages * static_cast<double>(sysconf(_SC_PAGESIZE)));
+    if (const auto ticks = stat_field(stat, 22))
+        add("process_start_time_seconds", "Start time of the process since unix epoch in seconds.",
+            MetricType::Gauge, boot_time_s() + *ticks * tick_s);
+    add("process_virtual_memory_bytes", "Virtual memory size in bytes.", MetricType::Gauge,
+        stat_field(stat, 23));
+    add("process_virtual_memory_max_bytes", "Maximum amount of virtual memory available in bytes.",
+        MetricType::Gauge, limit_of(RLIMIT_AS));
+    return out;
+}
+
+}  // namespace conductor::metrics

@@ -1,0 +1,62 @@
+// The RPC address of each member: its entry in `peers.rpc`, or else a guess from its Raft host and this
+// member's RPC port. Pure; core thread.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/conductor/peer_status/table.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/http/tls_session.hpp"
+#include "core/lib/http/url.hpp"
+#include "core/lib/raft/consensus/types.hpp"
+
+namespace conductor::peer_status {
+
+/// An entry of `peers.rpc`.
+struct Listed {
+    ServerId id;
+    http::Url url;
+    std::string token;                        ///< bearer token, if any; never logged
+    std::shared_ptr<const TlsTrust> trust{};  ///< null for plain HTTP
+};
+
+/// Another member with its address and credentials.
+struct Contact {
+    Member member;
+    http::Url url;  ///< unused if `member.reach` is none
+    std::string token;
+    std::shared_ptr<const TlsTrust> trust{};
+
+    /// A call without parameters to this member. It may be repeated, so `method` must only read.
+    [[nodiscard]] http::RpcCall query(std::string method, Duration limit, std::size_t answer_limit) const;
+};
+
+class AddressBook {
+public:
+    /// If `rpc_port` is 0, the system chooses the port, and no address is guessed.
+    AddressBook(ServerId self, std::uint16_t rpc_port, std::vector<Listed> listed)
+        : self_{std::move(self)}, rpc_port_{rpc_port}, listed_{std::move(listed)} {}
+
+    /// All other members, in the order of `servers`. No address is guessed on this member's own host, because
+    /// it would lead back here. A guessed address gets no token.
+    [[nodiscard]] std::vector<Contact> contacts(const std::vector<consensus::Server>& servers) const;
+    /// The other conductors in `peers.rpc`. A member without a Raft configuration can ask these.
+    [[nodiscard]] std::vector<Contact> listed() const;
+    /// The contact for one server; empty if it has no usable address. `own_address` is this member's Raft
+    /// address.
+    [[nodiscard]] std::optional<Contact> guess(const consensus::Server& server,
+                                               const std::string& own_address) const;
+
+private:
+    [[nodiscard]] Contact contact(const consensus::Server& server, const std::string& own_host) const;
+
+    ServerId self_;
+    std::uint16_t rpc_port_;
+    std::vector<Listed> listed_;
+};
+
+}  // namespace conductor::peer_status

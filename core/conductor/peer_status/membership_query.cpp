@@ -1,0 +1,69 @@
+#include "core/conductor/peer_status/membership_query.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/lib/base/check.hpp"
+#include "core/lib/base/json_view.hpp"
+
+namespace conductor::peer_status {
+
+namespace asio = boost::asio;
+
+namespace {
+
+// A hundred members with long names need a tenth of this.
+constexpr std::size_t membership_limit = std::size_t{256} << 10U;
+
+}  // namespace
+
+MembershipAnswer read_membership(std::string_view text, const ServerId& self,
+                                 const std::vector<std::string>& addresses) {
+    const auto servers = json::View::parse(text)["servers"];
+    if (!servers.exists() || !(servers.is_null() || servers.is_array())) return MembershipAnswer::silent;
+    auto membership = MembershipAnswer::no_cluster;
+    for (const auto& server : servers.elements()) {
+        const auto id = server["id"].string();
+        if (!id) return MembershipAnswer::silent;
+        if (membership != MembershipAnswer::listed) membership = MembershipAnswer::not_listed;
+        const auto address = server["addr"].string();
+        const bool here = address && std::ranges::find(addresses, *address) != addresses.end();
+        if (here || *id == self.text()) membership = MembershipAnswer::listed;
+    }
+    return membership;
+}
+
+MembershipQuery::MembershipQuery(asio::io_context& core, ServerId self, Duration limit)
+    : core_{core}, self_{std::move(self)}, limit_{limit} {}
+
+void MembershipQuery::ask(std::vector<Contact> contacts, Done done) {
+    CONDUCTOR_CHECK(asking_ == 0);
+    answers_.clear();
+    if (contacts.empty()) return done({});
+    asking_ = contacts.size();
+    done_ = std::move(done);
+    for (const auto& peer : contacts) answers_.push_back({peer.member.id, MembershipAnswer::silent});
+    for (std::size_t index = 0; index < contacts.size(); ++index)
+        tasks_.spawn(core_.get_executor(), ask_one(std::move(contacts[index]), index));
+}
+
+std::vector<PeerAnswer> MembershipQuery::read_again(std::vector<PeerAnswer> answers) const {
+    for (auto& peer : answers)
+        if (!peer.answer.empty()) peer.membership = read_membership(peer.answer, self_, addresses_);
+    return answers;
+}
+
+asio::awaitable<void> MembershipQuery::ask_one(Contact contact, std::size_t index) {
+    auto call = contact.query("conductor_clusterMembership", limit_, membership_limit);
+    const auto answer = co_await rpc_.call(std::move(call));
+    if (answer) {
+        answers_[index].membership = read_membership(*answer, self_, addresses_);
+        answers_[index].answer = *answer;
+    }
+    if (--asking_ > 0) co_return;
+    const auto done = std::exchange(done_, {});
+    const auto answers = std::exchange(answers_, {});
+    done(answers);
+}
+
+}  // namespace conductor::peer_status

@@ -1,0 +1,173 @@
+#include "core/conductor/peer_status/poller.hpp"
+
+#include <algorithm>
+#include <boost/asio/as_tuple.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <utility>
+
+#include "core/conductor/peer_status/status_json.hpp"
+#include "core/lib/runtime/clock.hpp"
+
+namespace conductor::peer_status {
+
+namespace asio = boost::asio;
+using asio::as_tuple;
+using asio::use_awaitable;
+
+namespace {
+
+constexpr std::int64_t method_not_found = -32601;
+// op-conductor logs every unknown method, so it is not asked for `conductor_peerStatus` in every round. An
+// upgraded member is recognized after this many rounds, or at once if it missed a poll.
+constexpr int rounds_taken_for_go = 30;
+constexpr std::size_t max_status_bytes = std::size_t{64} << 10U;
+
+bool does_not_know(const http::RpcFailure& failure) {
+    return failure.kind == http::RpcFailure::Kind::remote && failure.code == method_not_found;
+}
+
+Tristate read_flag(const std::string& json) {
+    if (json == "true") return Tristate::yes;
+    return json == "false" ? Tristate::no : Tristate::unknown;
+}
+
+}  // namespace
+
+struct Poller::PollResult {
+    std::optional<Status> status;
+    std::string why;       ///< the error, if there is no status
+    bool found_go{false};  ///< this poll has shown that the member lacks `conductor_peerStatus`
+};
+
+Poller::Poller(asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
+               Callbacks callbacks)
+    : core_{core},
+      self_{std::move(self)},
+      settings_{settings},
+      table_{table},
+      callbacks_{std::move(callbacks)},
+      timer_{core} {
+    settings_.limit = std::min(settings_.limit, settings_.interval);
+}
+
+void Poller::set_contacts(std::vector<Contact> contacts) {
+    std::vector<Known> known;
+    known.reserve(contacts.size());
+    for (auto& contact : contacts) {
+        auto* const before = find(contact);
+        known.push_back({std::move(contact), before != nullptr ? before->go_rounds : 0});
+    }
+    known_ = std::move(known);
+    update_members();
+    poll_now_ = true;
+    timer_.cancel();
+    if (!std::exchange(running_, true)) tasks_.spawn(core_.get_executor(), run());
+}
+
+void Poller::update_members() {
+    std::vector<Member> members;
+    members.reserve(known_.size());
+    for (const auto& peer : known_) members.push_back(peer.contact.member);
+    table_.set_members(members);
+}
+
+// Null unless member and address are both unchanged.
+Poller::Known* Poller::find(const Contact& contact) {
+    const auto found = std::ranges::find_if(known_, [&](const Known& peer) {
+        return peer.contact.member.id == contact.member.id && peer.contact.url == contact.url &&
+               peer.contact.member.reach == contact.member.reach;
+    });
+    return found == known_.end() ? nullptr : &*found;
+}
+
+// A round is reported only when all members have responded or timed out. An earlier report would contain
+// outdated responses from the previous round.
+asio::awaitable<void> Poller::run() {
+    while (true) {
+        const auto next = now() + settings_.interval;
+        poll_now_ = false;
+        begin_round();
+        while (asking_ > 0) {
+            timer_.expires_at(asio::steady_timer::time_point::max());
+            (void)co_await timer_.async_wait(as_tuple(use_awaitable));
+        }
+        callbacks_.round_ended();
+        while (!poll_now_ && now() < next) {
+            timer_.expires_after(next - now());
+            (void)co_await timer_.async_wait(as_tuple(use_awaitable));
+        }
+    }
+}
+
+void Poller::begin_round() {
+    for (auto& peer : known_) {
+        if (peer.contact.member.reach == Reach::none) continue;
+        ++asking_;
+        const bool known_as_go = peer.go_rounds > 0;
+        if (known_as_go) --peer.go_rounds;
+        tasks_.spawn(core_.get_executor(), ask(peer.contact, known_as_go));
+    }
+}
+
+asio::awaitable<void> Poller::ask(Contact contact, bool known_as_go) {
+    const auto until = now() + settings_.limit;
+    PollResult result;
+    if (!known_as_go) {
+        auto call = contact.query("conductor_peerStatus", settings_.limit, max_status_bytes);
+        const auto answer = co_await rpc_.call(std::move(call));
+        if (answer) result.status = read_status(*answer);
+        result.found_go = !answer && does_not_know(answer.error());
+        if (!answer && !result.found_go) result.why = answer.error().message;
+    }
+    if (known_as_go || result.found_go) result.status = co_await poll_op_conductor(contact, until);
+    record_result(contact, std::move(result));
+    if (--asking_ == 0) timer_.cancel();
+}
+
+void Poller::record_result(const Contact& contact, PollResult result) {
+    auto* const peer = find(contact);
+    if (peer == nullptr) return;  // the member was removed, or its address has changed
+    const auto& id = contact.member.id;
+    if (!result.status) {
+        peer->go_rounds = 0;
+    } else if (result.found_go) {
+        peer->go_rounds = rounds_taken_for_go;
+    }
+    // The guessed address leads back to this member.
+    if (result.status && result.status->id == self_ && contact.member.reach == Reach::guessed) {
+        peer->contact.member.reach = Reach::none;
+        return update_members();
+    }
+    const auto notes = result.status ? table_.answered(now(), id, std::move(*result.status))
+                                     : table_.silent(now(), id, result.why);
+    for (const auto& note : notes) callbacks_.noted(note);
+}
+
+// A method that returns an error leaves its fact unknown. If all three do, the server is no conductor.
+asio::awaitable<std::optional<Status>> Poller::poll_op_conductor(const Contact& contact, Instant until) {
+    Tristate healthy{};
+    Tristate paused{};
+    Tristate overridden{};
+    const std::vector<std::pair<std::string, Tristate*>> questions{{"conductor_sequencerHealthy", &healthy},
+                                                                   {"conductor_paused", &paused},
+                                                                   {"conductor_leaderOverridden", &overridden}};
+    for (const auto& [method, flag] : questions) {
+        auto call = contact.query(method, std::max(until - now(), Duration::zero()), max_status_bytes);
+        const auto answer = co_await rpc_.call(std::move(call));
+        if (answer)
+            *flag = read_flag(*answer);
+        else if (answer.error().kind != http::RpcFailure::Kind::remote)
+            co_return std::nullopt;
+    }
+    if (healthy == Tristate::unknown && paused == Tristate::unknown && overridden == Tristate::unknown)
+        co_return std::nullopt;
+    Status status;
+    status.protocol = Protocol::go;
+    if (healthy != Tristate::unknown)
+        status.health = healthy == Tristate::yes ? Health::healthy : Health::unhealthy;
+    status.paused = paused;
+    status.overridden = overridden;
+    co_return status;
+}
+
+}  // namespace conductor::peer_status

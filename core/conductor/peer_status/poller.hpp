@@ -1,0 +1,75 @@
+// Polls all other conductors in parallel, once per interval, and fills the table
+// (docs/design/control-loop.md#status-of-the-other-members). A conductord is asked for `conductor_peerStatus`.
+// A member without that method is an op-conductor, and gets three calls that it knows. A late or unreadable
+// response counts as silence, never as health or consent. Runs as coroutines on the core thread, with a
+// deadline for each member.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/conductor/peer_status/address_book.hpp"
+#include "core/conductor/peer_status/table.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/lib/runtime/task_group.hpp"
+
+namespace conductor::peer_status {
+
+struct PollerSettings {
+    Duration interval{std::chrono::seconds{1}};
+    /// For all calls to one member together. It is capped at `interval`, or one hanging member would let the
+    /// responses of all others expire.
+    Duration limit{std::chrono::milliseconds{300}};
+};
+
+class Poller {
+public:
+    struct Callbacks {
+        std::function<void(const Note&)> noted;
+        std::function<void()> round_ended;  ///< the table has the results of the round
+    };
+    /// `table` outlives this object.
+    Poller(boost::asio::io_context& core, ServerId self, PollerSettings settings, Table& table,
+           Callbacks callbacks);
+
+    /// Replaces the members to poll, and begins a round at once. A response from a member's former address is
+    /// dropped.
+    void set_contacts(std::vector<Contact> contacts);
+    /// Call it before destruction.
+    boost::asio::awaitable<void> stop() { return tasks_.stop(); }
+
+private:
+    struct Known {
+        Contact contact;
+        int go_rounds{0};  ///< remaining rounds in which it is assumed to be an op-conductor
+    };
+    struct PollResult;
+    boost::asio::awaitable<void> run();
+    boost::asio::awaitable<void> ask(Contact contact, bool known_as_go);
+    boost::asio::awaitable<std::optional<Status>> poll_op_conductor(const Contact& contact, Instant until);
+    void begin_round();
+    void record_result(const Contact& contact, PollResult result);
+    void update_members();
+    [[nodiscard]] Known* find(const Contact& contact);
+
+    boost::asio::io_context& core_;
+    ServerId self_;
+    PollerSettings settings_;
+    Table& table_;
+    Callbacks callbacks_;
+    http::Client http_;
+    http::JsonRpcClient rpc_{http_};
+    std::vector<Known> known_;
+    boost::asio::steady_timer timer_;
+    std::size_t asking_{0};
+    bool running_{false};
+    bool poll_now_{false};
+    TaskGroup tasks_;
+};
+
+}  // namespace conductor::peer_status

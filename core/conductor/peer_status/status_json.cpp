@@ -1,0 +1,114 @@
+#include "core/conductor/peer_status/status_json.hpp"
+
+#include <algorithm>
+#include <functional>
+
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::peer_status {
+
+namespace {
+
+constexpr std::string_view conductord_protocol{"conductord"};
+constexpr std::string_view go_protocol{"op-conductor"};
+// A larger value makes no sense and could overflow a Duration.
+constexpr std::uint64_t longest_lease_ms = std::uint64_t{1} << 32U;
+
+std::optional<std::string_view> nullable(std::string_view text) {
+    if (text.empty()) return std::nullopt;
+    return text;
+}
+
+std::optional<bool> nullable(Tristate flag) {
+    if (flag == Tristate::unknown) return std::nullopt;
+    return flag == Tristate::yes;
+}
+
+std::optional<std::int64_t> nullable(const std::optional<Duration>& span) {
+    if (!span) return std::nullopt;
+    return std::chrono::duration_cast<std::chrono::milliseconds>(*span).count();
+}
+
+std::optional<json::Object> nullable(const std::optional<Head>& head) {
+    if (!head) return std::nullopt;
+    return json::Object{}.add("number", head->number.value()).add("hash", to_hex(head->hash));
+}
+
+json::Object status_object(const ServerId& id, const Status& status) {
+    constexpr std::string_view protocols[] = {"", go_protocol, conductord_protocol};
+    return json::Object{}
+        .add("id", id.text())
+        .add("version", nullable(status.version))
+        .add("protocol", nullable(protocols[static_cast<std::size_t>(status.protocol)]))
+        .add("leaseTimeoutMs", nullable(status.lease_timeout))
+        .add("health", nullable(to_text(status.health)))
+        .add("paused", nullable(status.paused))
+        .add("overridden", nullable(status.overridden))
+        .add("active", nullable(status.active))
+        .add("ready", nullable(status.ready))
+        .add("head", nullable(status.head));
+}
+
+std::optional<Head> read_head(const json::View& value) {
+    const auto number = text::to_integer<std::uint64_t>(value["number"].raw());
+    const auto hash = value["hash"].string().value_or("");
+    if (!number || !hash.starts_with("0x")) return std::nullopt;
+    Head head{BlockNumber{*number}, {}};
+    const auto bytes = from_hex(std::string_view{hash}.substr(2));
+    if (!bytes || bytes->size() != head.hash.bytes.size()) return std::nullopt;
+    std::ranges::copy(*bytes, head.hash.bytes.begin());
+    return head;
+}
+
+std::optional<Duration> read_lease(const json::View& value) {
+    const auto number = text::to_integer<std::uint64_t>(value.raw());
+    if (!number || *number > longest_lease_ms) return std::nullopt;
+    return std::chrono::milliseconds{static_cast<std::int64_t>(*number)};
+}
+
+}  // namespace
+
+std::string status_json(const Status& status) {
+    return status_object(status.id, status).text();
+}
+
+std::string table_json(const View& view) {
+    json::Array rows;
+    for (const auto& row : view.rows)
+        rows.add(status_object(row.member.id, row.status)
+                     .add("ageMs", nullable(row.age))
+                     .add("guessed", row.member.reach == Reach::guessed));
+    return rows.text();
+}
+
+std::optional<Status> read_status(std::string_view text) {
+    const auto object = json::View::parse(text);
+    bool valid = object["protocol"].string() == conductord_protocol;
+    const auto field = [&](std::string_view key, auto read) {
+        auto value = std::invoke(read, object[key]);
+        valid = valid && (value.has_value() || object[key].is_null());
+        return value;
+    };
+    const auto flag = [&](std::string_view key) {
+        const auto value = field(key, &json::View::boolean);
+        return value ? tristate(*value) : Tristate::unknown;
+    };
+    Status status;
+    status.id = ServerId{field("id", &json::View::string).value_or("")};
+    status.protocol = Protocol::conductord;
+    status.version = field("version", &json::View::string).value_or("");
+    status.lease_timeout = field("leaseTimeoutMs", read_lease);
+    status.health = health_of(field("health", &json::View::string).value_or(""));
+    status.paused = flag("paused");
+    status.overridden = flag("overridden");
+    status.active = flag("active");
+    status.ready = flag("ready");
+    status.head = field("head", read_head);
+    if (!valid || status.id.empty()) return std::nullopt;
+    return status;
+}
+
+}  // namespace conductor::peer_status

@@ -1,0 +1,157 @@
+#include "core/conductor/peer_status/table.hpp"
+
+#include <algorithm>
+
+namespace conductor::peer_status {
+
+namespace {
+
+// Two poll intervals, so that one lost poll changes nothing.
+constexpr int periods_an_answer_counts = 2;
+
+std::string milliseconds(Duration duration) {
+    return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(duration).count()) + "ms";
+}
+
+}  // namespace
+
+std::string_view to_text(Health health) noexcept {
+    constexpr std::string_view names[] = {"", "healthy", "degraded", "stalled", "unhealthy"};
+    return names[static_cast<std::size_t>(health)];
+}
+
+Health health_of(std::string_view text) noexcept {
+    for (const auto health : {Health::healthy, Health::degraded, Health::stalled, Health::unhealthy})
+        if (text == to_text(health)) return health;
+    return Health::unknown;
+}
+
+bool View::first_poll_ended() const {
+    return std::ranges::all_of(
+        rows, [](const PeerEntry& row) { return row.asked || row.member.reach == Reach::none; });
+}
+
+bool View::all_voters_known() const {
+    return std::ranges::all_of(rows, [](const PeerEntry& row) { return row.known || !row.member.voter; });
+}
+
+const PeerEntry* View::find(const ServerId& id) const {
+    const auto found = std::ranges::find_if(rows, [&](const PeerEntry& row) { return row.member.id == id; });
+    return found == rows.end() ? nullptr : &*found;
+}
+
+void View::expire(Instant now) {
+    for (auto& row : rows) {
+        if (!row.expires || now < *row.expires) continue;
+        row.known = false;
+        row.status = {};
+        row.expires.reset();
+    }
+}
+
+bool fit(const PeerEntry& row) {
+    return row.known && (row.status.health == Health::healthy || row.status.health == Health::degraded ||
+                         row.status.health == Health::stalled);
+}
+
+bool candidate(const PeerEntry& row) {
+    return row.member.voter && fit(row) && row.status.paused == Tristate::no &&
+           row.status.overridden != Tristate::yes && row.status.ready != Tristate::no;
+}
+
+bool eligible(const PeerEntry& row) {
+    return candidate(row) && row.status.ready == Tristate::yes;
+}
+
+bool healthy_candidate(const PeerEntry& row) {
+    return candidate(row) && row.status.health == Health::healthy;
+}
+
+void Table::set_members(const std::vector<Member>& members) {
+    std::vector<Record> records;
+    for (const auto& member : members) {
+        if (member.id == settings_.self) continue;
+        const auto* before = find(member.id);
+        records.push_back(before != nullptr && before->member.reach == member.reach ? *before : Record{});
+        records.back().member = member;
+    }
+    records_ = std::move(records);
+}
+
+Table::Record* Table::find(const ServerId& id) {
+    const auto found =
+        std::ranges::find_if(records_, [&](const Record& record) { return record.member.id == id; });
+    return found == records_.end() ? nullptr : &*found;
+}
+
+std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status) {
+    std::vector<Note> notes;
+    auto* const found = find(id);
+    if (found == nullptr) return notes;  // removed while the poll was under way
+    auto& record = *found;
+    record.asked = true;
+
+    if (!status.id.empty() && status.id != id) {
+        // Another server responds at this address. The earlier responses may have come from it too.
+        if (record.noted_id != status.id)
+            notes.push_back({NoteKind::another_id, id, "answers as " + status.id.text()});
+        record.noted_id = status.id;
+        record.heard.reset();
+        record.status = {};
+        note_silence(notes, record, "another server answers");
+        return notes;
+    }
+
+    if (record.missed) notes.push_back({NoteKind::back, id, {}});
+    record.missed = false;
+    record.noted_id = {};
+    if (status.lease_timeout && *status.lease_timeout != settings_.lease_timeout &&
+        status.lease_timeout != record.noted_lease)
+        notes.push_back(
+            {NoteKind::lease_differs, id,
+             milliseconds(*status.lease_timeout) + ", ours " + milliseconds(settings_.lease_timeout)});
+    record.noted_lease = status.lease_timeout;
+    record.heard = now;
+    record.status = std::move(status);
+    return notes;
+}
+
+std::vector<Note> Table::silent(Instant now, const ServerId& id, const std::string& why) {
+    std::vector<Note> notes;
+    auto* const found = find(id);
+    if (found == nullptr) return notes;
+    auto& record = *found;
+    record.asked = true;
+    if (!known(now, record))
+        note_silence(notes, record,
+                     (record.heard ? "no answer" : "never answered") + (why.empty() ? "" : ": " + why));
+    return notes;
+}
+
+View Table::view(Instant now) const {
+    View view;
+    for (const auto& record : records_) {
+        auto& row = view.rows.emplace_back();
+        row.member = record.member;
+        row.asked = record.asked;
+        if (!record.heard) continue;
+        row.age = now - *record.heard;
+        row.known = known(now, record);
+        if (!row.known) continue;
+        row.status = record.status;
+        row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
+    }
+    return view;
+}
+
+bool Table::known(Instant now, const Record& record) const {
+    return record.heard && now - *record.heard <= periods_an_answer_counts * settings_.poll_interval;
+}
+
+void Table::note_silence(std::vector<Note>& notes, Record& record, std::string why) {
+    if (record.missed || !record.member.voter) return;
+    record.missed = true;
+    notes.push_back({NoteKind::silent, record.member.id, std::move(why)});
+}
+
+}  // namespace conductor::peer_status

@@ -1,0 +1,54 @@
+#include "core/conductor/rpc/conductor_methods.hpp"
+
+#include "core/lib/base/json_write.hpp"
+
+namespace conductor::rpc {
+
+namespace {
+
+json::Object server_json(const std::string& id, const std::string& address, bool voter = true) {
+    return json::Object{}.add("id", id).add("addr", address).add("suffrage", voter ? 0 : 1);
+}
+
+json::Object membership_json(const control::MembershipView& view) {
+    json::Array servers;
+    for (const auto& server : view.servers)
+        servers.add(
+            server_json(server.id.text(), server.address, server.suffrage == consensus::Suffrage::voter));
+    return json::Object{}
+        .raw("servers", view.known ? servers.text() : "null")
+        .add("version", view.version.value());
+}
+
+}  // namespace
+
+void add_read_methods(MethodTable& table, const control::RaftView& cluster,
+                      const control::ControlView& control) {
+    const auto add = [&table](const char* name, auto value) {
+        table.add<>(name, Access::read, [value]() -> Answer { return json::encode(value()); });
+    };
+    add("conductor_active", [&] { return !control.paused() && !control.stopped(); });
+    add("conductor_paused", [&] { return control.paused(); });
+    add("conductor_stopped", [&] { return control.stopped(); });
+    add("conductor_sequencerHealthy", [&] { return control.sequencer_healthy(); });
+    add("conductor_leaderOverridden", [&] { return control.leader_overridden(); });
+    add("conductor_leader", [&] { return control.leader_overridden() || cluster.holds_lease(); });
+    add("conductor_leaderWithID", [&] {
+        if (control.leader_overridden()) return server_json("N/A (Leader overridden)", "N/A");
+        const auto leader = cluster.leader();
+        return server_json(leader.id.text(), leader.address);
+    });
+    add("conductor_clusterMembership", [&] { return membership_json(cluster.membership()); });
+}
+
+void add_commit_method(MethodTable& table, CommitHandler& commits) {
+    table.add_raw("conductor_commitUnsafePayload", Access::write,
+                  [&commits](const Params& params) { return commits.commit_json(params); });
+}
+
+void add_server_methods(MethodTable& table, const std::string& version) {
+    table.add<>("health_status", Access::read, [text = json::quote(version)]() -> Answer { return text; });
+    table.add<>("rpc_modules", Access::read, [text = table.modules()]() -> Answer { return text; });
+}
+
+}  // namespace conductor::rpc

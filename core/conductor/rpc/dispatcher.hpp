@@ -1,0 +1,65 @@
+// Runs the JSON-RPC calls of one request through the method table and builds the response body. Handles
+// batches, notifications and the deadline (docs/design/rpc.md#json-rpc). Any network thread.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+#include <cstddef>
+#include <string>
+#include <string_view>
+
+#include "core/conductor/rpc/methods.hpp"
+#include "core/conductor/rpc/observer.hpp"
+#include "core/lib/base/clock.hpp"
+
+namespace conductor::rpc {
+
+struct BatchLimits {
+    std::size_t items{10'000};
+    std::size_t answer_bytes{std::size_t{512} << 20U};  ///< as for one proxied response
+};
+
+/// The client of a request.
+struct Caller {
+    Caller(bool may_write, Instant until, std::string_view from)
+        : trusted{may_write}, answer_by{until}, peer{from} {}
+    bool trusted{true};  ///< false for a web page of an unlisted origin, which may call only read methods
+    Instant answer_by;
+    std::string_view peer;  ///< `host:port`; outlives the call
+};
+
+struct RpcResponse {
+    std::string body;
+    /// An error of the server rather than of a method. As in Go, it has no final newline and is not compressed.
+    bool from_transport{false};
+
+    void end_line() {
+        if (!body.empty() && !from_transport) body += '\n';
+    }
+};
+
+class Dispatcher {
+public:
+    /// `methods` and `observer` outlive the dispatcher.
+    Dispatcher(const MethodTable& methods, RpcObserver& observer, BatchLimits limits);
+
+    /// The text that `frame` points into must outlive the call. Returns by `caller.answer_by`.
+    boost::asio::awaitable<RpcResponse> dispatch(json::RawValue frame, Caller caller) const;
+    /// Reports a finished call to the observer and returns its response object. `answer` fails if the deadline
+    /// passed.
+    [[nodiscard]] RpcResponse respond(CallRecord record, const Result<Answer>& answer, Instant started) const;
+
+private:
+    boost::asio::awaitable<RpcResponse> handle(const Message& message, const Caller& caller) const;
+    boost::asio::awaitable<Result<Answer>> call(const Message& message, const Caller& caller,
+                                                CallRecord& record) const;
+    boost::asio::awaitable<RpcResponse> batch(json::RawValue frame, Caller caller) const;
+
+    const MethodTable& methods_;
+    RpcObserver& observer_;
+    BatchLimits limits_;
+};
+
+/// An error response with the id `null`, for example for a body that is not JSON or did not arrive.
+[[nodiscard]] RpcResponse transport_error(int error_code, std::string message);
+
+}  // namespace conductor::rpc

@@ -1,0 +1,164 @@
+#include "core/conductor/rpc/operator_methods.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <memory>
+#include <utility>
+
+#include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
+
+namespace conductor::rpc {
+
+namespace asio = boost::asio;
+using control::ClusterOperator;
+using control::ControlOperator;
+using control::LeaderOverride;
+using control::MemberChange;
+using control::OperatorDone;
+
+namespace {
+
+using Operation = std::function<void(OperatorDone)>;
+using Version = std::optional<std::uint64_t>;
+
+Answer null_or_error(const std::string& error) {
+    if (!error.empty()) return application_error(error);
+    return std::string{"null"};
+}
+
+// op-conductor reports success for `conductor_transferLeader` on a follower, although nothing happens.
+Answer null_on_follower(const std::string& error) {
+    return null_or_error(error == "node is not the leader" ? "" : error);
+}
+
+asio::awaitable<Answer> run_operation(Operation start) {
+    return answer_from_callback(std::move(start), &null_or_error);
+}
+
+/// One year: longer than any intended override, and far from an overflow.
+constexpr std::uint64_t longest_override_s = 31'536'000;
+
+// No argument means true, because kona-node sends none. `null` means false, as in Go. The second argument, a
+// time to live, does not exist in op-conductor.
+asio::awaitable<Answer> override_leader(ControlOperator& control, Params params, std::string_view peer) {
+    const auto arguments = decode_params<std::optional<bool>, std::optional<std::uint64_t>>(params);
+    if (!arguments) co_return arguments.error();
+    LeaderOverride request;
+    request.on = std::get<0>(*arguments).value_or(positional(params, 0)->empty());
+    request.by = peer;
+    if (const auto seconds = std::get<1>(*arguments)) {
+        if (!request.on) co_return invalid_argument(1, "only an override that is set has a time to live");
+        if (*seconds == 0 || *seconds > longest_override_s)
+            co_return invalid_argument(
+                1, "the time to live is 1 to " + std::to_string(longest_override_s) + " seconds");
+        request.lasts = std::chrono::seconds{*seconds};
+    }
+    Operation start = std::bind_front(&ControlOperator::override_leader, &control, request);
+    co_return co_await run_operation(std::move(start));
+}
+
+asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string_view peer) {
+    if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
+    Operation start = std::bind_front(&ControlOperator::pause, &control, std::string{peer});
+    co_return co_await run_operation(std::move(start));
+}
+
+asio::awaitable<Answer> reset_head(ClusterOperator& cluster, std::string text) {
+    const auto bytes = from_hex(text);
+    BlockHash hash;
+    if (!text.starts_with("0x") || !bytes || bytes->size() != hash.bytes.size())
+        co_return invalid_argument(0, "a block hash is 0x and 64 hexadecimal digits");
+    std::ranges::copy(*bytes, hash.bytes.begin());
+    Operation start = [&cluster, hash](OperatorDone done) { cluster.reset_head(hash, std::move(done)); };
+    co_return co_await run_operation(std::move(start));
+}
+
+Answer reload_answer(const control::ReloadReport& report) {
+    if (!report.problems.empty())
+        return application_error("reload refused: " + text::join(report.problems, "; "));
+    return json::Object{}
+        .add("reloaded", report.reloaded)
+        .add("kept", report.kept)
+        .add("needsRestart", report.needs_restart)
+        .add("options", report.options)
+        .text();
+}
+
+asio::awaitable<Answer> change(ClusterOperator& cluster, MemberChange kind, std::string id, std::string address,
+                               Version version, bool may_warn) {
+    control::ChangeRequest request{kind, ServerId{std::move(id)}, std::move(address),
+                                   LogIndex{version.value_or(0)}};
+    // The core thread writes the warning before it reports success, and it is read only after success.
+    const auto warning = std::make_shared<std::string>();
+    if (may_warn) request.warn = [warning](std::string text) { *warning = std::move(text); };
+    Operation start = std::bind_front(&ClusterOperator::change, &cluster, std::move(request));
+    auto answer = co_await run_operation(std::move(start));
+    if (answer && !warning->empty()) co_return with_warning(*answer, *warning);
+    co_return answer;
+}
+
+}  // namespace
+
+void add_control_methods(MethodTable& table, ControlOperator& control) {
+    const auto write = Access::write;
+    table.add_with_peer("conductor_pause", write, std::bind_front(&pause, std::ref(control)));
+    table.add_with_peer("conductor_overrideLeader", write,
+                        std::bind_front(&override_leader, std::ref(control)));
+    const auto add = [&](const char* name, auto operation) {
+        table.add<>(name, write,
+                    [&control, operation] { return run_operation(std::bind_front(operation, &control)); });
+    };
+    add("conductor_resume", &ControlOperator::resume);
+    add("conductor_stop", &ControlOperator::stop);
+    add("conductor_waivePeerCheck", &ControlOperator::waive_peer_check);
+}
+
+void add_reload_method(MethodTable& table, control::ConfigReloader& reloader) {
+    table.add<>("conductor_reload", Access::write, [&reloader] {
+        return answer_from_callback([&reloader](auto done) { reloader.reload(std::move(done)); },
+                                    &reload_answer);
+    });
+}
+
+void add_config_method(MethodTable& table, std::string effective) {
+    table.add<>("conductor_effectiveConfig", Access::write,
+                [effective = std::move(effective)]() -> Answer { return effective; });
+}
+
+void add_reset_method(MethodTable& table, ClusterOperator& cluster) {
+    table.add<std::string>("conductor_resetUnsafeHead", Access::write,
+                           std::bind_front(&reset_head, std::ref(cluster)));
+}
+
+void add_cluster_methods(MethodTable& table, ClusterOperator& cluster, bool compat_go) {
+    using Text = std::string;
+    const auto write = Access::write;
+    for (const auto& [name, kind] : {std::pair{"conductor_addServerAsVoter", MemberChange::add_voter},
+                                     std::pair{"conductor_addServerAsNonvoter", MemberChange::add_nonvoter}})
+        table.add<Text, Text, Version>(
+            name, write, [&cluster, compat_go, added = kind](Text id, Text address, Version version) {
+                return change(cluster, added, std::move(id), std::move(address), version, !compat_go);
+            });
+    for (const auto& [name, kind] : {std::pair{"conductor_demoteVoter", MemberChange::demote_voter},
+                                     std::pair{"conductor_removeServer", MemberChange::remove}})
+        table.add<Text, Version>(name, write, [&cluster, compat_go, changed = kind](Text id, Version version) {
+            return change(cluster, changed, std::move(id), {}, version, !compat_go);
+        });
+    table.add<>("conductor_transferLeader", write, [&cluster, compat_go] {
+        Operation start = [&cluster](OperatorDone done) {
+            cluster.transfer(std::nullopt, {}, std::move(done));
+        };
+        return answer_from_callback(std::move(start), compat_go ? &null_on_follower : &null_or_error);
+    });
+    // Published runbooks pass a third argument. It is ignored.
+    table.add<Text, Text, std::optional<json::RawValue>>(
+        "conductor_transferLeaderToServer", write,
+        [&cluster](Text id, Text address, const std::optional<json::RawValue>&) {
+            return run_operation(std::bind_front(&ClusterOperator::transfer, &cluster, ServerId{std::move(id)},
+                                                 std::move(address)));
+        });
+}
+
+}  // namespace conductor::rpc

@@ -1,0 +1,260 @@
+#include "core/conductor/rpc/routes.hpp"
+
+#include <boost/algorithm/string/replace.hpp>
+
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/cors.hpp"
+#include "core/lib/http/gzip.hpp"
+#include "core/lib/http/media_type.hpp"
+#include "core/lib/http/url_path.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/deadline.hpp"
+
+namespace conductor::rpc {
+
+namespace asio = boost::asio;
+
+namespace {
+
+constexpr std::string_view binary_path{"/commit-unsafe-payload"};
+
+bool is_json(const std::optional<std::string>& content_type) {
+    const auto type = http::media_type(content_type.value_or(""));
+    return type == "application/json" || type == "application/json-rpc" || type == "application/jsonrequest";
+}
+
+http::HttpResponse json_response(int status, std::string body) {
+    return {status, {{"Content-Type", "application/json"}}, std::move(body)};
+}
+
+std::string html_escaped(std::string text) {
+    for (const auto& [special, entity] :
+         {std::pair{"&", "&amp;"}, {"<", "&lt;"}, {">", "&gt;"}, {"\"", "&#34;"}, {"'", "&#39;"}})
+        boost::algorithm::replace_all(text, special, entity);
+    return text;
+}
+
+// As in Go, a redirect of GET or HEAD is an HTML page with a link.
+http::HttpResponse redirect(const http::RequestHead& head, const std::string& path) {
+    auto location = http::percent_encode_unsafe(path);
+    if (!head.query.empty()) location.append("?").append(head.query);
+    http::HttpResponse response;
+    response.status = 307;
+    response.fields.emplace_back("Location", location);
+    if (head.method != "GET" && head.method != "HEAD") return response;
+    response.fields.emplace_back("Content-Type", "text/html; charset=utf-8");
+    if (head.method == "GET")
+        response.body = "<a href=\"" + html_escaped(location) + "\">Temporary Redirect</a>.\n\n";
+    return response;
+}
+
+// The response to a request whose target is `*`.
+http::HttpResponse asterisk_response(const http::RequestHead& head) {
+    http::HttpResponse response;
+    if (head.method == "OPTIONS") {
+        response.plain = true;
+        return response;
+    }
+    response.status = 400;
+    if (head.minor == 1) response.fields.emplace_back("Connection", "close");
+    return response;
+}
+
+// As in Go's gzip handler, any mention of gzip in Accept-Encoding counts, even with q=0.
+void compress(http::HttpResponse& response, const http::RequestHead& head) {
+    // Compressing a large block would occupy this thread, which also serves commits, beyond op-node's 1 s
+    // timeout.
+    constexpr std::size_t largest_compressed = std::size_t{1} << 20U;
+    if (response.plain || response.status == 204 || response.body.size() > largest_compressed) return;
+    if (head.accept_encoding.find("gzip") == std::string::npos) return;
+    response.body = http::gzip(response.body);
+    response.fields.emplace_back("Content-Encoding", "gzip");
+}
+
+http::Admission at_once(http::HttpResponse response) {
+    return {std::move(response)};
+}
+
+http::Admission up_to(std::size_t limit) {
+    return {std::nullopt, limit};
+}
+
+// A trailing slash is allowed.
+bool has_path(const http::RequestHead& head, std::string_view path) {
+    return head.path.starts_with(path) && (head.path == path || head.path.substr(path.size()) == "/");
+}
+
+http::Admission method_not_allowed(const char* allowed) {
+    auto response = http::text_response(405, "method not allowed");
+    response.fields.emplace_back("Allow", allowed);
+    return at_once(std::move(response));
+}
+
+}  // namespace
+
+Routes::Routes(Parts parts, RouteOptions options)
+    : parts_{parts},
+      options_{std::move(options)},
+      dispatcher_{parts.methods, parts.observer, options_.batches} {}
+
+bool Routes::leads() const {
+    return parts_.control.leader_overridden() || parts_.cluster.holds_lease();
+}
+
+http::Admission Routes::admit(const http::RequestHead& head) {
+    if (head.star) return at_once(asterisk_response(head));
+    if (head.method != "CONNECT") {
+        if (auto clean = http::clean_path(head.escaped_path); clean != head.escaped_path)
+            return at_once(redirect(head, clean));
+    }
+    if (head.path == binary_path) return admit_binary(head);
+    for (const auto* path : {"/healthz", "/livez", "/readyz", "/leaderz"})
+        if (has_path(head, path)) return at_once(probe(head));
+    if (head.path == "/") return admit_rpc(head);
+    if (options_.status_page && has_path(head, "/status"))
+        return head.method == "GET" || head.method == "HEAD" ? up_to(0) : method_not_allowed("GET, HEAD");
+    return at_once(http::text_response(404, "404 page not found"));
+}
+
+http::HttpResponse Routes::probe(const http::RequestHead& head) const {
+    if (head.path.starts_with("/healthz"))
+        return json_response(200, R"({"version":)" + json::quote(options_.version) + "}\n");
+    if (head.path.starts_with("/livez")) return json_response(200, "{\"live\":true}\n");
+    if (head.path.starts_with("/leaderz")) {
+        const bool leader = leads();
+        return json_response(leader ? 200 : 503, leader ? "{\"leader\":true}\n" : "{\"leader\":false}\n");
+    }
+    const auto why = parts_.control.stopped() ? std::string{"stopped"} : parts_.cluster.not_ready();
+    if (why.empty()) return json_response(200, "{\"ready\":true}\n");
+    return json_response(503, R"({"ready":false,"why":)" + json::quote(why) + "}\n");
+}
+
+// The checks have Go's order: an empty GET as health check, then method, length and content type.
+http::Admission Routes::admit_rpc(const http::RequestHead& head) {
+    const auto respond = [&](http::HttpResponse response) {
+        http::add_cors_fields(response, head);
+        compress(response, head);
+        return at_once(std::move(response));
+    };
+    const auto refuse = [&](int status, std::string_view text) {
+        return respond(http::text_response(status, text));
+    };
+    if (auto preflight = http::preflight_answer(head)) return at_once(std::move(*preflight));
+    if (head.method == "GET" && !head.has_body() && head.query.empty()) return respond({});
+    if (head.method == "PUT" || head.method == "DELETE") return refuse(405, "method not allowed");
+    if (head.content_length > options_.json_body_limit) {
+        parts_.observer.body_refused(head.content_length, options_.json_body_limit);
+        return refuse(413, "content length too large (" + std::to_string(head.content_length) + ">" +
+                               std::to_string(options_.json_body_limit) + ")");
+    }
+    if (head.method != "OPTIONS" && !is_json(head.content_type))
+        return refuse(415, "invalid content type, only application/json is supported");
+    return up_to(options_.json_body_limit);
+}
+
+http::Admission Routes::admit_binary(const http::RequestHead& head) {
+    if (head.method != "POST") return method_not_allowed("POST");
+    const auto type = head.content_type.value_or("");
+    if (!type.empty() && type != "application/octet-stream")
+        return at_once(http::text_response(
+            415, "unsupported content-type " + go_quote(type) + ", want application/octet-stream"));
+    if (head.content_length > options_.binary_body_limit) {
+        parts_.observer.body_refused(head.content_length, options_.binary_body_limit);
+        return at_once(http::text_response(413, "payload too large: " + std::to_string(head.content_length) +
+                                                    " > " + std::to_string(options_.binary_body_limit)));
+    }
+    if (!http::may_write(head, options_.cors_origins))
+        return at_once(http::text_response(403, "origin not allowed"));
+    return up_to(options_.binary_body_limit);
+}
+
+asio::awaitable<http::HttpResponse> Routes::answer(http::HttpRequest& request) {
+    if (request.head.path == binary_path) co_return co_await answer_binary(request);
+    if (has_path(request.head, "/status")) co_return co_await answer_status(request.answer_by);
+
+    auto answer = co_await answer_rpc(request);
+    auto response = json_response(200, std::move(answer.body));
+    response.plain = answer.from_transport;
+    http::add_cors_fields(response, request.head);
+    response.last = parts_.control.stopped();
+    // As in Go, an empty body is not compressed.
+    if (!response.body.empty()) compress(response, request.head);
+    co_return response;
+}
+
+asio::awaitable<http::HttpResponse> Routes::answer_status(Instant deadline) const {
+    auto rendering = options_.status_page();
+    auto page = co_await within(deadline - now(), std::move(rendering));
+    if (!page) co_return http::text_response(503, "request timed out");
+    http::HttpResponse response;
+    response.fields.emplace_back("Cache-Control", "no-store");
+    response.fields.emplace_back("Content-Type", "text/html; charset=utf-8");
+    response.fields.emplace_back("X-Content-Type-Options", "nosniff");
+    response.body = std::move(*page);
+    co_return response;
+}
+
+asio::awaitable<RpcResponse> Routes::answer_rpc(http::HttpRequest& request) {
+    const auto started = now();
+    const bool trusted = http::may_write(request.head, options_.cors_origins);
+    if (trusted && request.body_end == http::BodyEnd::complete) {
+        if (auto fast = payload::fast_commit_call(request.body.buffer(), ssz_pool_)) {
+            parts_.observer.payload_transcoded(now() - started);
+            std::string id{fast->id};
+            co_return co_await answer_fast_commit(std::move(id), std::move(fast->envelope), request, started);
+        }
+    }
+    const auto frame = json::first_value(request.body.buffer().text());
+    if (frame) {
+        const Caller caller{trusted, request.answer_by, request.peer};
+        co_return co_await dispatcher_.dispatch(*frame, caller);
+    }
+    if (request.body_end == http::BodyEnd::timed_out)
+        co_return transport_error(code::parse_error, "read timeout");
+    if (frame.error().code == json::ScanErrc::empty && request.body_end == http::BodyEnd::complete)
+        co_return RpcResponse{};
+    co_return transport_error(code::parse_error, "parse error");
+}
+
+asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload::Envelope envelope,
+                                                        http::HttpRequest& request, Instant started) {
+    CallRecord record;
+    record.method = record.method_as_sent = "conductor_commitUnsafePayload";
+    record.id = id;
+    record.peer = request.peer;
+    record.is_write = true;
+    record.params_bytes = request.body.buffer().size();
+    auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
+    const auto stored = co_await within(request.answer_by - now(), std::move(storing));
+    auto answer = dispatcher_.respond(record, stored, started);
+    answer.end_line();
+    co_return answer;
+}
+
+asio::awaitable<http::HttpResponse> Routes::answer_binary(http::HttpRequest& request) {
+    switch (request.body_end) {
+        case http::BodyEnd::complete:
+            break;
+        case http::BodyEnd::over_limit:
+            parts_.observer.body_refused(0, options_.binary_body_limit);
+            co_return http::text_response(
+                413, "payload too large: > " + std::to_string(options_.binary_body_limit) + " bytes");
+        case http::BodyEnd::timed_out:
+            co_return http::text_response(400, "read body: i/o timeout");
+        case http::BodyEnd::malformed:
+            co_return http::text_response(400, "read body: malformed chunked encoding");
+        case http::BodyEnd::cut_off:
+        case http::BodyEnd::no_room:
+            co_return http::text_response(400, "read body: unexpected EOF");
+    }
+    if (request.body.buffer().size() == 0) co_return http::text_response(400, "empty payload");
+
+    auto storing = parts_.commits.commit_ssz(request.body.into_bytes());
+    const auto stored = co_await within(request.answer_by - now(), std::move(storing));
+    if (!stored) co_return http::text_response(500, "failed to apply payload envelope: request timed out");
+    if (!*stored) co_return http::text_response(500, stored->error().message);
+    co_return http::HttpResponse{};
+}
+
+}  // namespace conductor::rpc

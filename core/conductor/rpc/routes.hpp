@@ -1,0 +1,59 @@
+// The routes of the RPC port: JSON-RPC on `/`, the binary commit, the probes for load balancers and the status
+// page (docs/design/rpc.md#http). Any network thread.
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "core/conductor/control/interfaces.hpp"
+#include "core/conductor/payload/ssz_pool.hpp"
+#include "core/conductor/rpc/commit_handler.hpp"
+#include "core/conductor/rpc/dispatcher.hpp"
+#include "core/lib/http/handler.hpp"
+
+namespace conductor::rpc {
+
+struct RouteOptions {
+    std::string version;                                    ///< returned by /healthz
+    std::size_t json_body_limit{std::size_t{32} << 20U};    ///< `rpc.http-body-limit-mb`
+    std::size_t binary_body_limit{std::size_t{16} << 20U};  ///< `rpc.binary-body-limit-mb`
+    std::vector<std::string> cors_origins;                  ///< `rpc.cors-origins`
+    BatchLimits batches;
+    /// Renders the HTML for `GET /status`, on a network thread. If it is not set, the path does not exist.
+    std::function<boost::asio::awaitable<std::string>()> status_page;
+};
+
+class Routes final : public http::HttpHandler {
+public:
+    /// All outlive the routes.
+    struct Parts {
+        const MethodTable& methods;
+        CommitHandler& commits;
+        const control::RaftView& cluster;
+        const control::ControlView& control;
+        RpcObserver& observer;
+    };
+    Routes(Parts parts, RouteOptions options);
+
+    http::Admission admit(const http::RequestHead& head) override;
+    boost::asio::awaitable<http::HttpResponse> answer(http::HttpRequest& request) override;
+
+private:
+    [[nodiscard]] http::Admission admit_rpc(const http::RequestHead& head);
+    [[nodiscard]] http::Admission admit_binary(const http::RequestHead& head);
+    [[nodiscard]] http::HttpResponse probe(const http::RequestHead& head) const;
+    boost::asio::awaitable<RpcResponse> answer_rpc(http::HttpRequest& request);
+    boost::asio::awaitable<RpcResponse> answer_fast_commit(std::string id, payload::Envelope envelope,
+                                                           http::HttpRequest& request, Instant started);
+    boost::asio::awaitable<http::HttpResponse> answer_binary(http::HttpRequest& request);
+    boost::asio::awaitable<http::HttpResponse> answer_status(Instant deadline) const;
+    [[nodiscard]] bool leads() const;
+
+    Parts parts_;
+    RouteOptions options_;
+    Dispatcher dispatcher_;
+    payload::SszPool ssz_pool_;
+};
+
+}  // namespace conductor::rpc
