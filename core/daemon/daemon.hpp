@@ -11,7 +11,6 @@
 #include <optional>
 #include <string>
 
-#include "core/cluster_view/live_page.hpp"
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/metrics/metrics.hpp"
 #include "core/conductor/rpc/commit_handler.hpp"
@@ -36,6 +35,7 @@
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/io_threads.hpp"
+#include "core/tools/cluster_view/live_page.hpp"
 
 namespace conductor::daemon {
 

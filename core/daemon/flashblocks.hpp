@@ -1,11 +1,11 @@
-// Starts the flashblocks relay (core/relay) if `rollupboost.ws-url` is set. Core thread.
+// Starts the flashblocks relay (core/opstack/relay) if `rollupboost.ws-url` is set. Core thread.
 #pragma once
 
 #include <memory>
 
 #include "core/conductor/config/settings.hpp"
 #include "core/lib/base/result.hpp"
-#include "core/relay/relay.hpp"
+#include "core/opstack/relay/relay.hpp"
 
 namespace conductor::daemon {
 

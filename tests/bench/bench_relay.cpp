@@ -21,7 +21,7 @@
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/io_threads.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/relay/server.hpp"
+#include "core/opstack/relay/server.hpp"
 #include "tests/bench/process_cost.hpp"
 #include "tests/bench/report.hpp"
 #include "tests/support/sites.hpp"

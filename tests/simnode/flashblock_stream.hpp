@@ -2,7 +2,7 @@
 // format every `interval`. One thread.
 #pragma once
 
-#include "core/relay/server.hpp"
+#include "core/opstack/relay/server.hpp"
 #include "tests/simnode/node.hpp"
 
 namespace conductor::simnode {

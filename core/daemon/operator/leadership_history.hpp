@@ -8,8 +8,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/cluster_view/report.hpp"
 #include "core/conductor/control/state_table.hpp"
+#include "core/tools/cluster_view/report.hpp"
 
 namespace conductor::daemon {
 

@@ -3,7 +3,6 @@
 #include <boost/asio/redirect_error.hpp>
 #include <sstream>
 
-#include "core/cluster_view/certificate_check.hpp"
 #include "core/daemon/operator/probes.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/json_view.hpp"
@@ -11,7 +10,8 @@
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/deadline.hpp"
-#include "core/relay/builder_link.hpp"
+#include "core/opstack/relay/builder_link.hpp"
+#include "core/tools/cluster_view/certificate_check.hpp"
 
 namespace conductor::daemon {
 

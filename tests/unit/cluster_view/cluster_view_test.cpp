@@ -1,8 +1,8 @@
 // The pure parts. tests/integration/conductorctl tests the survey with real conductors.
 #include <catch2/catch.hpp>
 
-#include "core/cluster_view/diagnosis.hpp"
-#include "core/cluster_view/status_page.hpp"
+#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/cluster_view/status_page.hpp"
 
 using namespace conductor::cluster_view;
 using Texts = std::vector<std::string>;

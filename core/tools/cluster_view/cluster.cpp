@@ -1,0 +1,198 @@
+#include "core/tools/cluster_view/cluster.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <ctime>
+#include <set>
+
+namespace conductor::cluster_view {
+
+namespace {
+
+std::string number_cell(const std::optional<std::uint64_t>& number) {
+    return number ? std::to_string(*number) : "";
+}
+
+std::string flag_cell(const std::optional<bool>& flag) {
+    if (!flag) return "";
+    return *flag ? "yes" : "no";
+}
+
+// The problems below the table give the whole reason.
+std::string health_cell(const Report& report) {
+    constexpr std::size_t longest = 40;
+    auto reason = report.health_reason;
+    if (reason.size() > longest)
+        reason = reason.substr(0, std::min(reason.rfind(' ', longest), longest)) + "...";
+    return reason.empty() ? report.health : report.health + " (" + reason + ")";
+}
+
+std::vector<std::string> status_row(const Cluster& cluster, const Member& member) {
+    const std::string role{role_of(member)};
+    if (!member.report) return {member.id, role, "", "", "", "", "", "", "", member.address};
+    const auto& report = *member.report;
+    return {member.id,
+            report.overridden ? role + "+override" : role,
+            health_cell(report),
+            flag_cell(report.paused),
+            flag_cell(report.sequencing),
+            report.head ? std::to_string(report.head->number) : "",
+            number_cell(cluster.lag(member)),
+            number_cell(report.term),
+            report.version,
+            member.address};
+}
+
+bool is_election(const Event& event) {
+    return event.kind == "elected" || event.kind == "new_leader";
+}
+
+}  // namespace
+
+const Member* Cluster::find(std::string_view id) const {
+    const auto found = std::ranges::find(members, id, &Member::id);
+    return found == members.end() ? nullptr : &*found;
+}
+
+std::vector<const Member*> Cluster::leaders() const {
+    std::vector<const Member*> out;
+    for (const auto& member : members)
+        if (member.report && member.report->leader) out.push_back(&member);
+    return out;
+}
+
+const Member* Cluster::leader() const {
+    const auto all = leaders();
+    return all.size() == 1 ? all.front() : nullptr;
+}
+
+std::size_t Cluster::voters() const {
+    return static_cast<std::size_t>(std::ranges::count_if(members, &Member::voter));
+}
+
+std::size_t Cluster::responding_voters() const {
+    return static_cast<std::size_t>(
+        std::ranges::count_if(members, [](const Member& member) { return member.voter && member.report; }));
+}
+
+std::optional<std::uint64_t> Cluster::lag(const Member& member) const {
+    if (!member.report || !member.report->head) return std::nullopt;
+    const auto own = member.report->head->number;
+    auto newest = own;
+    for (const auto& other : members)
+        if (other.listed && other.report && other.report->head)
+            newest = std::max(newest, other.report->head->number);
+    return newest - own;
+}
+
+std::string_view role_of(const Member& member) {
+    if (!member.report) return "unreachable";
+    if (member.report->leader) return "leader";
+    if (!member.listed) return "outside";
+    return member.voter ? "follower" : "nonvoter";
+}
+
+std::vector<std::vector<std::string>> status_table(const Cluster& cluster) {
+    std::vector<std::vector<std::string>> rows{
+        {"ID", "ROLE", "HEALTH", "PAUSED", "SEQUENCING", "HEAD", "LAG", "TERM", "VERSION", "ADDRESS"}};
+    for (const auto& member : cluster.members) {
+        rows.push_back(status_row(cluster, member));
+        for (auto& cell : rows.back()) cell = cell.empty() ? "-" : printable(cell);
+    }
+    return rows;
+}
+
+std::vector<Event> history(const Cluster& cluster) {
+    std::multimap<std::int64_t, Event> by_time;
+    std::set<std::uint64_t> won_terms;
+    for (const auto& member : cluster.members) {
+        if (!member.report) continue;
+        for (const auto& event : member.report->events) {
+            by_time.emplace(event.unix_ms, event);
+            if (event.kind == "elected") won_terms.insert(event.term);
+        }
+    }
+    std::vector<Event> out;
+    std::map<std::string, double> ended_at;  // by leader
+    for (const auto& [time, event] : by_time) {
+        // The winner's own event has the reason, so it replaces those of the followers.
+        if (event.kind == "new_leader" && !won_terms.insert(event.term).second) continue;
+        if (is_election(event)) ended_at.erase(event.member);
+        if (event.kind == "leader_lost" || event.kind == "stepped_down") {
+            // Followers may notice one loss in different terms, so its time identifies it.
+            constexpr double same_loss_ms = 3000;
+            const auto at = static_cast<double>(time);
+            const bool known = ended_at.contains(event.member) && at - ended_at[event.member] < same_loss_ms;
+            if (known && event.kind == "leader_lost") continue;
+            ended_at[event.member] = at;
+        }
+        out.push_back(event);
+    }
+    return out;
+}
+
+// It begins after the previous leader's election or start, and ends with the new leader's start.
+std::vector<Event> last_failover(const Cluster& cluster) {
+    const auto events = history(cluster);
+    const auto is_start = [](const Event& event) { return event.kind == "sequencer_started"; };
+    const auto election = std::find_if(events.rbegin(), events.rend(), is_election);
+    if (election == events.rend()) return {};
+    const auto before = std::find_if(std::next(election), events.rend(),
+                                     [&](const Event& event) { return is_election(event) || is_start(event); });
+    const auto start = std::find_if(election.base(), events.end(), is_start);
+    return {before.base(), start == events.end() ? start : std::next(start)};
+}
+
+std::string describe(const Event& event) {
+    static const std::map<std::string_view, std::string_view> verbs{
+        {"unhealthy", "became unhealthy"},
+        {"transfer", "began to transfer leadership"},
+        {"sequencer_stopped", "stopped its sequencer"},
+        {"stepped_down", "stepped down"},
+        {"leader_lost", "was lost as leader"},
+        {"elected", "was elected"},
+        {"new_leader", "became leader"},
+        {"sequencer_started", "started its sequencer"}};
+    const auto verb = verbs.find(event.kind);
+    auto text = event.member + " " + (verb == verbs.end() ? event.kind : std::string{verb->second});
+    if (!event.reason.empty()) text += ": " + event.reason;
+    return printable(text);
+}
+
+std::string utc_text(std::int64_t unix_ms) {
+    const std::time_t seconds = unix_ms / 1000;
+    std::tm parts{};
+    if (unix_ms < 0 || ::gmtime_r(&seconds, &parts) == nullptr) return "-";
+    std::array<char, 32> text{};
+    const auto length = std::strftime(text.data(), text.size(), "%Y-%m-%d %H:%M:%S.", &parts);
+    return std::string{text.data(), length} + std::to_string(1000 + unix_ms % 1000).substr(1);
+}
+
+std::string shell_word(const std::string& word) {
+    const auto plain = [](char c) {
+        return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+               std::string_view{"-_.:@/,"}.find(c) != std::string_view::npos;
+    };
+    if (!word.empty() && std::ranges::all_of(word, plain)) return word;
+    std::string out{"'"};
+    for (const char c : word) out += c == '\'' ? std::string{R"('\'')"} : std::string{c};
+    return out + "'";
+}
+
+std::string printable(std::string_view text) {
+    std::string out;
+    for (const char c : text) {
+        const auto byte = static_cast<unsigned char>(c);
+        const bool c1_control = byte >= 0x80 && byte < 0xa0 && out.ends_with('\xc2');  // U+0080 to U+009F
+        if (c1_control) out.pop_back();
+        out += c1_control || byte < 0x20 || byte == 0x7f ? ' ' : c;
+    }
+    return out;
+}
+
+std::string command_for(const std::string& words, const std::string& id) {
+    return "conductorctl " + words + " " + shell_word(id);
+}
+
+}  // namespace conductor::cluster_view

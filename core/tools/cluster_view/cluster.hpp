@@ -1,0 +1,60 @@
+// The reports of all members at one moment, and the questions that tools ask about them. Pure; any thread.
+#pragma once
+
+#include "core/tools/cluster_view/report.hpp"
+
+namespace conductor::cluster_view {
+
+struct Member {
+    std::string id{};
+    std::string rpc{};      ///< URL at which it was asked, without credentials; empty: none is known
+    std::string address{};  ///< its Raft address in the configuration
+    bool listed{false};     ///< the configuration contains it
+    bool voter{false};
+    bool conductord{false};          ///< it answers `conductor_status`; op-conductor does not
+    std::optional<Report> report{};  ///< empty: no usable response
+    std::string error{};             ///< why there is no report
+};
+
+struct Cluster {
+    std::vector<Member> members{};  ///< in the order of the configuration, then the unlisted ones
+    std::uint64_t version{0};       ///< of the configuration
+
+    [[nodiscard]] const Member* find(std::string_view id) const;
+    /// The members that report that they lead.
+    [[nodiscard]] std::vector<const Member*> leaders() const;
+    /// Null unless exactly one member reports that it leads.
+    [[nodiscard]] const Member* leader() const;
+    [[nodiscard]] std::size_t voters() const;
+    [[nodiscard]] std::size_t responding_voters() const;
+    [[nodiscard]] std::size_t quorum() const { return voters() / 2 + 1; }
+    /// The number of blocks by which the member's node is behind the newest node.
+    [[nodiscard]] std::optional<std::uint64_t> lag(const Member& member) const;
+};
+
+/// A larger lag counts as "behind". Gossip and the order of the responses explain a smaller one.
+constexpr std::uint64_t tolerated_lag = 5;
+
+/// leader, follower, nonvoter, outside (not in the configuration) or unreachable.
+[[nodiscard]] std::string_view role_of(const Member& member);
+
+/// The status table: the headings, then one row for each member. Cells contain no control characters.
+[[nodiscard]] std::vector<std::vector<std::string>> status_table(const Cluster& cluster);
+
+/// The events of all members, oldest first. An event that several members saw appears once.
+[[nodiscard]] std::vector<Event> history(const Cluster& cluster);
+/// The part of history() that belongs to the latest election.
+[[nodiscard]] std::vector<Event> last_failover(const Cluster& cluster);
+/// One sentence, without the time.
+[[nodiscard]] std::string describe(const Event& event);
+/// `2026-01-31 23:59:59.123`, in UTC.
+[[nodiscard]] std::string utc_text(std::int64_t unix_ms);
+
+/// Quotes an id or address if necessary, because operators paste the suggested commands into a shell.
+[[nodiscard]] std::string shell_word(const std::string& word);
+/// `conductorctl WORDS ID`, with the id quoted.
+[[nodiscard]] std::string command_for(const std::string& words, const std::string& id);
+/// Replaces control characters, so that a member's text cannot command a terminal.
+[[nodiscard]] std::string printable(std::string_view text);
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,135 @@
+#include "core/tools/cluster_view/member_query.hpp"
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+using boost::asio::awaitable;
+
+constexpr std::int64_t method_not_found = -32601;
+constexpr auto no_conductor = "this is no conductor: ";
+
+/// Calls without parameters that share one deadline.
+class Calls {
+public:
+    Calls(http::Client& client, Duration timeout)
+        : rpc_{client}, deadline_{std::chrono::steady_clock::now() + timeout} {}
+
+    /// The result as JSON. If it is empty, error() has the reason.
+    awaitable<std::string> ask(const http::Endpoint& endpoint, const char* method) {
+        http::RpcCall call{endpoint, method};
+        call.limit =
+            std::max<Duration>(deadline_ - std::chrono::steady_clock::now(), std::chrono::milliseconds{1});
+        call.repeat = http::Repeat::once;
+        auto result = co_await rpc_.call(std::move(call));
+        failure_.reset();
+        if (result) co_return std::move(*result);
+        failure_ = result.error();
+        co_return std::string{};
+    }
+
+    awaitable<std::optional<bool>> flag(const http::Endpoint& endpoint, const char* method) {
+        const auto text = co_await ask(endpoint, method);
+        co_return json::View::parse(text).boolean();
+    }
+
+    [[nodiscard]] bool method_missing() const {
+        return failure_ && failure_->kind == http::RpcFailure::Kind::remote &&
+               failure_->code == method_not_found;
+    }
+
+    /// Why the last call gave no usable result.
+    [[nodiscard]] std::string error() const {
+        using Kind = http::RpcFailure::Kind;
+        constexpr std::size_t longest = 200;
+        if (!failure_) return std::string{no_conductor} + "its response has another shape";
+        if (method_missing()) return std::string{no_conductor} + "it has no conductor_ methods";
+        if (failure_->kind == Kind::no_answer)
+            return std::string{no_conductor} + "its response is not JSON-RPC";
+        if (failure_->kind == Kind::transport && failure_->cause == http::Errc::timed_out) return "timed out";
+        if (failure_->kind == Kind::transport && failure_->cause == http::Errc::refused)
+            return "connection refused";
+        return printable(failure_->message.substr(0, longest));
+    }
+
+private:
+    http::JsonRpcClient rpc_;
+    std::chrono::steady_clock::time_point deadline_;
+    std::optional<http::RpcFailure> failure_;
+};
+
+// Early versions of op-conductor return the bare list of servers.
+bool read_membership(const std::string& text, Report& report) {
+    const auto in = json::View::parse(text);
+    const bool bare = text.starts_with('[');
+    if (!bare && !in["version"].u64()) return false;
+    report.membership_version = in["version"].u64().value_or(0);
+    for (const auto& server : (bare ? in : in["servers"]).elements()) {
+        const auto id = server["id"].string().value_or("");
+        if (id.empty()) return false;
+        report.servers.push_back(
+            {id, server["addr"].string().value_or(""), server["suffrage"].u64() == 0U, ""});
+    }
+    return true;
+}
+
+awaitable<void> query_node(Calls& calls, const http::Endpoint& node, Report& report) {
+    report.sequencing = co_await calls.flag(node, "admin_sequencerActive");
+    const auto status = co_await calls.ask(node, "optimism_syncStatus");
+    const auto head = json::View::parse(status)["unsafe_l2"];
+    const auto number = head["number"].u64();
+    const auto hash = head["hash"].string().value_or("");
+    // A node that does not know its head yet reports a hash of zeros.
+    if (number && hash.find_first_not_of("0x") != std::string::npos) report.head = Block{*number, hash};
+}
+
+awaitable<std::optional<Report>> query_op_conductor(Calls& calls, const Contact& contact) {
+    const auto& conductor = contact.conductor;
+    Report report;
+    const auto membership = co_await calls.ask(conductor, "conductor_clusterMembership");
+    if (!read_membership(membership, report)) co_return std::nullopt;
+    const auto leads = co_await calls.flag(conductor, "conductor_leader");
+    if (!leads) co_return std::nullopt;
+    const auto active = co_await calls.flag(conductor, "conductor_active");
+    if (!active) co_return std::nullopt;
+    const auto healthy = co_await calls.flag(conductor, "conductor_sequencerHealthy");
+    if (!healthy) co_return std::nullopt;
+    const auto leader = co_await calls.ask(conductor, "conductor_leaderWithID");
+    if (leader.empty()) co_return std::nullopt;
+    const auto version = co_await calls.ask(conductor, "health_status");
+
+    // Under an override, op-conductor hides the Raft leader behind this text.
+    const auto leader_id = json::View::parse(leader)["id"].string().value_or("");
+    report.overridden = leader_id == "N/A (Leader overridden)";
+    if (!report.overridden) report.leader_id = leader_id;
+    report.leader = *leads && !report.overridden;
+    report.id = contact.id.empty() && report.leader ? leader_id : contact.id;
+    report.paused = !*active;
+    report.health = *healthy ? "healthy" : "unhealthy";
+    report.version = json::View::parse(version).string().value_or("");
+    // The conductor passes calls on to its node only while it leads.
+    const auto& node = contact.node ? *contact.node : conductor;
+    if (contact.node || *leads) co_await query_node(calls, node, report);
+    co_return report;
+}
+
+}  // namespace
+
+awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout, Member& member) {
+    Calls calls{client, timeout};
+    const auto status = co_await calls.ask(contact.conductor, "conductor_status");
+    member.report = read_report(status);
+    member.conductord = member.report.has_value();
+    if (calls.method_missing()) member.report = co_await query_op_conductor(calls, contact);
+    if (!member.report) {
+        member.error = calls.error();
+    } else if (!contact.id.empty() && member.report->id != contact.id) {
+        member.error = "the conductor at this address has the id " + printable(member.report->id);
+        member.report.reset();
+    }
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,13 @@
+// Asks one conductor for its report. If it lacks `conductor_status`, the report is put together from the
+// methods of op-conductor. Runs on the executor of the HTTP client.
+#pragma once
+
+#include "core/tools/cluster_view/survey.hpp"
+
+namespace conductor::cluster_view {
+
+/// Fills `conductord` of `member`, and `report` or `error`. All calls together take `timeout` at most.
+boost::asio::awaitable<void> query_member(http::Client& client, const Contact& contact, Duration timeout,
+                                          Member& member);
+
+}  // namespace conductor::cluster_view

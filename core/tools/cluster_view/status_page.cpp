@@ -1,0 +1,118 @@
+#include "core/tools/cluster_view/status_page.hpp"
+
+#include "core/tools/cluster_view/diagnosis.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+constexpr std::string_view page_head = R"(<!doctype html>
+<html lang="en"><head><meta charset="utf-8">
+<meta name="viewport" content="width=device-width, initial-scale=1">
+<noscript><meta http-equiv="refresh" content="5"></noscript>
+<link rel="icon" href="data:,">
+<style>
+:root { color-scheme: light dark; --ok: #17753a; --warning: #946200; --critical: #c4222b; --dim: #5d6670 }
+@media (prefers-color-scheme: dark) {
+  :root { --ok: #56c774; --warning: #e0ac3c; --critical: #ff7b72; --dim: #9aa4ae }
+}
+body { font: 15px/1.5 system-ui, sans-serif; max-width: 76rem; margin: 2rem auto; padding: 0 1rem }
+h1 { font-size: 1.5rem; margin: 0 } h2 { font-size: 1.1rem; margin-top: 2rem }
+.ok, .leader td:nth-child(2) { color: var(--ok); font-weight: 600 }
+.warning { color: var(--warning) } .critical, .unreachable { color: var(--critical) }
+.dim, th { color: var(--dim) } th { font-size: .8rem }
+.scroll { overflow-x: auto } table { border-collapse: collapse; width: 100% }
+th, td { text-align: left; padding: .5rem .6rem; border-bottom: 1px solid #8884; white-space: nowrap }
+ul, ol { list-style: none; padding: 0 } li { overflow-wrap: anywhere } ul li { margin-bottom: 1rem }
+code { display: block; margin-top: .25rem; padding: .4rem .6rem; background: #8882; border-radius: 4px }
+ol li { border-left: 2px solid #8886; padding: .3rem 0 .3rem 1rem }
+ol span { display: inline-block; min-width: 7rem }
+#stale:not([hidden]) + main { opacity: .45 }
+</style>)";
+
+// Replaces the content every 2 s, but not while the reader has selected a command to copy.
+constexpr std::string_view page_script = R"(<script>
+async function refresh() {
+  const stale = document.getElementById('stale');
+  try {
+    const response = await fetch(location.origin + location.pathname, {signal: AbortSignal.timeout(8000)});
+    const page = new DOMParser().parseFromString(await response.text(), 'text/html');
+    const content = page.querySelector('main').childNodes;
+    if (getSelection().isCollapsed) document.querySelector('main').replaceChildren(...content);
+    document.title = page.title;
+    stale.hidden = true;
+  } catch {
+    stale.hidden = false;
+  }
+  setTimeout(refresh, 2000);
+}
+setTimeout(refresh, 2000);
+</script>)";
+
+// The only way by which a text gets into the page. `tag` and `style` are constants of this program.
+std::string element(std::string_view tag, std::string_view text, std::string_view style = {}) {
+    auto out = "<" + std::string{tag} + (style.empty() ? "" : " class=\"" + std::string{style} + "\"") + ">";
+    for (const char c : text) {
+        const bool special = std::string_view{"<>&\"'"}.find(c) != std::string_view::npos;
+        out += special ? "&#" + std::to_string(static_cast<int>(c)) + ";" : std::string{c};
+    }
+    return out + "</" + std::string{tag} + ">";
+}
+
+std::string table_html(const Cluster& cluster) {
+    const auto rows = status_table(cluster);
+    std::string out{R"(<div class="scroll"><table>)"};
+    for (std::size_t row = 0; row < rows.size(); ++row) {
+        out += row == 0 ? "<tr>" : "<tr class=\"" + std::string{role_of(cluster.members[row - 1])} + "\">";
+        for (const auto& cell : rows[row]) out += element(row == 0 ? "th" : "td", cell);
+        out += "</tr>\n";
+    }
+    return out + "</table></div>";
+}
+
+std::string_view severity_of(const Problem& problem) {
+    return problem.critical ? "critical" : "warning";
+}
+
+std::string problems_html(const std::vector<Problem>& problems) {
+    if (problems.empty()) return {};
+    std::string out{"<h2>Problems</h2><ul>"};
+    for (const auto& problem : problems)
+        out += "<li>" + element("b", severity_of(problem), severity_of(problem)) + " " +
+               element("span", problem.text) + element("code", problem.fix) + "</li>\n";
+    return out + "</ul>";
+}
+
+std::string timeline_html(const std::vector<Event>& events) {
+    std::string out{"<h2>Last failover</h2>"};
+    if (events.empty()) return out + element("p", "No responding member has seen an election.", "dim");
+    const auto began = events.front().unix_ms;
+    out += element("p", utc_text(began) + " UTC. Each step has the time of the member that saw it.", "dim") +
+           "<ol>";
+    for (const auto& event : events) {
+        const auto after = static_cast<std::uint64_t>(event.unix_ms) - static_cast<std::uint64_t>(began);
+        out += "<li>" + element("span", "+" + std::to_string(after) + " ms", "dim") +
+               element("span", describe(event)) + "</li>\n";
+    }
+    return out + "</ol>";
+}
+
+std::string headline(const std::vector<Problem>& problems) {
+    if (problems.empty()) return "The cluster is healthy";
+    return problems.front().critical ? "The chain is at risk or has stopped" : "The cluster is degraded";
+}
+
+}  // namespace
+
+std::string status_page(const Cluster& cluster, std::string_view self, std::int64_t unix_ms) {
+    const auto problems = diagnose(cluster);
+    return std::string{page_head} + element("title", headline(problems) + " - conductord") + "</head><body>" +
+           R"(<p id="stale" class="critical" role="alert" hidden>This conductor does not respond. )"
+           "The state below is out of date.</p><main>" +
+           element("h1", headline(problems), problems.empty() ? "ok" : severity_of(problems.front())) +
+           element("p", "As seen by " + std::string{self} + " at " + utc_text(unix_ms) + " UTC", "dim") +
+           table_html(cluster) + problems_html(problems) + timeline_html(last_failover(cluster)) + "</main>" +
+           std::string{page_script} + "</body></html>\n";
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,153 @@
+#include "core/tools/cluster_view/survey.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+#include <boost/asio/deferred.hpp>
+#include <boost/asio/experimental/parallel_group.hpp>
+#include <boost/asio/this_coro.hpp>
+#include <boost/asio/use_awaitable.hpp>
+#include <span>
+#include <tuple>
+
+#include "core/tools/cluster_view/member_query.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+namespace asio = boost::asio;
+
+// The given contacts, the members that they list, and the members that only the leader lists yet.
+constexpr int most_rounds = 3;
+constexpr std::size_t most_queries = 64;
+
+struct Query {
+    Contact contact;
+    Member member{};
+};
+using Queries = std::vector<Query>;
+
+asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries, Duration timeout) {
+    const auto executor = co_await asio::this_coro::executor;
+    const auto prepare = [&](Query& query) {
+        return asio::co_spawn(executor, query_member(client, query.contact, timeout, query.member),
+                              asio::deferred);
+    };
+    std::vector<decltype(prepare(queries.front()))> operations;
+    operations.reserve(queries.size());
+    for (auto& query : queries) operations.push_back(prepare(query));
+    auto group = asio::experimental::make_parallel_group(std::move(operations));
+    const asio::experimental::wait_for_all all;
+    const auto [order, failures] = co_await group.async_wait(all, asio::use_awaitable);
+    for (const auto& failure : failures)
+        if (failure) std::rethrow_exception(failure);
+}
+
+/// The response with the newest configuration; of equal ones the leader's. Null if no member responded.
+const Query* best_informed(const Queries& queries) {
+    const auto rank = [](const Report& report) {
+        // op-conductor always reports version 0, so its leader would lose against any conductord follower.
+        const bool go_leader = report.leader && report.membership_version == 0 && report.servers.size() > 1;
+        return std::tuple{!report.servers.empty(), go_leader, report.membership_version, report.leader};
+    };
+    const Query* best = nullptr;
+    for (const auto& query : queries)
+        if (query.member.report && (best == nullptr || rank(*query.member.report) > rank(*best->member.report)))
+            best = &query;
+    return best;
+}
+
+std::string raft_host(const Server& server) {
+    return server.address.substr(0, server.address.rfind(':'));
+}
+
+// If no member reports the URL, the server is assumed to use the RPC port of `source` on its Raft host. That
+// cannot hold for two servers on one host. Credentials never go to such an address.
+std::string rpc_url(const Server& server, const Query& source, const Queries& queries) {
+    for (const auto& query : queries) {
+        if (!query.member.report) continue;
+        for (const auto& listed : query.member.report->servers)
+            if (listed.id == server.id && !listed.rpc.empty()) return listed.rpc;
+    }
+    if (std::ranges::count(source.member.report->servers, raft_host(server), raft_host) > 1) return {};
+    const auto& known = source.contact.conductor;
+    return (known.trust ? "https://" : "http://") + raft_host(server) + ":" + std::to_string(known.url.port);
+}
+
+Queries::iterator find_query(Queries& queries, const std::string& id) {
+    return std::ranges::find_if(queries, [&](const Query& query) { return query.contact.id == id; });
+}
+
+void add_listed_members(Queries& queries, const SurveyPlan& plan) {
+    const auto* best = best_informed(queries);
+    if (best == nullptr) return;
+    const Query source = *best;  // a copy, because `queries` grows
+    for (const auto& server : source.member.report->servers) {
+        if (queries.size() >= most_queries || find_query(queries, server.id) != queries.end()) continue;
+        auto endpoint = http::read_endpoint(rpc_url(server, source, queries), "");
+        if (!endpoint) continue;
+        if (endpoint->trust && plan.trust) endpoint->trust = plan.trust;
+        // A follower that runs op-conductor does not tell its id. Its address does.
+        const auto same = std::ranges::find_if(queries, [&](const Query& query) {
+            return query.contact.id.empty() && query.contact.conductor.shown() == endpoint->shown();
+        });
+        if (same != queries.end()) {
+            same->contact.id = server.id;
+        } else {
+            queries.push_back({{server.id, std::move(*endpoint), std::nullopt}});
+        }
+    }
+}
+
+Member& add_row(Survey& out, const Query& query) {
+    auto& member = out.cluster.members.emplace_back(query.member);
+    member.rpc = query.contact.conductor.shown();
+    member.id = query.contact.id.empty() ? member.rpc : query.contact.id;
+    if (member.report) member.address = member.report->address;
+    out.contacts.emplace(member.id, query.contact);
+    return member;
+}
+
+Survey assemble(Queries& queries) {
+    Survey out;
+    if (const auto* best = best_informed(queries)) {
+        out.cluster.version = best->member.report->membership_version;
+        for (const auto& server : best->member.report->servers) {
+            const auto query = find_query(queries, server.id);
+            auto& member = query != queries.end() ? add_row(out, *query) : out.cluster.members.emplace_back();
+            if (query == queries.end()) member.error = "its RPC address is unknown";
+            member.id = server.id;
+            member.address = server.address;
+            member.listed = true;
+            member.voter = server.voter;
+        }
+    }
+    const bool any_listed_responds = out.cluster.responding_voters() > 0;
+    for (const auto& query : queries) {
+        // A contact that is still without an id is one of the listed members under another address.
+        const bool has_row =
+            query.contact.id.empty() ? any_listed_responds : out.cluster.find(query.contact.id) != nullptr;
+        if (!has_row) add_row(out, query);
+    }
+    return out;
+}
+
+}  // namespace
+
+asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
+    Queries queries;
+    queries.reserve(plan.contacts.size());
+    for (const auto& contact : plan.contacts) queries.push_back({contact});
+    std::size_t done = 0;
+    for (int round = 1; done < queries.size(); ++round) {
+        const auto waiting = std::span{queries}.subspan(done);
+        co_await run_at_once(client, waiting, plan.timeout);
+        for (auto& query : waiting)
+            if (query.member.report) query.contact.id = query.member.report->id;
+        done = queries.size();
+        if (plan.discover && round < most_rounds) add_listed_members(queries, plan);
+    }
+    co_return assemble(queries);
+}
+
+}  // namespace conductor::cluster_view

@@ -1,0 +1,36 @@
+// Asks all members of a cluster for their state at once. One address is enough: the others come from the
+// responses. Works with op-conductor and in mixed clusters. Runs on the executor of the HTTP client.
+#pragma once
+
+#include <boost/asio/awaitable.hpp>
+
+#include "core/lib/http/client.hpp"
+#include "core/lib/http/endpoint.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::cluster_view {
+
+/// Where a member is asked.
+struct Contact {
+    std::string id{};  ///< empty: the member's response tells
+    http::Endpoint conductor{};
+    std::optional<http::Endpoint> node{};  ///< its op-node; gives head and sequencing of an op-conductor
+};
+
+struct SurveyPlan {
+    std::vector<Contact> contacts{};            ///< these win over the addresses that members report
+    Duration timeout{std::chrono::seconds{2}};  ///< for one member
+    std::shared_ptr<const TlsTrust> trust{};    ///< for reported https addresses; null: the system's
+    bool discover{true};                        ///< false: only `contacts` are asked
+};
+
+struct Survey {
+    Cluster cluster{};
+    std::map<std::string, Contact> contacts{};  ///< by id, for further calls
+};
+
+/// Asks in three rounds at most, each within the timeout. A member that is dead, hangs or is no conductor
+/// becomes a row with an error.
+boost::asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan);
+
+}  // namespace conductor::cluster_view

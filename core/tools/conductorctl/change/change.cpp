@@ -1,0 +1,220 @@
+#include "core/tools/conductorctl/change/change.hpp"
+
+#include <algorithm>
+#include <ostream>
+#include <thread>
+
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/tools/conductorctl/show/status.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr std::chrono::milliseconds poll_interval{100};
+constexpr std::chrono::seconds settle_time{4};
+constexpr std::chrono::seconds first_progress_line{3};
+constexpr std::chrono::seconds progress_interval{10};
+
+CommandError concurrent_change(const std::string& detail) {
+    return CommandError{"another operator has changed the configuration meanwhile (" + detail + ")",
+                        "Look at it before you try again: conductorctl members"};
+}
+
+std::string versions(std::uint64_t planned, std::uint64_t current) {
+    if (planned == current) return "its members differ";  // op-conductor always reports version 0
+    return "version " + std::to_string(current) + ", expected " + std::to_string(planned);
+}
+
+// True for a moment after a restart. A plan would refuse such a member.
+bool awaits_first_health_result(const Member& member) {
+    return member.report && member.report->not_ready.empty() && member.report->health.empty();
+}
+
+}  // namespace
+
+int Change::run(const std::function<void(Change&)>& planner) {
+    session.connect();
+    settle([this] { return std::ranges::none_of(cluster().members, awaits_first_health_result); });
+    if (const auto wanted = text::to_integer<std::uint64_t>(context.value("--if-version"));
+        wanted && *wanted != cluster().version)
+        throw concurrent_change(versions(*wanted, cluster().version));
+    const auto planned = plan(planner);
+    before_ = status_json(session);
+    accept_configuration();
+    std::string notes;
+    for (const auto& line : notes_) notes += "Note: " + cluster_view::printable(line) + '\n';
+    if (steps_.empty()) {
+        print(member_table(context, cluster()) + "\nNothing to do: " + context.ready_to_paste(goal_) + '\n');
+        print_json("unchanged");
+        return exit_ok;
+    }
+    print("Before:\n" + member_table(context, cluster()) + "\nPlan:\n" + planned + notes + '\n');
+    if (context.has("--dry-run")) {
+        print("Dry run: nothing was changed.\n");
+        print_json("planned");
+        return exit_ok;
+    }
+    if (context.confirm(context.json() ? planned + notes : "")) {
+        session.connect();
+        if (cluster().version != version_ || listed_servers() != expected_)
+            throw concurrent_change(versions(version_, cluster().version));
+        if (plan(planner) != planned)
+            throw CommandError{"the cluster has changed since the plan was shown; nothing was done",
+                               "Run the command again."};
+    }
+
+    std::optional<CommandError> failure;
+    try {
+        execute();
+    } catch (const CommandError& error) {
+        failure = error;
+    }
+    session.refresh();
+    const auto problems = problem_list(context, problems_of(session));
+    print("\nAfter:\n" + member_table(context, cluster()) + '\n' + problems + (problems.empty() ? "" : "\n"));
+    if (failure) {
+        print_json("failed", &*failure);
+        return context.report(*failure);
+    }
+    print(context.paint("Done:", Color::green) + " " + context.ready_to_paste(goal_) + '\n');
+    print_json("done");
+    return exit_ok;
+}
+
+std::string Change::plan(const std::function<void(Change&)>& planner) {
+    steps_.clear();
+    notes_.clear();
+    planner(*this);
+    std::string out;
+    for (std::size_t i = 0; i < steps_.size(); ++i)
+        out += "  " + std::to_string(i + 1) + ". " + steps_[i].text + '\n';
+    return out;
+}
+
+void Change::execute() {
+    for (const auto& next : steps_) {
+        print("[" + std::to_string(steps_done_ + 1) + "/" + std::to_string(steps_.size()) + "] " + next.text +
+              '\n');
+        next.action();
+        ++steps_done_;
+    }
+}
+
+void Change::print(const std::string& text) const {
+    if (!context.json()) context.out << text << std::flush;
+}
+
+void Change::print_json(const std::string& result, const CommandError* error) const {
+    if (!context.json()) return;
+    json::Array steps;
+    for (std::size_t i = 0; i < steps_.size(); ++i)
+        steps.add(json::Object{}.add("text", steps_[i].text).add("done", i < steps_done_));
+    json::Object out;
+    out.add("command", context.command).add("result", result).add("goal", goal_);
+    out.add("steps", steps).add("notes", notes_).raw("before", before_);
+    out.raw("after", result == "planned" ? "null" : status_json(session));
+    if (error != nullptr) out.add("error", error->what()).add("fix", error->fix);
+    context.out << out.text() << '\n';
+}
+
+std::string Change::leader() const {
+    if (const auto* found = cluster().leader()) return found->id;
+    const auto problems = diagnose(cluster());
+    const auto hidden = std::ranges::find(problems, "leader_unreachable", &cluster_view::Problem::code);
+    const auto& problem = hidden != problems.end() ? *hidden : problems.at(0);
+    throw CommandError{problem.text, problem.fix, cluster().leaders().empty() ? exit_no_leader : exit_failed};
+}
+
+Report Change::report(const std::string& id) const {
+    const auto& member = session.member(id);
+    if (!member.report) throw CommandError{id + " does not respond: " + member.error, "conductorctl status"};
+    return *member.report;
+}
+
+void Change::step(const std::string& text, std::function<void()> action) {
+    steps_.push_back({cluster_view::printable(text), std::move(action)});
+}
+
+void Change::refuse(const std::string& reason, const std::string& fix) {
+    if (!forced()) throw CommandError{"refused: " + reason + " (--force skips this check)", fix};
+    note("Forced, although " + reason + ".");
+}
+
+void Change::poll(const Pending& pending) {
+    const auto limit = context.duration("--wait");
+    const auto start = now();
+    auto next_line = start + first_progress_line;
+    for (auto reason = pending(); !reason.empty(); reason = pending()) {
+        if (now() - start >= limit)
+            throw CommandError{"gave up after " + go_duration(limit) + ": " + reason,
+                               "Repeat the command to continue, if needed with a longer --wait."};
+        if (now() >= next_line) {
+            print("      waiting: " + cluster_view::printable(reason) + '\n');
+            next_line = now() + progress_interval;
+        }
+        std::this_thread::sleep_for(poll_interval);
+    }
+}
+
+void Change::wait(const Pending& pending) {
+    poll([&] {
+        session.refresh();
+        return pending();
+    });
+}
+
+void Change::wait(const std::string& id, const std::function<bool(const Report&)>& reached,
+                  const std::string& unmet) {
+    wait([&]() -> std::string {
+        const auto& member = session.member(id);
+        if (!member.report) return id + " does not respond: " + member.error;
+        const auto& cause = member.report->start_error;
+        return reached(*member.report) ? "" : id + " " + unmet + (cause.empty() ? "" : ": " + cause);
+    });
+}
+
+void Change::settle(const std::function<bool()>& settled) {
+    for (const auto end = now() + settle_time; !settled() && now() < end; session.refresh())
+        std::this_thread::sleep_for(poll_interval);
+}
+
+Change::Servers Change::listed_servers() const {
+    Servers out;
+    for (const auto& member : cluster().members)
+        if (member.listed) out[member.id] = {member.address, member.voter};
+    return out;
+}
+
+void Change::accept_configuration() {
+    expected_ = listed_servers();
+    version_ = cluster().version;
+}
+
+// The leader compares the version atomically. op-conductor reports no version, so the servers are compared too.
+void Change::edit_configuration(Edit edit, const std::string& id, const std::string& address) {
+    static const std::map<Edit, std::string> methods{{Edit::add_nonvoter, "conductor_addServerAsNonvoter"},
+                                                     {Edit::add_voter, "conductor_addServerAsVoter"},
+                                                     {Edit::demote, "conductor_demoteVoter"},
+                                                     {Edit::remove, "conductor_removeServer"}};
+    wait([this] { return cluster().leader() == nullptr ? "the cluster has no leader" : ""; });
+    if (listed_servers() != expected_) throw concurrent_change(versions(version_, cluster().version));
+
+    try {
+        session.command(leader(), methods.at(edit),
+                        address.empty() ? params_of(id, version_) : params_of(id, address, version_));
+    } catch (const CommandError& error) {
+        const std::string message = error.what();
+        const auto at = message.find("configuration changed since");
+        if (at != std::string::npos) throw concurrent_change(message.substr(at));
+        throw;
+    }
+    auto& [listed_address, voter] = expected_[id];
+    if (!address.empty()) listed_address = address;
+    if (edit != Edit::add_nonvoter) voter = edit == Edit::add_voter;
+    if (edit == Edit::remove) expected_.erase(id);
+    version_ = session.refresh().version;
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,88 @@
+// The frame of every command that changes a running cluster (docs/conductorctl.md#how-a-change-runs). The
+// command supplies a planner, which checks the reports and adds steps but changes nothing. The frame prints the
+// plan, asks, runs the steps and prints the result.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/tools/conductorctl/cluster/session.hpp"
+
+namespace conductor::conductorctl {
+
+class Change {
+public:
+    /// Returns the reason why the wait goes on, or an empty text once it is over.
+    using Pending = std::function<std::string()>;
+
+    explicit Change(const Context& command) : context{command}, session{command} {}
+
+    /// Returns the exit code. After a confirmation `planner` runs again, because the cluster may have changed.
+    int run(const std::function<void(Change&)>& planner);
+
+    [[nodiscard]] const Cluster& cluster() const { return session.cluster(); }
+    [[nodiscard]] bool forced() const { return context.has("--force"); }
+    /// Throws unless exactly one member leads.
+    [[nodiscard]] std::string leader() const;
+    /// Throws unless the member responded.
+    [[nodiscard]] Report report(const std::string& id) const;
+
+    // For planners.
+
+    /// `action` must capture ids, not members: every wait replaces the reports.
+    void step(const std::string& text, std::function<void()> action);
+    [[nodiscard]] bool has_steps() const { return !steps_.empty(); }
+    /// Ends the command. With `--force` it adds a note instead.
+    void refuse(const std::string& reason, const std::string& fix);
+    void note(std::string text) { notes_.push_back(std::move(text)); }
+    /// The state that holds after the steps, as a sentence.
+    void goal(std::string text) { goal_ = std::move(text); }
+
+    // For steps.
+
+    /// Asks all members again until `pending` is empty. Throws after `--wait`.
+    void wait(const Pending& pending);
+    /// The same for the report of one member; `unmet` continues a sentence that begins with the id.
+    void wait(const std::string& id, const std::function<bool(const Report&)>& reached,
+              const std::string& unmet);
+    /// As wait(), for a condition that makes its own calls.
+    void poll(const Pending& pending);
+    /// Waits for a few seconds at most, and does not fail. For reports that lag behind the facts.
+    void settle(const std::function<bool()>& settled);
+
+    enum class Edit : std::uint8_t { add_nonvoter, add_voter, demote, remove };
+    /// Changes the Raft configuration. Throws if another operator has changed it since the plan was made.
+    void edit_configuration(Edit edit, const std::string& id, const std::string& address = {});
+    /// Makes the present configuration the one that edit_configuration() expects.
+    void accept_configuration();
+
+    const Context& context;
+    Session session;
+
+private:
+    struct Step {
+        std::string text;
+        std::function<void()> action;
+    };
+    /// Address and vote by id.
+    using Servers = std::map<std::string, std::pair<std::string, bool>>;
+
+    /// Returns the steps as text.
+    std::string plan(const std::function<void(Change&)>& planner);
+    void execute();
+    void print(const std::string& text) const;
+    void print_json(const std::string& result, const CommandError* error = nullptr) const;
+    [[nodiscard]] Servers listed_servers() const;
+
+    std::vector<Step> steps_;
+    std::size_t steps_done_{0};
+    std::vector<std::string> notes_;
+    std::string goal_;
+    std::string before_;  // JSON
+    Servers expected_;
+    std::uint64_t version_{0};
+};
+
+}  // namespace conductor::conductorctl

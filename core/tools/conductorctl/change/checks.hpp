@@ -1,0 +1,35 @@
+// Decides from the reports whether a member could lead, and whether the cluster can do without one. Pure.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/tools/conductorctl/cluster/session.hpp"
+
+namespace conductor::conductorctl {
+
+struct Obstacle {
+    std::string reason;
+    std::string fix;
+};
+
+/// The member does not respond, is not ready, is unhealthy or is behind.
+[[nodiscard]] std::optional<Obstacle> unfit(const Cluster& cluster, const Member& member);
+/// The member is unfit, not a voter, overridden or paused.
+[[nodiscard]] std::optional<Obstacle> cannot_lead(const Cluster& cluster, const Member& member);
+
+/// The voter other than `leaving` that is best prepared to lead, even if none can. Null if there is no other.
+[[nodiscard]] const Member* best_successor(const Cluster& cluster, const std::string& leaving);
+
+/// The member is a voter that responds, is ready and has contact with a leader.
+[[nodiscard]] bool counts_for_quorum(const Member& member);
+
+/// The ids of the members whose sequencer is active.
+[[nodiscard]] std::vector<std::string> active_sequencers(const Cluster& cluster);
+
+/// For a chain that stands still: a start on this member's node would discard a block that another node or the
+/// replicated log has.
+[[nodiscard]] std::optional<Obstacle> stale_head(const Cluster& cluster, const Member& member);
+
+}  // namespace conductor::conductorctl

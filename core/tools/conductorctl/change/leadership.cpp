@@ -1,0 +1,258 @@
+// `transfer`, `pause`, `resume`, `drain` and `undrain`.
+#include <algorithm>
+
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/diagnosis.hpp"
+#include "core/tools/conductorctl/change/steps.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+struct Selection {
+    std::vector<std::string> responding;  ///< the leader first
+    std::vector<std::string> silent;
+
+    [[nodiscard]] std::string are(const std::string& state) const {
+        return text::join(responding) + (responding.size() == 1 ? " is " : " are ") + state + ".";
+    }
+};
+
+Selection select_members(const Change& change) {
+    auto ids = change.context.list("ID");
+    const bool all = change.context.has("--all");
+    if (all && !ids.empty()) throw CommandError{"give either ids or --all", {}, exit_usage};
+    if (!all && ids.empty()) ids.push_back(change.session.chosen_id());
+    for (const auto& id : ids) (void)change.report(id);
+    Selection out;
+    for (const auto& member : change.cluster().members) {
+        const bool in_cluster = member.listed || change.cluster().voters() == 0;
+        if (all ? !in_cluster : std::ranges::count(ids, member.id) == 0) continue;
+        auto& list = member.report ? out.responding : out.silent;
+        list.insert(member.report && member.report->leader ? list.begin() : list.end(), member.id);
+    }
+    return out;
+}
+
+// A dead member must neither hold up the others nor pass as a success.
+void plan_failure_of_silent(Change& change, const Selection& selection, const std::string& state) {
+    if (selection.silent.empty()) return;
+    const auto ids = text::join(selection.silent);
+    change.step("skip " + ids + " (no response)", [ids, state] {
+        throw CommandError{"no response from " + ids + "; the other members are " + state,
+                           "conductorctl status"};
+    });
+}
+
+void check_resume(Change& change, const Member& member) {
+    if (change.cluster().leaders().size() > 1)
+        change.refuse("several members report that they lead, and each would start its sequencer",
+                      "conductorctl status");
+    if (member.report && member.report->overridden && member.report->sequencing == true &&
+        !member.report->leader)
+        change.refuse(member.id + " produces blocks under an override, and its conductor would stop them",
+                      command_for("override off", member.id));
+}
+
+void plan_pausing(Change& change) {
+    auto selection = select_members(change);
+    change.goal(selection.are("paused"));
+    std::ranges::reverse(selection.responding);
+    for (const auto& id : selection.responding) {
+        const auto report = change.report(id);
+        if (report.paused) continue;
+        plan_pause(change, id);
+        if (report.leader)
+            change.note("While the leader is paused, a failure of its sequencer causes no failover.");
+    }
+    plan_failure_of_silent(change, selection, "paused");
+}
+
+void plan_resuming(Change& change) {
+    const auto selection = select_members(change);
+    bool leader_resumed = false;
+    for (const auto& id : selection.responding) {
+        if (!change.report(id).paused) continue;
+        check_resume(change, change.session.member(id));
+        if (const auto advice = before_resume(change.session.member(id)); !advice.empty()) change.note(advice);
+        if (const auto report = change.report(id);
+            report.leader && report.sequencing == true && report.health == "unhealthy") {
+            const auto* next = best_successor(change.cluster(), id);
+            if (next == nullptr || unfit(change.cluster(), *next))
+                change.refuse("the leader " + id +
+                                  " is unhealthy and would stop its sequencer, and no voter can take over",
+                              "conductorctl health");
+        }
+        plan_resume(change, id);
+        leader_resumed = leader_resumed || change.report(id).leader;
+    }
+    if (leader_resumed && active_sequencers(change.cluster()).empty()) plan_wait_for_blocks(change);
+    plan_failure_of_silent(change, selection, "resumed");
+    change.goal(selection.are("resumed"));
+}
+
+void plan_draining(Change& change) {
+    const auto id = change.session.chosen_id();
+    const auto leader = change.leader();
+    const auto report = change.report(id);
+    if (change.context.value("--to") == id)
+        throw CommandError{"--to names the member to be drained", {}, exit_usage};
+    if (report.overridden) change.refuse(id + " is overridden", command_for("override off", id));
+    // A paused voter may be drained too, and may be stopped at any moment.
+    std::vector<std::string> absent{id};
+    std::string fix = "conductorctl member add ID RAFT_ADDRESS";
+    for (const auto& other : change.cluster().members) {
+        if (!other.voter || other.id == id || (counts_for_quorum(other) && !change.report(other.id).paused))
+            continue;
+        absent.push_back(other.id);
+        fix = before_resume(other) + "First put " + other.id +
+              " back into service: " + command_for("undrain", other.id);
+    }
+    if (change.session.member(id).voter &&
+        change.cluster().voters() - absent.size() < change.cluster().quorum())
+        change.refuse("without " + text::join(absent, " and ") + " the cluster has no quorum", fix);
+    if (id == leader) plan_transfer(change, change.context.value("--to"));
+    if (!report.paused) plan_pause(change, id);
+    change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
+}
+
+}  // namespace
+
+void plan_pause(Change& change, const std::string& id) {
+    change.step("pause " + id, [&change, id] {
+        change.session.command(id, "conductor_pause");
+        change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
+    });
+}
+
+void plan_resume(Change& change, const std::string& id) {
+    change.step("resume " + id, [&change, id] {
+        if (!change.session.member(id).report && change.forced())
+            return change.note(id + " may still be paused.");
+        change.session.command(id, "conductor_resume");
+        change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
+    });
+}
+
+void plan_wait_until_fit(Change& change, const std::string& id) {
+    if (change.forced()) return;
+    change.step("wait until " + id + " is healthy and has the newest blocks", [&change, id] {
+        change.wait(
+            [&] { return unfit(change.cluster(), change.session.member(id)).value_or(Obstacle{}).reason; });
+    });
+}
+
+void plan_wait_for_blocks(Change& change, const std::string& id) {
+    change.step("wait for the next block", [&change, id] {
+        std::optional<std::uint64_t> first;
+        change.wait([&]() -> std::string {
+            const auto* member = id.empty() ? change.cluster().leader() : change.cluster().find(id);
+            if (member == nullptr || !member->report)
+                return id.empty() ? "the cluster has no leader" : id + " does not respond";
+            const auto& report = *member->report;
+            // An op-conductor without its proxy tells nothing about its node.
+            if (!member->conductord && !report.head)
+                return report.health == "healthy" ? "" : member->id + " is unhealthy";
+            if (report.sequencing != true || !report.head)
+                return member->id + " does not sequence" +
+                       (report.start_error.empty() ? "" : ": " + report.start_error);
+            if (!first) first = report.head->number;
+            return report.head->number > *first ? "" : member->id + " has produced no new block";
+        });
+        // After a standstill the health checks need another round.
+        change.settle([&] {
+            return active_sequencers(change.cluster()).size() <= 1 &&
+                   std::ranges::none_of(change.cluster().members, [](const Member& member) {
+                       return member.report && member.report->health == "stalled";
+                   });
+        });
+    });
+}
+
+void transfer_leadership(Change& change, const std::string& target) {
+    const auto from = change.leader();
+    if (from == target) return;
+    const auto params = params_of(target, change.session.member(target).address);
+    try {
+        change.session.command(from, "conductor_transferLeaderToServer", params);
+    } catch (const CommandError& error) {
+        const auto error_contains = [&](const char* part) {
+            return std::string{error.what()}.find(part) != std::string::npos;
+        };
+        if (error_contains("not the leader") || error_contains("transfer in progress"))
+            throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
+                               "conductorctl log"};
+        // A paused target declines once (docs/design/raft.md#declining-a-transfer).
+        if (!error_contains("not eligible")) throw;
+        change.session.command(from, "conductor_transferLeaderToServer", params);
+    }
+    const auto term = change.report(from).term;
+    change.wait([&]() -> std::string {
+        const auto* leader = change.cluster().leader();
+        if (leader == nullptr && !change.session.member(target).report &&
+            change.report(from).leader_id == target)
+            return {};
+        if (leader == nullptr || (leader->id == from && change.report(from).term == term))
+            return target + " does not lead yet";
+        if (leader->id != target)
+            throw CommandError{leader->id + " leads instead of " + target, "conductorctl log"};
+        return {};
+    });
+}
+
+std::string plan_transfer(Change& change, std::string target) {
+    const auto from = change.leader();
+    const bool named = !target.empty();
+    const auto* next = named ? &change.session.member(target) : best_successor(change.cluster(), from);
+    if (next == nullptr)
+        throw CommandError{from + " is the only voter", "conductorctl member add ID RAFT_ADDRESS"};
+    target = next->id;
+    if (target == from) return target;
+    const auto obstacle = cannot_lead(change.cluster(), *next);
+    if (obstacle && !next->voter) throw CommandError{"refused: " + obstacle->reason, obstacle->fix};
+    if (obstacle) change.refuse((named ? "" : "no voter can take over: ") + obstacle->reason, obstacle->fix);
+    if (const auto report = change.report(from); report.paused && report.sequencing != false)
+        change.refuse("the leader " + from + " is paused and would not stop its sequencer",
+                      fix_for_pause(change.session.member(from)));
+    change.step("transfer leadership from " + from + " to " + target,
+                [&change, target] { transfer_leadership(change, target); });
+    if (!obstacle) plan_wait_for_blocks(change, target);
+    return target;
+}
+
+int transfer(const Context& context) {
+    return Change{context}.run(
+        [](Change& change) { change.goal(plan_transfer(change, change.context.value("--to")) + " leads."); });
+}
+
+int pause_members(const Context& context) {
+    return Change{context}.run(plan_pausing);
+}
+
+int resume_members(const Context& context) {
+    return Change{context}.run(plan_resuming);
+}
+
+int drain(const Context& context) {
+    return Change{context}.run(plan_draining);
+}
+
+int undrain(const Context& context) {
+    Change undraining{context};
+    // The only known address may be that of the daemon which is just starting.
+    undraining.settle([&] { return undraining.cluster().responding_voters() > 0; });
+    return undraining.run([](Change& change) {
+        const auto& member = change.session.member(change.session.chosen_id());
+        change.goal(member.id + " is in service.");
+        if (member.report && member.report->overridden)
+            change.refuse(member.id + " is overridden", command_for("override off", member.id));
+        if (member.report && !member.report->paused && !unfit(change.cluster(), member)) return;
+        check_resume(change, member);
+        if (change.forced()) (void)change.report(member.id);
+        plan_wait_until_fit(change, member.id);
+        plan_resume(change, member.id);
+        if (member.report && member.report->leader) plan_wait_for_blocks(change);
+    });
+}
+
+}  // namespace conductor::conductorctl

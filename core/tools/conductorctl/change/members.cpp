@@ -1,0 +1,267 @@
+// `member add`, `promote`, `demote`, `remove` and `replace`.
+#include <algorithm>
+
+#include "core/tools/conductorctl/change/steps.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+using Edit = Change::Edit;
+
+constexpr auto member_rpc_fix = "Start its conductor, or give its address with --member-rpc URL.";
+
+void check_not_in_another_cluster(const Change& change, const Member& joining) {
+    if (!joining.report || joining.report->servers.empty() || joining.id == change.leader()) return;
+    const bool shares_a_member = std::ranges::any_of(joining.report->servers, [&](const auto& server) {
+        const auto* member = change.cluster().find(server.id);
+        return server.id != joining.id && member != nullptr && member->listed;
+    });
+    if (shares_a_member && !joining.report->leader) return;
+    throw CommandError{
+        "refused: " + joining.id + " belongs to another cluster",
+        "Stop it, empty its data directory, and start it with OP_CONDUCTOR_RAFT_BOOTSTRAP=false."};
+}
+
+// Gives the joining member a row, if its conductor can be found. Otherwise the leader's peers.rpc may still
+// name it once it is listed.
+void locate(Change& change, const std::string& id, const std::string& address) {
+    auto& session = change.session;
+    const auto& certificates = session.file().certificates;
+    const auto leader = session.contact(change.leader()).conductor;
+    const auto* row = change.cluster().find(id);
+    const bool given = change.context.has("--member-rpc");
+    std::vector<Contact> candidates;
+    if (given) {
+        candidates.push_back(
+            {id, endpoint_of(change.context.value("--member-rpc"), certificates, "--member-rpc")});
+    } else {
+        if (const auto known = session.known_contact(id)) candidates.push_back(*known);
+        const auto guess = (leader.trust ? "https://" : "http://") + address.substr(0, address.rfind(':') + 1) +
+                           std::to_string(leader.url.port);
+        // An op-conductor does not tell its id, so another member's address would pass for the new one.
+        const bool taken = std::ranges::any_of(change.cluster().members, [&](const Member& member) {
+            return member.rpc == guess && member.report && member.address != address;
+        });
+        if (!taken) candidates.push_back({id, endpoint_of(guess, certificates, "RAFT_ADDRESS")});
+    }
+    for (const auto& candidate : candidates) {
+        const auto found = session.probe(candidate);
+        if (!found.report) {
+            // Where several members share a host, the guess leads to one of them.
+            const bool stranger = found.error.find("has the id") != std::string::npos &&
+                                  std::ranges::none_of(change.cluster().members, [&](const Member& member) {
+                                      return found.error.ends_with(" " + member.id);
+                                  });
+            if (given || stranger)
+                change.refuse(id + " does not respond at " + found.rpc + ": " + found.error, member_rpc_fix);
+            continue;
+        }
+        check_not_in_another_cluster(change, found);
+        session.include(candidate);
+        session.refresh();
+        return;
+    }
+    if (row != nullptr && row->listed && row->address == address) return;
+    if (const auto error = session.dial_all({address}).front(); !error.empty())
+        change.refuse(id + " does not accept connections at " + address + ": " + error,
+                      "Start its conductor, and check its consensus.addr and consensus.port.");
+}
+
+// The entry that lists the member is at the end of the leader's log. A member that knows it has the log.
+void wait_until_caught_up(Change& change, const WantedMember& wanted) {
+    const auto& id = wanted.id;
+    change.settle([&] { return change.session.member(id).report.has_value(); });
+    if (const auto& member = change.session.member(id); !member.report) {
+        if (change.forced()) return;
+        throw CommandError{id + " is listed, but its conductor cannot be checked or resumed: " + member.error,
+                           "Repeat the command with --member-rpc URL, or with --force to go on unchecked."};
+    }
+    const auto version = change.session.member(id).conductord ? change.cluster().version : 0;
+    const auto has_log = [&](const Report& report) {
+        return std::ranges::count(report.servers, id, &cluster_view::Server::id) > 0 &&
+               report.membership_version >= version && !report.leader_id.empty();
+    };
+    change.wait(id, has_log, "has not received the leader's log at " + wanted.address);
+    change.wait([&] {
+        const auto reason = change.report(id).not_ready;
+        return reason.empty() || change.forced() ? "" : id + " is not ready: " + reason;
+    });
+}
+
+void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, bool promote) {
+    const auto& id = wanted.id;
+    if (list_it)
+        change.step("add " + id + " at " + wanted.address + " as nonvoter", [&change, wanted] {
+            change.edit_configuration(Edit::add_nonvoter, wanted.id, wanted.address);
+        });
+    change.step("wait until " + id + " has the leader's log",
+                [&change, wanted] { wait_until_caught_up(change, wanted); });
+    if (wanted.must_be_fit) plan_wait_until_fit(change, id);
+    const auto* member = change.cluster().find(id);
+    if (wanted.resume && (member == nullptr || !member->report || member->report->paused))
+        plan_resume(change, id);
+    if (promote)
+        change.step("promote " + id + " to voter", [&change, wanted] {
+            change.edit_configuration(Edit::add_voter, wanted.id, wanted.address);
+        });
+}
+
+// In a cluster whose leader is paused, such as a standby, a resumed member could start sequencing.
+WantedMember joining_member(Change& change, const std::string& id, const std::string& address, bool voter) {
+    check_raft_address(address, "RAFT_ADDRESS");
+    locate(change, id, address);
+    if (change.context.has("--member-rpc"))
+        change.note(
+            "Add " + id +
+            " to peers.rpc on all members. Otherwise neither they nor this tool may find its conductor.");
+    const bool leader_paused = change.report(change.leader()).paused;
+    if (leader_paused) change.note("The leader is paused, so " + id + " is not resumed.");
+    return {id, address, voter, !leader_paused};
+}
+
+Member listed_member(const Change& change, const std::string& id) {
+    const auto& member = change.session.member(id);
+    if (!member.listed) throw CommandError{id + " is not a member", "conductorctl members"};
+    return member;
+}
+
+void plan_replacement(Change& change) {
+    const auto old = listed_member(change, change.context.value("OLD"));
+    auto wanted =
+        joining_member(change, change.context.value("NEW"), change.context.value("RAFT_ADDRESS"), old.voter);
+    wanted.must_be_fit = old.voter && wanted.resume;
+    change.goal(wanted.id + " has replaced " + old.id + ".");
+    if (wanted.id == old.id || wanted.address == old.address) {
+        const auto* joining = change.cluster().find(wanted.id);
+        if (joining == nullptr || !joining->report)
+            change.refuse(wanted.id + " does not respond, and " + old.id + " would be removed first",
+                          member_rpc_fix);
+        plan_leave(change, old.id, Edit::remove);
+        plan_join_steps(change, wanted, true, wanted.voter);
+        return;
+    }
+    const auto* joining = change.cluster().find(wanted.id);
+    const bool votes_already = joining != nullptr && joining->voter;
+    // After an interrupted replacement the number of voters is even.
+    if (votes_already && (joining->address != wanted.address || change.cluster().voters() % 2 == 1))
+        change.refuse(wanted.id + " is a voter already", command_for("member remove", old.id));
+    plan_join(change, wanted);
+    plan_leave(change, old.id, Edit::remove, wanted.voter && !votes_already ? 1 : 0);
+    change.note("Afterwards stop " + old.id + ", and update peers.rpc and the cluster file.");
+}
+
+int leave(const Context& context, Edit edit, const std::string& goal) {
+    return Change{context}.run([&](Change& change) {
+        const auto member = change.session.member(context.value("ID"));
+        change.goal(member.id + goal);
+        if (edit == Edit::remove ? !member.listed : !member.voter) return;
+        plan_leave(change, member.id, edit);
+        if (member.voter && change.cluster().voters() <= 3)
+            change.note("With fewer than three voters, the loss of one stops the chain.");
+    });
+}
+
+}  // namespace
+
+void plan_join(Change& change, const WantedMember& wanted) {
+    const auto& id = wanted.id;
+    for (const auto& other : change.cluster().members)
+        if (other.listed && other.id != id && other.address == wanted.address)
+            throw CommandError{"refused: " + wanted.address + " is the address of " + other.id,
+                               command_for("member replace", other.id) + " " + cluster_view::shell_word(id) +
+                                   " " + cluster_view::shell_word(wanted.address)};
+    const auto* row = change.cluster().find(id);
+    const auto member = row != nullptr ? *row : Member{};
+    const bool moves = member.listed && member.address != wanted.address;
+    const bool promote = wanted.voter && !member.voter;
+    if (member.listed && !moves && !promote) return;
+    if (row != nullptr && !member.report && !moves)
+        change.refuse(id + " does not respond: " + member.error, member_rpc_fix);
+    if (!member.listed && member.report && member.report->sequencing == true)
+        change.refuse("the sequencer of " + id + " is active", command_for("sequencer stop", id));
+    if (moves) {
+        if (counts_for_quorum(member) && change.report(id).address != wanted.address)
+            change.refuse(id + " works at " + member.address + " and does not advertise " + wanted.address,
+                          "Check the id and the address: conductorctl members");
+        change.step("change the address of " + id + " to " + wanted.address, [&change, wanted] {
+            change.edit_configuration(Edit::add_nonvoter, wanted.id, wanted.address);
+        });
+    }
+    plan_join_steps(change, wanted, !member.listed, promote);
+}
+
+void plan_leave(Change& change, const std::string& id, Edit edit, std::size_t added_voters) {
+    const auto& cluster = change.cluster();
+    const auto leader = change.leader();
+    const auto& member = change.session.member(id);
+    if (member.report && member.report->overridden)
+        change.refuse(id + " is overridden", command_for("override off", id));
+    if (member.voter) {
+        const auto remaining = cluster.voters() + added_voters - 1;
+        auto working = added_voters;
+        std::string fix = "conductorctl member add ID RAFT_ADDRESS";
+        for (const auto& other : cluster.members) {
+            if (!other.voter || other.id == id) continue;
+            if (counts_for_quorum(other)) {
+                ++working;
+            } else {
+                fix = "First bring " + other.id +
+                      " back, or remove it: " + command_for("member remove", other.id);
+            }
+        }
+        if (remaining == 0) throw CommandError{"refused: " + id + " is the only voter", fix};
+        if (working <= remaining / 2)
+            change.refuse("the quorum would be lost: " + std::to_string(working) + " of the remaining " +
+                              std::to_string(remaining) + " voters work",
+                          fix);
+    }
+    if (id == leader && (added_voters == 0 || change.report(id).paused)) {
+        plan_transfer(change);
+    } else if (id == leader) {
+        change.step("transfer leadership away from " + id, [&change, id] {
+            const auto next = *best_successor(change.cluster(), id);
+            if (const auto obstacle = cannot_lead(change.cluster(), next))
+                change.refuse(obstacle->reason, obstacle->fix);
+            transfer_leadership(change, next.id);
+        });
+        plan_wait_for_blocks(change);
+    }
+    change.step(edit == Edit::remove ? "remove " + id : "demote " + id + " to nonvoter",
+                [&change, id, edit] { change.edit_configuration(edit, id); });
+}
+
+int member_add(const Context& context) {
+    return Change{context}.run([&](Change& change) {
+        const auto wanted = joining_member(change, context.value("ID"), context.value("RAFT_ADDRESS"),
+                                           !context.has("--nonvoter"));
+        if (const auto* member = change.cluster().find(wanted.id);
+            member != nullptr && member->voter && !wanted.voter)
+            throw CommandError{wanted.id + " is a voter", command_for("member demote", wanted.id)};
+        plan_join(change, wanted);
+        change.goal(wanted.id + (wanted.voter ? " is a voter at " : " is a nonvoter at ") + wanted.address +
+                    ".");
+    });
+}
+
+int member_promote(const Context& context) {
+    return Change{context}.run([&](Change& change) {
+        const auto member = listed_member(change, context.value("ID"));
+        plan_join(change, joining_member(change, member.id, member.address, true));
+        change.goal(member.id + " is a voter.");
+    });
+}
+
+int member_demote(const Context& context) {
+    return leave(context, Edit::demote, " is not a voter.");
+}
+
+int member_remove(const Context& context) {
+    return leave(context, Edit::remove, " is not a member.");
+}
+
+int member_replace(const Context& context) {
+    return Change{context}.run(plan_replacement);
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,171 @@
+// `recover`: rewrites the Raft configuration in the data directory of a stopped survivor
+// (docs/recovery.md#a-majority-is-gone-for-good).
+#include <grp.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <filesystem>
+#include <ostream>
+
+#include "core/conductor/chain_log/data_directory.hpp"
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/conductorctl/cluster/session.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+using OldMembers = std::vector<consensus::Server>;
+
+/// `<raft.storage.dir>/<id>`. `--data-dir` may name either level.
+std::filesystem::path survivor_directory(const Context& context, const config::LocalDaemon& local) {
+    const auto& raft = local.settings.raft;
+    std::filesystem::path base = context.has("--data-dir") ? context.value("--data-dir") : raft.storage_dir;
+    if (base.empty()) base = "/var/lib/conductord";  // as in the systemd unit
+    std::error_code ignored;
+    if (std::filesystem::is_regular_file(base / "vote", ignored))
+        return std::filesystem::absolute(base / "vote").lexically_normal().parent_path();
+    const auto id = context.has("--id") ? context.value("--id") : raft.server_id;
+    if (id.empty())
+        throw CommandError{
+            "the survivor's id is unknown" + (local.problems.empty() ? "" : ": " + local.problems.front()),
+            "Run this with sudo on the survivor's host, or give --data-dir DIR and --id ID.", exit_usage};
+    return base / id;
+}
+
+// The daemon could not write to files that root creates.
+void become_owner_of(const std::filesystem::path& directory) {
+    struct stat vote{};
+    if (::geteuid() != 0 || ::stat((directory / "vote").c_str(), &vote) != 0 || vote.st_uid == 0) return;
+    if (::setgroups(0, nullptr) != 0 || ::setgid(vote.st_gid) != 0 || ::setuid(vote.st_uid) != 0)
+        throw CommandError{"cannot become the owner of " + directory.string()};
+}
+
+// No option skips this check: a member that is alive could form a second cluster.
+void require_silence(Session& session, const config::LocalDaemon& local, const OldMembers& others) {
+    std::vector<std::string> addresses, asked, alive;
+    std::vector<http::RpcCall> calls;
+    for (const auto& server : others) {
+        addresses.push_back(server.address);
+        auto contact = session.known_contact(server.id.text());
+        const auto guess =
+            http::read_endpoint("http://" + server.address.substr(0, server.address.rfind(':') + 1) +
+                                    std::to_string(local.settings.rpc.port),
+                                "");
+        if (!contact && guess && !local.rpc_source.empty()) contact = Contact{server.id.text(), *guess};
+        if (!contact) continue;
+        calls.emplace_back(contact->conductor, "conductor_active");
+        asked.push_back(server.id.text() + " at " + contact->conductor.shown());
+    }
+    const auto errors = session.dial_all(addresses);
+    for (std::size_t i = 0; i < others.size(); ++i)
+        if (errors[i].empty()) alive.push_back(others[i].id.text() + " at " + addresses[i]);
+    const auto responses = session.call_all(std::move(calls));
+    for (std::size_t i = 0; i < asked.size(); ++i)
+        if (responses[i]) alive.push_back(asked[i]);
+    if (!alive.empty())
+        throw CommandError{
+            "refused: old members still respond: " + text::join(alive),
+            "If the survivors are a majority, start them all, and no recovery is needed. Otherwise "
+            "stop them all and recover the one with the newest log."};
+}
+
+/// Prints the survivor and the machines to be fenced, and returns the same as JSON.
+json::Object describe_recovery(const Context& context, const chain_log::DirectoryContents& contents,
+                               const std::string& id, const std::string& address, const OldMembers& others) {
+    Table table{{"id", "Raft address"}};
+    json::Array fence;
+    for (const auto& server : others) {
+        table.add({server.id.text(), server.address});
+        fence.add(json::Object{}.add("id", server.id.text()).add("address", server.address));
+    }
+    std::optional<json::Object> head;
+    std::string block = "none";
+    if (contents.head) {
+        head = json::Object{}
+                   .add("number", contents.head->number.value())
+                   .add("hash", to_hex(contents.head->hash));
+        block = std::to_string(contents.head->number.value()) + " (" + to_hex(contents.head->hash) + ")";
+    }
+    const auto term = contents.last.term.value();
+    const auto index = contents.last.index.value();
+    if (!context.json()) {
+        context.out << "Survivor:        " << id << " at " << cluster_view::printable(address)
+                    << "\nLast log entry:  term " << term << ", index " << index
+                    << "\nNewest block:    " << block << "\n\n";
+        if (!others.empty())
+            context.out << "These machines must be fenced. Neither their conductor nor their op-node may run\n"
+                           "again before the conductor's data directory is emptied:\n\n"
+                        << table.text(context.color) << '\n';
+    }
+    return json::Object{}
+        .add("id", id)
+        .add("address", address)
+        .add("lastTerm", term)
+        .add("lastIndex", index)
+        .add("head", head)
+        .add("fence", fence);
+}
+
+std::string steps_after_recovery(const std::filesystem::path& directory) {
+    std::string out = "  sudo systemctl start conductord\n";
+    std::error_code ignored;
+    if (std::filesystem::exists(directory / "override", ignored)) {
+        out += "  (restart op-node)\n  sudo conductorctl override off\n  sudo conductorctl undrain\n";
+    } else if (std::filesystem::exists(directory / "override-ended", ignored)) {
+        out += "  (restart op-node)\n  sudo conductorctl undrain\n";
+    } else if (std::filesystem::exists(directory / "paused", ignored)) {
+        out += "  sudo conductorctl resume\n";
+    }
+    return out + "  sudo conductorctl member add ID RAFT_ADDRESS    (for each new, empty member)";
+}
+
+}  // namespace
+
+int recover(const Context& context) {
+    const auto local = context.local_daemon();
+    Session session{context};
+    const auto path = survivor_directory(context, local);
+    const auto id = context.has("--id") ? context.value("--id") : path.filename().string();
+    become_owner_of(path);
+    auto directory = chain_log::DataDirectory::open(path);
+    if (!directory)
+        throw CommandError{directory.error().text,
+                           "Run this on the survivor's host, after: sudo systemctl stop conductord"};
+
+    const auto& contents = directory->contents();
+    auto others = contents.configuration.servers;
+    const auto self = std::ranges::find(others, ServerId{id}, &consensus::Server::id);
+    if (self == others.end())
+        throw CommandError{"refused: the log in " + path.string() + " does not list " + id + " as a member",
+                           "Recover another survivor."};
+    const auto address = context.has("--address") ? context.value("--address") : self->address;
+    check_raft_address(address, "--address");
+    const bool unchanged = others.size() == 1 && address == self->address;
+    others.erase(self);
+
+    auto summary = describe_recovery(context, contents, id, address, others);
+    const auto finish = [&](const char* result, const std::string& message) {
+        context.out << (context.json() ? summary.add("result", result).text() : message) << '\n';
+        return exit_ok;
+    };
+    // After a crash within make_sole_voter() the vote may still be held; that counts as damage.
+    if (unchanged && contents.damage.empty())
+        return finish("unchanged", "Nothing to do: " + id + " is the only member.");
+    require_silence(session, local, others);
+    if (!contents.damage.empty() && !context.has("--force"))
+        throw CommandError{"refused: " + contents.damage + " (--force skips this check)"};
+    if (context.has("--dry-run"))
+        return finish("planned", "No old member responds. Dry run: nothing was changed.");
+    if (!context.has("--i-fenced-the-others"))
+        throw CommandError{"nothing was changed: an old member that comes back could fork the chain",
+                           "Fence them, then repeat the command with --i-fenced-the-others."};
+    if (const auto written = directory->make_sole_voter(ServerId{id}, address); !written)
+        throw CommandError{written.error().text, "The command can be repeated."};
+    return finish("done", "Done: " + id + " is the only voter and has kept its whole log. Next:\n" +
+                              steps_after_recovery(path));
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,82 @@
+// `reload`. It concerns one daemon and needs no cluster, so it does not use the frame of change.hpp.
+#include <ostream>
+
+#include "core/lib/base/json_view.hpp"
+#include "core/tools/conductorctl/cluster/session.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr int exit_no_daemon = 3;
+
+void print_instances(const Context& context, const std::string& title, const Response& plugins) {
+    if (context.json() || !plugins || !json::View::parse(*plugins).is_array()) return;
+    Table table{{"plugin", "instance", "state"}};
+    for (const auto& row : json::View::parse(*plugins).elements())
+        table.add({row["id"].string().value_or(""), row["instance"].string().value_or(""),
+                   row["state"].string().value_or("")});
+    context.out << title << ":\n" << table.text(context.color) << '\n';
+}
+
+std::string reload_outcomes(const json::View& result) {
+    if (!result.is_object())
+        throw CommandError{"the response is not a list of instances: " + std::string{result.raw()}};
+    Table table{{"instance", "outcome"}};
+    bool changed = false;
+    for (const auto& [key, outcome] : {std::pair{"reloaded", "reloaded"}, std::pair{"kept", "kept"},
+                                       std::pair{"needsRestart", "needs a restart"},
+                                       std::pair{"options", "option of the program, needs a restart"}}) {
+        for (const auto& name : result[key].elements()) {
+            table.add({name.string().value_or(""), outcome});
+            changed = true;
+        }
+    }
+    return changed ? table.text() + "\nDone: the configuration was read again.\n"
+                   : "Done: the configuration is unchanged.\n";
+}
+
+Session reload_session(const Context& context) {
+    try {
+        return Session{context};
+    } catch (const CommandError& error) {
+        throw CommandError{error.what(), error.fix, context.has("--rpc") ? exit_no_daemon : error.code};
+    }
+}
+
+}  // namespace
+
+int reload(const Context& context) {
+    auto session = reload_session(context);
+    auto daemon = session.first_contact().conductor;
+    if (context.has("ID") || (!session.file().path.empty() && !context.has("--rpc"))) {
+        session.connect();
+        daemon = session.contact(session.chosen_id()).conductor;
+    }
+    const auto failure = [&](const Response& response) {
+        const auto error = session.explain(daemon, "conductor_reload", response);
+        const bool responded = response.error().kind == http::RpcFailure::Kind::remote;
+        return CommandError{error.what(), error.fix, responded ? exit_failed : exit_no_daemon};
+    };
+
+    const auto before = session.call(daemon, "conductor_plugins");
+    if (!before) throw failure(before);
+    print_instances(context, "Before", before);
+    const auto plan = "Plan: reload the configuration of " + daemon.shown() + ".\n";
+    if (context.has("--dry-run")) {
+        // Like conductor_reload, this method exists only with rpc.enable-admin.
+        if (const auto admin = session.call(daemon, "conductor_effectiveConfig"); !admin) throw failure(admin);
+        context.out << (context.json() ? "{\"result\":\"planned\"}\n"
+                                       : plan + "Dry run: nothing was changed.\n");
+        return exit_ok;
+    }
+    // A script that captures the output is not asked, even if it was started from a terminal.
+    if (context.terminal) context.confirm(plan);
+    const auto result = session.call(daemon, "conductor_reload", "[]", Session::change_timeout);
+    if (!result) throw failure(result);
+    print_instances(context, "After", session.call(daemon, "conductor_plugins"));
+    context.out << (context.json() ? *result + '\n' : reload_outcomes(json::View::parse(*result)));
+    return exit_ok;
+}
+
+}  // namespace conductor::conductorctl

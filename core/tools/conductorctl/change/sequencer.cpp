@@ -1,0 +1,190 @@
+// `sequencer start`, `stop` and `move`: control of op-node by hand, while the conductors are paused.
+#include <algorithm>
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/conductorctl/change/steps.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr std::int64_t invalid_params_code = -32602;
+
+/// `harmless` is the part of the error with which op-node says that the call was not needed.
+void check_node_response(const std::string& id, const Response& response, const std::string& harmless = {}) {
+    if (response || (!harmless.empty() && response.error().message.find(harmless) != std::string::npos)) return;
+    throw CommandError{
+        "op-node of " + id + ": " + response.error().message,
+        is_unknown_method(response) ? "Set OP_NODE_RPC_ENABLE_ADMIN=true on it." : command_for("health", id)};
+}
+
+// A report can be a second old, so the node itself is asked.
+std::string head_hash(Change& change, const std::string& id) {
+    const auto status = change.session.call_node(id, "optimism_syncStatus");
+    check_node_response(id, status);
+    const auto hash = json::View::parse(*status)["unsafe_l2"]["hash"].string();
+    if (!hash) throw CommandError{"op-node of " + id + " reports no unsafe head", command_for("health", id)};
+    return *hash;
+}
+
+void check_all_paused(Change& change) {
+    std::vector<std::string> ids;
+    for (const auto& member : change.cluster().members)
+        if (member.voter && member.report && !member.report->paused) ids.push_back(member.id);
+    if (!ids.empty())
+        change.refuse("a conductor that is not paused would undo this: " + text::join(ids),
+                      "conductorctl pause --all");
+}
+
+// A paused member that is elected passes leadership on while it believes that another one is not paused.
+void wait_until_pauses_are_known(Change& change, const std::string& id) {
+    change.settle([&] {
+        const auto peers = change.session.call(change.session.contact(id).conductor, "conductor_peers");
+        return !peers || std::ranges::none_of(json::View::parse(*peers).elements(), [](const json::View& peer) {
+            return peer["paused"].boolean() == false;
+        });
+    });
+}
+
+void plan_starting(Change& change) {
+    const auto id = change.context.has("ID") ? change.context.value("ID") : change.leader();
+    const auto report = fresh_report(change, id);
+    change.goal("the sequencer of " + id + " is active.");
+    if (report.sequencing == true) return;
+    if (!report.overridden && change.leader() != id)
+        throw CommandError{"refused: " + id + " does not lead, so its blocks could not be committed",
+                           command_for("sequencer move", id)};
+    if (!report.paused) {
+        change.refuse(id + " is not paused, so its conductor decides", command_for("pause", id));
+        plan_pause(change, id);
+    }
+    check_start(change, id);
+    plan_start_sequencer(change, id);
+    plan_wait_for_blocks(change, id);
+}
+
+void plan_stopping(Change& change) {
+    auto ids = change.context.has("ID") ? change.context.list("ID") : active_sequencers(change.cluster());
+    if (ids.size() > 1)
+        throw CommandError{"several sequencers are active: " + text::join(ids),
+                           "conductorctl sequencer stop ID", exit_usage};
+    const auto id = ids.empty() ? change.leader() : ids.front();
+    const auto report = fresh_report(change, id);
+    change.goal("the sequencer of " + id + " is stopped.");
+    if (report.sequencing == false) return;
+    if (report.leader && change.cluster().leader() != nullptr) check_all_paused(change);
+    if (active_sequencers(change.cluster()).size() == 1 && (report.leader || report.overridden))
+        change.note("The chain stands still until a sequencer is started.");
+    plan_stop_sequencer(change, id);
+}
+
+void plan_moving(Change& change) {
+    const auto id = change.context.value("ID");
+    const auto report = fresh_report(change, id);
+    const auto leader = change.leader();
+    change.goal(id + " leads and sequences.");
+    auto others = active_sequencers(change.cluster());
+    std::erase(others, id);
+    if (id == leader && report.sequencing == true && others.empty()) return;
+    if (!change.session.member(id).voter)
+        throw CommandError{"refused: " + id + " is not a voter", command_for("member promote", id)};
+    check_all_paused(change);
+    if (!report.paused) plan_pause(change, id);
+    if (others.empty()) {
+        check_start(change, id);
+    } else if (const auto obstacle = unfit(change.cluster(), change.session.member(id))) {
+        change.refuse(obstacle->reason, obstacle->fix);
+    }
+    change.step("wait until " + id + " knows of the pauses",
+                [&change, id] { wait_until_pauses_are_known(change, id); });
+    for (const auto& other : others) plan_stop_sequencer(change, other, id);
+    if (id != leader)
+        change.step("transfer leadership from " + leader + " to " + id,
+                    [&change, id] { transfer_leadership(change, id); });
+    plan_start_sequencer(change, id);
+    plan_wait_for_blocks(change, id);
+}
+
+}  // namespace
+
+Report fresh_report(Change& change, const std::string& id) {
+    auto report = change.report(id);
+    if (!change.session.member(id).conductord) return report;
+    change.settle([&] {  // op-node may be restarting
+        const auto active = change.session.call_node(id, "admin_sequencerActive");
+        if (active) report.sequencing = json::View::parse(*active).boolean();
+        return active.has_value();
+    });
+    return report;
+}
+
+void require_node(const Change& change, const std::string& id) {
+    if (!change.session.member(id).conductord && !change.session.contact(id).node)
+        throw CommandError{id + " runs op-conductor, which does not pass calls on to its op-node",
+                           "Give its node_rpc_url with --cluster FILE."};
+}
+
+void check_start(Change& change, const std::string& id) {
+    for (const auto& other : active_sequencers(change.cluster()))
+        if (other != id)
+            change.refuse("the sequencer of " + other + " is active", command_for("sequencer stop", other));
+    if (change.report(id).sequencing == true) return;
+    const auto stale = [&] { return stale_head(change.cluster(), change.session.member(id)); };
+    change.settle([&] { return !stale(); });
+    if (const auto obstacle = stale()) change.refuse(obstacle->reason, obstacle->fix);
+}
+
+void plan_start_sequencer(Change& change, const std::string& id) {
+    require_node(change, id);
+    change.step("start the sequencer of " + id, [&change, id] {
+        Response started;
+        // A new leader's lease, and op-node's sync status, can take a moment.
+        change.settle([&] {
+            started = change.session.call_node(id, "admin_startSequencer", head_hash(change, id));
+            // kona-node takes no hash.
+            if (!started && started.error().code == invalid_params_code)
+                started = change.session.call_node(id, "admin_startSequencer");
+            return started.has_value() || started.error().message.find("already") != std::string::npos;
+        });
+        check_node_response(id, started, "already");
+        change.wait(id, [](const Report& report) { return report.sequencing == true; }, "does not sequence");
+    });
+}
+
+void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor) {
+    require_node(change, id);
+    if (!successor.empty()) require_node(change, successor);
+    const auto sequel = successor.empty() ? "" : ", and wait until " + successor + " has its last block";
+    change.step("stop the sequencer of " + id + sequel, [&change, id, successor] {
+        const auto stopped = change.session.call_node(id, "admin_stopSequencer");
+        check_node_response(id, stopped, "not running");
+        // A leader that is not paused starts its sequencer again at once.
+        const auto is_stopped = [](const Report& report) {
+            return report.sequencing == false || (report.leader && !report.paused);
+        };
+        if (successor.empty()) return change.wait(id, is_stopped, "still sequences");
+        const auto returned = stopped ? json::View::parse(*stopped).string() : std::nullopt;
+        const auto last = returned ? *returned : head_hash(change, id);
+        change.poll([&] {
+            const bool goes_on = change.report(successor).sequencing == true;
+            return goes_on || head_hash(change, successor) == last
+                       ? ""
+                       : "the node of " + successor + " lacks block " + last;
+        });
+    });
+}
+
+int sequencer_start(const Context& context) {
+    return Change{context}.run(plan_starting);
+}
+
+int sequencer_stop(const Context& context) {
+    return Change{context}.run(plan_stopping);
+}
+
+int sequencer_move(const Context& context) {
+    return Change{context}.run(plan_moving);
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,50 @@
+// Steps that several commands share. A `plan_` function adds steps to the plan, and each step waits for its
+// effect. The other functions are called from a step.
+#pragma once
+
+#include <string>
+
+#include "core/tools/conductorctl/change/change.hpp"
+#include "core/tools/conductorctl/change/checks.hpp"
+
+namespace conductor::conductorctl {
+
+// leadership.cpp
+
+void plan_pause(Change& change, const std::string& id);
+void plan_resume(Change& change, const std::string& id);
+void plan_wait_until_fit(Change& change, const std::string& id);
+/// Checks and plans a transfer to `target`, or to the fittest voter if it is empty. Returns the target.
+std::string plan_transfer(Change& change, std::string target = {});
+/// Waits until the leader's node, or the node of `id`, has produced a block.
+void plan_wait_for_blocks(Change& change, const std::string& id = {});
+void transfer_leadership(Change& change, const std::string& target);
+
+// sequencer.cpp
+
+/// The member's report, with `sequencing` from the node itself: the conductor's value can be one
+/// `healthcheck.interval` old. Replaces the reports.
+Report fresh_report(Change& change, const std::string& id);
+void plan_start_sequencer(Change& change, const std::string& id);
+/// Stops the sequencer. If `successor` is not empty, waits until that member's node has the last block.
+void plan_stop_sequencer(Change& change, const std::string& id, const std::string& successor = {});
+/// Refuses unless the node of `id` has the newest block and no other sequencer is active.
+void check_start(Change& change, const std::string& id);
+/// Throws unless the tool can reach the member's op-node.
+void require_node(const Change& change, const std::string& id);
+
+// members.cpp
+
+struct WantedMember {
+    std::string id;
+    std::string address;
+    bool voter{true};
+    bool resume{true};
+    bool must_be_fit{false};  ///< before it is promoted
+};
+/// Adds the member, corrects its address or promotes it, as far as needed.
+void plan_join(Change& change, const WantedMember& wanted);
+/// `added_voters` counts the promotions of earlier steps.
+void plan_leave(Change& change, const std::string& id, Change::Edit edit, std::size_t added_voters = 0);
+
+}  // namespace conductor::conductorctl

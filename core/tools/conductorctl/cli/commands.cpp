@@ -1,0 +1,354 @@
+// The rows of the command table. After a change, run packaging/completions/generate.
+#include "core/tools/conductorctl/commands.hpp"
+
+#include "core/tools/conductorctl/cli/command_table.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr bool is_change = true;
+
+Parameter flag_option(std::string name, std::string help, std::string alias = {}) {
+    return {.name = std::move(name), .help = std::move(help), .alias = std::move(alias)};
+}
+
+Parameter required_argument(std::string name, Value value, std::string help) {
+    return {std::move(name), value, "", std::move(help), Count::required};
+}
+
+Parameter optional_id() {
+    return {"ID", Value::member, "", "The member. Default: the one at --rpc, or the local one."};
+}
+
+Parameter several_ids() {
+    return {"ID", Value::member, "", "The members. Default: the one at --rpc, or the local one.", Count::any};
+}
+
+Parameter yes_option() {
+    return flag_option("--yes", "Do not ask for confirmation on a terminal.", "-y");
+}
+
+Parameter dry_run_option() {
+    return flag_option("--dry-run", "Check and print the plan, but change nothing.", "-n");
+}
+
+std::vector<Command> inspect_commands() {
+    return {
+        {"status",
+         show_status,
+         "Show every member, the problems and their fixes",
+         "Exits with 0 if there is no problem, 3 if there is one, and 4 if no member leads.",
+         {flag_option("--watch", "Redraw until interrupted.", "-w"),
+          {"--interval", Value::duration, "TIME", "Time between two redraws.", Count::optional, "1s"}}},
+        {"health",
+         show_health,
+         "Show each health check of each member",
+         "Exits with 3 if a member is not healthy or does not respond.",
+         {{"ID", Value::member, "", "The members. Default: all.", Count::any}}},
+        {"members",
+         show_members,
+         "Show the Raft configuration and its version",
+         "",
+         {flag_option("--ids", "Print only the ids, one per line.")}},
+        {"log",
+         show_log,
+         "Show recent changes of leadership with their reasons",
+         "The members keep these events in memory. Times are in UTC.",
+         {{"--last", Value::number, "N", "Number of events.", Count::optional, "50"}}},
+        {"networks", show_networks, "List the networks of the cluster file"},
+        {"doctor", run_doctor, "Check ports, clocks, disks, settings and networks",
+         "Every member tests its connections to the others, its disk, its certificates, and the network of its "
+         "node and engine. Clocks, versions and settings are compared. Each problem comes with its fix. "
+         "Changes nothing."},
+        {"monitor",
+         run_monitor,
+         "Serve the state of all conductors to Prometheus",
+         "Replaces op-conductor-mon, with its configuration file and its metric names. Runs until it is "
+         "stopped.",
+         {{"FILE", Value::file, "", "The YAML file of op-conductor-mon.", Count::required}}},
+    };
+}
+
+std::vector<Command> everyday_commands() {
+    const auto all = flag_option("--all", "Every member.");
+    const Parameter to{"--to", Value::member, "ID", "The next leader. Default: the fittest voter."};
+    return {
+        {"transfer",
+         transfer,
+         "Transfer leadership and wait for the new leader's blocks",
+         "Refuses a target that is paused, unhealthy, behind or not a voter.",
+         {to},
+         is_change},
+        {"pause",
+         pause_members,
+         "Stop conductors from starting and stopping their sequencers",
+         "A running sequencer keeps running, and its blocks are still stored. A paused member does not take "
+         "over.",
+         {several_ids(), all},
+         is_change},
+        {"resume",
+         resume_members,
+         "Let conductors control their sequencers again",
+         "",
+         {several_ids(), all},
+         is_change},
+        {"drain",
+         drain,
+         "Prepare a member for a restart or for maintenance",
+         "Transfers leadership away and pauses the member. Refuses if the other voters are no majority without "
+         "it.",
+         {optional_id(), to},
+         is_change},
+        {"undrain",
+         undrain,
+         "Put a member back into service",
+         "Waits until the member responds, is healthy and has caught up, then resumes it.",
+         {optional_id()},
+         is_change},
+        {"rollup-boost-mode",
+         rollup_boost_mode,
+         "Show or set the execution mode of rollup-boost",
+         "Without a mode, shows the current one and the lag of the builder.",
+         {{"ID", Value::member, "", "The member. Default: show all."},
+          {"MODE", Value::choice, "enabled|disabled|dry_run", "The new mode."},
+          {"--debug-rpc", Value::text, "URL",
+           "The debug API of rollup-boost. Default: rollup_boost_debug_rpc_url of the cluster file."}},
+         is_change},
+        {"reload",
+         reload,
+         "Make the daemon read its configuration again",
+         "Lists each changed plugin instance as reloaded, kept (the new one failed, and the log has the "
+         "reason) or needs a restart. Changed options of the program always need a restart. An invalid "
+         "configuration changes nothing, and each problem is printed with file, line and column. Needs "
+         "rpc.enable-admin; without it, send SIGHUP. Exits with 3 if the daemon does not respond.",
+         {optional_id(), yes_option(), dry_run_option()}},
+    };
+}
+
+std::vector<Command> member_commands() {
+    const auto id = required_argument("ID", Value::member, "The member's raft.server.id.");
+    const auto address =
+        required_argument("RAFT_ADDRESS", Value::text, "host:port of the new member's Raft port.");
+    const Parameter rpc{"--member-rpc", Value::text, "URL",
+                        "The new member's conductor. Default: from the cluster file or peers.rpc, or else the "
+                        "leader's RPC port on the new host."};
+    const Parameter version{"--if-version", Value::number, "N",
+                            "Refuse unless the configuration has this version."};
+    const Parameter file{"CLUSTER_FILE", Value::file, "", "The wanted members. Default: --cluster."};
+    return {
+        {"bootstrap",
+         bootstrap,
+         "Form a running cluster from started conductors",
+         "Founds the cluster, starts the sequencer, adds the other members and resumes all. Without a file, "
+         "the members are those of --rpc or of the local peers.rpc. A second run changes nothing, and an "
+         "interrupted run can be repeated.",
+         {file, flag_option("--standby", "Start no sequencer, and leave all members paused.")},
+         is_change},
+        {"member add",
+         member_add,
+         "Add a member, or change its Raft address",
+         "Adds it as nonvoter, waits until it has caught up, resumes it and promotes it.",
+         {id, address, flag_option("--nonvoter", "Do not promote it."), rpc, version},
+         is_change},
+        {"member promote",
+         member_promote,
+         "Make a nonvoter a voter",
+         "Waits until it has caught up, and resumes it.",
+         {id, rpc, version},
+         is_change},
+        {"member demote",
+         member_demote,
+         "Make a voter a nonvoter",
+         "If it leads, transfers leadership first. Refuses if the remaining voters would have no quorum.",
+         {id, version},
+         is_change},
+        {"member remove",
+         member_remove,
+         "Remove a member",
+         "If it leads, transfers leadership first. Refuses if the remaining voters would have no quorum.",
+         {id, version},
+         is_change},
+        {"member replace",
+         member_replace,
+         "Replace a member while blocks are produced",
+         "Adds the new member, waits until it could take over, and then removes the old one. If both have the "
+         "same id or address, the old one is removed first.",
+         {required_argument("OLD", Value::member, "The id of the old member."),
+          required_argument("NEW", Value::member, "The id of the new member."), address, rpc, version},
+         is_change},
+        {"member sync",
+         member_sync,
+         "Make the Raft configuration match the cluster file",
+         "Adds, promotes and demotes members and corrects their addresses. Removes none.",
+         {file, version},
+         is_change},
+    };
+}
+
+std::vector<Command> emergency_commands() {
+    return {
+        {"sequencer start",
+         sequencer_start,
+         "Start the sequencer of a paused leader",
+         "",
+         {{"ID", Value::member, "", "The member. Default: the leader."}},
+         is_change},
+        {"sequencer stop",
+         sequencer_stop,
+         "Stop a sequencer",
+         "To stop the leader's sequencer, all voters must be paused.",
+         {{"ID", Value::member, "", "The member. Default: the one that sequences."}},
+         is_change},
+        {"sequencer move",
+         sequencer_move,
+         "Move sequencing and leadership while all are paused",
+         "Stops the active sequencer, waits until the target has its last block, and starts the target on that "
+         "block.",
+         {required_argument("ID", Value::member, "The target.")},
+         is_change},
+        {"override on",
+         override_on,
+         "Produce blocks on one member without a majority",
+         "Pauses the member, overrides leadership on its conductor and its op-node, and starts its sequencer. "
+         "Its blocks are not replicated. Make sure that no other sequencer runs.",
+         {optional_id(),
+          {"--for", Value::duration, "TIME",
+           "After this time the conductor stops the sequencer and ends the override."}},
+         is_change},
+        {"override off",
+         override_off,
+         "End an override and hand the chain back to the leader",
+         "The member stays paused, because op-node forgets its override only when it restarts.",
+         {{"ID", Value::member, "", "The member. Default: the overridden one."}},
+         is_change},
+        {"reset-head",
+         reset_head,
+         "Make the leader's newest block the replicated head",
+         "For a chain that was reorganised on purpose. Replicated blocks of the old branch are given up. Needs "
+         "rpc.enable-admin on the leader.",
+         {{"HASH", Value::text, "", "The expected hash of the newest block of the leader's node."}},
+         is_change},
+        {"waive-peer-check",
+         waive_peer_check,
+         "Let the leader start without the reports of other voters",
+         "Holds until the next successful start. Make sure that no silent member sequences or has newer "
+         "blocks.",
+         {},
+         is_change},
+        {"recover",
+         recover,
+         "Make one survivor a cluster of its own, offline",
+         "For a majority that is gone for good. Run it on the survivor while its conductord is stopped. Keeps "
+         "every stored block. Refuses while any old member responds, and lists the machines that must be "
+         "fenced.",
+         {{"--data-dir", Value::file, "DIR",
+           "The survivor's raft.storage.dir. Default: from the local configuration."},
+          {"--id", Value::member, "ID",
+           "The survivor's raft.server.id. Default: from the local configuration."},
+          {"--address", Value::text, "HOST:PORT", "Its Raft address from now on. Default: unchanged."},
+          flag_option("--i-fenced-the-others", "Confirm that the listed machines cannot come back."),
+          flag_option("--force", "Go on although the log may lack blocks."),
+          dry_run_option()}},
+    };
+}
+
+std::vector<Command> plugin_commands() {
+    const auto library =
+        required_argument("PLUGIN", Value::file, "The path of a library, or the id of a plugin.");
+    const auto network = required_argument("NETWORK", Value::text, "A name from profile list.");
+    return {
+        {"plugin list", plugin_list, "List the installed plugins and their state",
+         "Reads the notes of the libraries and runs none of their code. If the daemon does not use a plugin or "
+         "does not respond, the state is \"installed\"."},
+        {"plugin inspect",
+         plugin_inspect,
+         "Show a library and whether the daemon would load it",
+         "",
+         {library,
+          flag_option("--options", "Load it in a child process and show its options, metrics and reasons.")}},
+        {"plugin validate",
+         plugin_validate,
+         "Run the conformance suite on a library",
+         "Checks each plugin in a child process: its note, its responses to invalid ids and options, 1000 "
+         "instances without memory growth, deadline and cancellation within 50 ms while no node responds, and "
+         "no thread, descriptor or signal handler left behind.",
+         {library,
+          {"--set", Value::key_value, "KEY=VALUE",
+           "An option of the plugin. Repeat it for a list. For a secret, give its file.", Count::any},
+          {"--limit", Value::duration, "TIME", "Timeout for one plugin.", Count::optional, "60s"}}},
+        {"profile list", profile_list, "List the known networks"},
+        {"profile show", profile_show, "Show the facts and limits of a network", "", {network}},
+        {"profile diff",
+         profile_diff,
+         "Compare two networks, or one with the defaults",
+         "",
+         {network, {"OTHER", Value::text, "", "The second network."}}},
+    };
+}
+
+std::vector<Command> shell_commands() {
+    return {
+        {"completion",
+         print_completion,
+         "Print the completion script for a shell",
+         "",
+         {{"SHELL", Value::choice, "bash|zsh|fish", "The shell.", Count::required}}},
+        {"manual", print_manual, "Print the manual page as roff"},
+    };
+}
+
+}  // namespace
+
+const std::vector<Section>& sections() {
+    static const std::vector<Section> table{{"Inspect", inspect_commands()},
+                                            {"Every day", everyday_commands()},
+                                            {"Members", member_commands()},
+                                            {"Emergencies", emergency_commands()},
+                                            {"Plugins and networks", plugin_commands()},
+                                            {"Shell", shell_commands()}};
+    return table;
+}
+
+const std::vector<Parameter>& global_options() {
+    static const std::vector<Parameter> table{
+        {"--rpc", Value::text, "URL",
+         "Any member's conductor. Separate several with commas. Default: from the local daemon's "
+         "configuration.",
+         Count::any, "", "CONDUCTORCTL_RPC"},
+        {"--cluster", Value::file, "FILE", "A cluster file, such as op-conductor-ops' config.toml.",
+         Count::optional, "", "CONDUCTORCTL_CLUSTER", "-c"},
+        {"--network", Value::text, "NAME", "The network to use if the cluster file has several.",
+         Count::optional, "", "CONDUCTORCTL_NETWORK"},
+        {"--cert", Value::file, "FILE", "PEM file of the authorities for https. Replaces cert_path.",
+         Count::optional, "", "CONDUCTOR_CERT"},
+        {"--timeout", Value::duration, "TIME",
+         "Time for a member to respond. Default: 2s for its status, 5s otherwise."},
+        {"--output", Value::choice, "table|json", "The output format.", Count::optional, "table", "", "-o"},
+        {"--config", Value::file, "FILE",
+         "The local daemon's TOML file. Default: /etc/conductord/conductord.toml."},
+        {"--env-file", Value::file, "FILE", "The local daemon's variables.", Count::optional,
+         "/etc/conductord/conductord.env", "CONDUCTORCTL_ENV_FILE"},
+        {"--directory", Value::file, "DIR", "Search this directory for plugins first. May be repeated.",
+         Count::any},
+        flag_option("--help", "Show the help of the program or of a command.", "-h"),
+        flag_option("--version", "Show the version."),
+    };
+    return table;
+}
+
+const std::vector<Parameter>& change_options() {
+    static const std::vector<Parameter> table{
+        yes_option(),
+        dry_run_option(),
+        flag_option("--force", "Go on although a safety check fails."),
+        {"--wait", Value::duration, "TIME", "Time for each step to take effect.", Count::optional, "1m"},
+    };
+    return table;
+}
+
+const std::vector<std::string>& exit_code_meanings() {
+    static const std::vector<std::string> table{"done", "failed or refused", "usage", "degraded", "no leader"};
+    return table;
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,205 @@
+#include "core/tools/conductorctl/cluster/cluster_file.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <filesystem>
+
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/toml.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+using config::TomlEntry;
+using config::TomlTable;
+
+std::string place_of(const TomlEntry& entry) {
+    return to_string(entry.key_place) + ": " + entry.key;
+}
+
+CommandError file_error(const TomlEntry& entry, const std::string& problem) {
+    return CommandError{place_of(entry) + ": " + problem, {}, exit_usage};
+}
+
+template <class T>
+const T& typed_value(const TomlEntry& entry, const std::string& expected) {
+    if (const auto* value = entry.node.as<T>()) return *value;
+    throw file_error(entry, "expected " + expected + ", found " + std::string{entry.node.kind()});
+}
+
+std::string string_at(const TomlTable& table, std::string_view key) {
+    const auto* entry = table.find(key);
+    return entry == nullptr ? "" : std::string{text::trim(typed_value<std::string>(*entry, "a string"))};
+}
+
+std::vector<std::string> keys_of(const TomlTable& table) {
+    std::vector<std::string> out;
+    out.reserve(table.entries.size());
+    for (const auto& entry : table.entries) out.push_back(entry.key);
+    return out;
+}
+
+// Other tools keep their own keys in this file. Only a key that resembles an absent one is a mistake.
+void reject_misspelt_keys(const TomlTable& table, const std::vector<std::string>& known) {
+    for (const auto& entry : table.entries) {
+        if (std::ranges::count(known, entry.key) > 0) continue;
+        const auto near = near_name(text::lower(entry.key), known);
+        if (near && table.find(*near) == nullptr && text::lower(entry.key).front() == near->front())
+            throw file_error(entry, "unknown key; did you mean " + go_quote(*near) + "?");
+    }
+}
+
+std::string chosen_path(const Context& context) {
+    for (const auto* name : {"CLUSTER_FILE", "--cluster"}) {
+        if (!context.has(name)) continue;
+        if (context.value(name).empty()) throw CommandError{std::string{name} + " is empty", {}, exit_usage};
+        return context.value(name);
+    }
+    const char* of_ops = std::getenv("CONDUCTOR_CONFIG");
+    return of_ops == nullptr || context.has("--rpc") ? "" : of_ops;
+}
+
+TomlTable parse_cluster_file(const std::string& path) {
+    const auto file = config::disk_files().read(path);
+    if (!file) throw CommandError{"cluster file " + path + ": " + file.error().text, {}, exit_usage};
+    if (file->text.find('\0') != std::string::npos)
+        throw CommandError{path + " is not UTF-8 text", "Save it as UTF-8.", exit_usage};
+    auto root = value_or_fail(config::parse_toml(file->text, path), exit_usage);
+    reject_misspelt_keys(root, {"cert_path", "networks", "sequencers"});
+    const auto* sequencers = root.find("sequencers");
+    if (sequencers == nullptr || typed_value<TomlTable>(*sequencers, "tables [sequencers.ID]").entries.empty())
+        throw CommandError{path + " has no table [sequencers.ID]", {}, exit_usage};
+    return root;
+}
+
+const TomlTable& sequencer_tables(const TomlTable& root) {
+    return *root.find("sequencers")->node.as<TomlTable>();
+}
+
+std::vector<FileNetwork> networks_in(const TomlTable& root) {
+    std::vector<FileNetwork> out;
+    const auto* networks = root.find("networks");
+    if (networks == nullptr) return out;
+    for (const auto& entry : typed_value<TomlTable>(*networks, "tables [networks.NAME]").entries) {
+        const auto* list = typed_value<TomlTable>(entry, "a table").find("sequencers");
+        if (list == nullptr) throw file_error(entry, "the key sequencers is missing");
+        FileNetwork network{entry.key};
+        for (const auto& item : typed_value<config::TomlArray>(*list, "a list of ids")) {
+            const auto* id = item.as<std::string>();
+            if (id == nullptr)
+                throw file_error(*list, "expected ids in quotes, found " + std::string{item.kind()});
+            network.ids.push_back(*id);
+        }
+        out.push_back(std::move(network));
+    }
+    return out;
+}
+
+std::vector<std::string> ids_of_network(const TomlTable& root, const std::string& path,
+                                        const std::string& wanted) {
+    const auto networks = networks_in(root);
+    auto defined = keys_of(sequencer_tables(root));
+    if (networks.empty() && wanted.empty()) return defined;
+    const auto* tables = networks.empty() ? nullptr : root.find("networks")->node.as<TomlTable>();
+    const auto names = tables == nullptr ? std::vector<std::string>{} : keys_of(*tables);
+    if (wanted.empty() && networks.size() > 1)
+        throw CommandError{path + " has several networks: " + text::join(names, ", "),
+                           "Choose one with --network NAME.", exit_usage};
+    const auto network =
+        wanted.empty() ? networks.begin() : std::ranges::find(networks, wanted, &FileNetwork::name);
+    if (tables == nullptr || network == networks.end())
+        throw CommandError{
+            path + " has no network " + go_quote(wanted) + "; " + suggestion(wanted, names), {}, exit_usage};
+
+    const auto& entry = *tables->find(network->name);
+    if (network->ids.empty()) throw file_error(entry, "it has no sequencers");
+    for (const auto& id : network->ids) {
+        if (std::ranges::count(defined, id) == 0)
+            throw file_error(entry, "there is no table [sequencers." + id + "]; " + suggestion(id, defined));
+        if (std::ranges::count(network->ids, id) > 1) throw file_error(entry, id + " is listed twice");
+    }
+    return network->ids;
+}
+
+FileMember read_file_member(const TomlEntry& entry, const std::string& certificates) {
+    const auto& table = typed_value<TomlTable>(entry, "a table");
+    reject_misspelt_keys(table, {"raft_addr", "conductor_rpc_url", "node_rpc_url", "voting", "builder_rpc_url",
+                                 "rollup_boost_rpc_url", "rollup_boost_debug_rpc_url"});
+    const auto endpoint = [&](std::string_view key) -> std::optional<http::Endpoint> {
+        const auto url = string_at(table, key);
+        if (url.empty()) return std::nullopt;
+        return endpoint_of(url, certificates, place_of(*table.find(key)));
+    };
+    const auto rpc = endpoint("conductor_rpc_url");
+    if (!rpc) throw file_error(entry, "the key conductor_rpc_url is missing");
+    const auto address = string_at(table, "raft_addr");
+    if (!address.empty()) check_raft_address(address, place_of(*table.find("raft_addr")));
+    const auto* voting = table.find("voting");
+    return {entry.key,
+            address,
+            voting == nullptr || typed_value<bool>(*voting, "true or false"),
+            *rpc,
+            endpoint("node_rpc_url"),
+            endpoint("builder_rpc_url"),
+            endpoint("rollup_boost_debug_rpc_url")};
+}
+
+}  // namespace
+
+const FileMember* ClusterFile::find(const std::string& id) const {
+    const auto found = std::ranges::find(members, id, &FileMember::id);
+    return found == members.end() ? nullptr : &*found;
+}
+
+ClusterFile read_cluster_file(const Context& context) {
+    ClusterFile file{chosen_path(context), context.value("--cert")};
+    if (file.path.empty()) {
+        if (!context.has("--network")) return file;
+        throw CommandError{"--network needs a cluster file", "Add --cluster FILE.", exit_usage};
+    }
+    const auto root = parse_cluster_file(file.path);
+    if (const auto pem = string_at(root, "cert_path"); file.certificates.empty() && !pem.empty())
+        file.certificates = (std::filesystem::path{file.path}.parent_path() / pem).lexically_normal();
+    for (const auto& id : ids_of_network(root, file.path, context.value("--network"))) {
+        const auto& entry = *sequencer_tables(root).find(id);
+        auto member = read_file_member(entry, file.certificates);
+        for (const auto& other : file.members) {
+            if (other.conductor.url == member.conductor.url)
+                throw file_error(entry, "it has the same conductor_rpc_url as " + other.id);
+            if (!other.raft_address.empty() && other.raft_address == member.raft_address)
+                throw file_error(entry, "it has the same raft_addr as " + other.id);
+        }
+        file.members.push_back(std::move(member));
+    }
+    return file;
+}
+
+std::vector<FileNetwork> read_networks(const Context& context) {
+    const auto path = chosen_path(context);
+    if (path.empty())
+        throw CommandError{"no cluster file is given", "conductorctl networks --cluster FILE", exit_usage};
+    return networks_in(parse_cluster_file(path));
+}
+
+http::Endpoint endpoint_of(const std::string& url, const std::string& certificates, const std::string& source) {
+    auto endpoint =
+        http::read_endpoint(url.find("://") == std::string::npos ? "http://" + url : url, certificates);
+    if (!endpoint) throw CommandError{source + ": " + endpoint.error().text, {}, exit_usage};
+    return std::move(*endpoint);
+}
+
+void check_raft_address(const std::string& address, const std::string& source) {
+    const auto parts = transport::split_address(address);
+    if (!parts || address.find_first_of("/ ") != std::string::npos)
+        throw CommandError{
+            source + ": " + go_quote(address) + " is not host:port, such as 10.0.0.4:50050", {}, exit_usage};
+    if (parts->host == "0.0.0.0" || parts->host == "::")
+        throw CommandError{source + ": other members cannot connect to " + address,
+                           "Use the host's own address.", exit_usage};
+}
+
+}  // namespace conductor::conductorctl

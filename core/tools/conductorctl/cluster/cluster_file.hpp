@@ -1,0 +1,47 @@
+// Reads the cluster file, which has the format of op-conductor-ops' config.toml
+// (docs/conductorctl.md#cluster-file). A mistake throws a CommandError with file, line and column.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/lib/http/endpoint.hpp"
+#include "core/tools/conductorctl/context.hpp"
+
+namespace conductor::conductorctl {
+
+struct FileMember {
+    std::string id{};
+    std::string raft_address{};  ///< empty: the address that the member advertises
+    bool voter{true};
+    http::Endpoint conductor{};
+    std::optional<http::Endpoint> node{};
+    std::optional<http::Endpoint> builder{};
+    std::optional<http::Endpoint> rollup_boost{};  ///< its debug API
+};
+
+struct ClusterFile {
+    std::string path{};                 ///< empty: no file is in use
+    std::string certificates{};         ///< PEM file of the trusted authorities; empty: the system's
+    std::vector<FileMember> members{};  ///< of the chosen network
+
+    [[nodiscard]] const FileMember* find(const std::string& id) const;
+};
+
+struct FileNetwork {
+    std::string name{};
+    std::vector<std::string> ids{};
+};
+
+/// The file that the command line names, if any, with `--network` and `--cert` applied.
+[[nodiscard]] ClusterFile read_cluster_file(const Context& context);
+[[nodiscard]] std::vector<FileNetwork> read_networks(const Context& context);
+
+/// A URL, or `host:port` for plain HTTP. `source` names the option or the place in a file for the error.
+[[nodiscard]] http::Endpoint endpoint_of(const std::string& url, const std::string& certificates,
+                                         const std::string& source);
+/// Throws unless `address` is `host:port`.
+void check_raft_address(const std::string& address, const std::string& source);
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,279 @@
+#include "core/tools/conductorctl/cluster/session.hpp"
+
+#include <algorithm>
+#include <boost/asio/co_spawn.hpp>
+
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/lib/raft/transport/dial.hpp"
+#include "core/lib/runtime/clock.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+constexpr Duration default_call_timeout = std::chrono::seconds{5};
+constexpr Duration quick_survey_timeout = std::chrono::milliseconds{250};
+constexpr Duration full_survey_interval = std::chrono::seconds{10};
+
+std::set<std::string> timed_out_members(const Cluster& cluster) {
+    std::set<std::string> out;
+    for (const auto& member : cluster.members)
+        if (member.error == "timed out") out.insert(member.id);
+    return out;
+}
+
+boost::asio::awaitable<std::string> dial_error(std::string address, Duration limit) {
+    const auto socket = co_await transport::dial(std::move(address), limit);
+    co_return socket ? std::string{} : text::lower(socket.error().message());
+}
+
+std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
+    auto endpoint = http::read_endpoint(peer.url, peer.ca);
+    if (!endpoint) return std::nullopt;
+    if (const auto token = config::read_token(peer.token_file); !token.empty())
+        endpoint->url.authorization = "Bearer " + token;
+    return Contact{peer.id, std::move(*endpoint)};
+}
+
+/// Runs `make_task(input)` for all inputs at once, and returns the results in the same order.
+template <class Output, class Input, class MakeTask>
+std::vector<Output> run_all(boost::asio::io_context& io, const std::vector<Input>& inputs, MakeTask make_task) {
+    std::vector<Output> out(inputs.size());
+    auto pending = inputs.size();
+    for (std::size_t i = 0; i < inputs.size(); ++i) {
+        boost::asio::co_spawn(io, make_task(inputs[i]),
+                              [&, i](const std::exception_ptr& failure, Output result) {
+                                  if (failure) std::rethrow_exception(failure);
+                                  out[i] = std::move(result);
+                                  --pending;
+                              });
+    }
+    // The context may have further work, such as an abandoned name lookup, so run() might not return.
+    io.restart();
+    while (pending > 0 && io.run_one() > 0) {
+    }
+    return out;
+}
+
+}  // namespace
+
+bool is_unknown_method(const Response& response) {
+    return !response && response.error().kind == http::RpcFailure::Kind::remote &&
+           response.error().code == -32601;
+}
+
+Session::Session(const Context& context)
+    : context_{context},
+      file_{read_cluster_file(context)},
+      address_hint_{
+          "Check that conductord runs and that this is its rpc.port, or give another member with --rpc URL."} {
+    if (context.has("--cert")) trust_ = value_or_fail(TlsTrust::make(file_.certificates), exit_usage);
+    // A file given as the argument names the whole cluster, so --rpc and its variable are ignored.
+    const auto lists = context.has("CLUSTER_FILE") ? std::vector<std::string>{} : context.list("--rpc");
+    for (const auto& list : lists) {
+        if (list.empty()) throw CommandError{"--rpc is empty", {}, exit_usage};
+        for (const auto& url : text::split(list, ','))
+            include({"", endpoint_of(std::string{text::trim(url)}, file_.certificates, "--rpc")});
+    }
+    for (const auto& listed : file_.members) {
+        include({listed.id, listed.conductor, listed.node});
+        if (listed.conductor.trust) trust_ = listed.conductor.trust;
+    }
+    if (given_.empty()) read_local_daemon();
+}
+
+// The local peers.rpc lets the tool work while the local daemon is down.
+void Session::read_local_daemon() {
+    const auto local = context_.local_daemon();
+    Contact own{local.settings.raft.server_id, endpoint_of(local.rpc_url, "", "rpc.addr")};
+    if (const auto node = http::read_endpoint(local.settings.node.url, file_.certificates)) own.node = *node;
+    include(own);
+    for (const auto& peer : local.settings.peers.rpc)
+        if (const auto other = peer_contact(peer)) known_.emplace(peer.id, *other);
+    address_hint_ =
+        local.rpc_source.empty()
+            ? "No local configuration sets rpc.port, so this is the default port. Give the conductor's "
+              "address with --rpc URL or CONDUCTORCTL_RPC."
+            : "The port is from " + local.rpc_source +
+                  ". Check that conductord runs, or give another member with --rpc URL.";
+    if (!local.problems.empty()) address_hint_ += " Not read: " + text::join(local.problems, "; ");
+}
+
+void Session::include(const Contact& wanted) {
+    const auto same = std::ranges::find_if(given_, [&](const Contact& other) {
+        return other.conductor.url == wanted.conductor.url || (!wanted.id.empty() && other.id == wanted.id);
+    });
+    if (same == given_.end()) {
+        given_.push_back(wanted);
+    } else {
+        *same = wanted;
+    }
+}
+
+void Session::include_local_peers() {
+    for (const auto& [id, peer] : known_)
+        if (std::ranges::count(given_, id, &Contact::id) == 0) include(peer);
+}
+
+std::optional<Contact> Session::known_contact(const std::string& id) const {
+    if (const auto found = std::ranges::find(given_, id, &Contact::id); found != given_.end()) return *found;
+    if (const auto found = known_.find(id); found != known_.end()) return found->second;
+    return std::nullopt;
+}
+
+cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool discover,
+                                         std::optional<Duration> limit) {
+    cluster_view::SurveyPlan plan{.contacts = std::move(contacts), .trust = trust_, .discover = discover};
+    if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
+    if (limit) plan.timeout = std::min(plan.timeout, *limit);
+    const auto survey = [this](const auto& only) { return cluster_view::survey(client_, only); };
+    return run_all<cluster_view::Survey>(io_, std::vector{plan}, survey).front();
+}
+
+// A host that is switched off would cost every step of a change the whole timeout. Once it has timed out, a
+// short timeout is enough, as long as all other members respond within it.
+cluster_view::Survey Session::survey_all(const std::vector<Contact>& contacts) {
+    if (!hanging_.empty() && now() < next_full_survey_) {
+        auto quick = run_survey(contacts, true, quick_survey_timeout);
+        // A slow op-conductor gives a partial report instead of an error.
+        const bool partial = std::ranges::any_of(quick.cluster.members, [this](const Member& row) {
+            const auto* before = cluster().find(row.id);
+            return row.report && !row.report->head && before != nullptr && before->report &&
+                   before->report->head;
+        });
+        if (!partial && std::ranges::includes(hanging_, timed_out_members(quick.cluster))) return quick;
+    }
+    auto full = run_survey(contacts, true);
+    hanging_ = timed_out_members(full.cluster);
+    next_full_survey_ = now() + full_survey_interval;
+    return full;
+}
+
+const Cluster& Session::refresh() {
+    const auto is_given = [this](const std::string& id) {
+        return std::ranges::count(given_, id, &Contact::id) > 0;
+    };
+    auto contacts = given_;
+    for (const auto& [id, other] : known_)
+        if (!is_given(id)) contacts.push_back(other);
+    survey_ = survey_all(contacts);
+
+    // Remember the members that responded: the given address may be the next one to fail.
+    for (const auto& row : survey_.cluster.members) {
+        if (!row.report || row.id == row.rpc) continue;
+        const auto& asked = contact(row.id);
+        known_.insert_or_assign(row.id, asked);
+        for (auto& given : given_)
+            if (given.id.empty() && given.conductor.url == asked.conductor.url) given.id = row.id;
+    }
+    if (cluster().voters() > 0) {
+        std::erase_if(survey_.cluster.members, [&](const Member& row) {
+            const bool active = row.report && (row.report->leader || row.report->sequencing == true);
+            return !row.listed && !active && known_.contains(row.id) && !is_given(row.id);
+        });
+    }
+    return cluster();
+}
+
+const Cluster& Session::connect() {
+    std::vector<std::string> errors;
+    for (const auto& row : refresh().members) {
+        if (row.report) return cluster();
+        errors.push_back(row.rpc + ": " + row.error);
+    }
+    throw CommandError{(errors.size() > 1 ? "no conductor responds: " : "") + text::join(errors, "; "),
+                       address_hint_};
+}
+
+Member Session::probe(const Contact& wanted) {
+    return *run_survey({wanted}, false).cluster.find(wanted.id);
+}
+
+const Member& Session::member(const std::string& id) const {
+    if (const auto* found = cluster().find(id)) return *found;
+    std::vector<std::string> ids;
+    ids.reserve(cluster().members.size());
+    for (const auto& row : cluster().members) ids.push_back(row.id);
+    throw CommandError{"unknown member " + go_quote(id) + "; " + suggestion(id, ids), "conductorctl members",
+                       exit_usage};
+}
+
+std::string Session::chosen_id() const {
+    if (context_.has("ID")) return member(context_.value("ID")).id;
+    if (given_.size() == 1 && !given_.front().id.empty()) return given_.front().id;
+    throw CommandError{"name the member", "conductorctl " + context_.command + " ID", exit_usage};
+}
+
+const Contact& Session::contact(const std::string& id) const {
+    if (const auto found = survey_.contacts.find(id); found != survey_.contacts.end()) return found->second;
+    throw CommandError{"the RPC address of " + id + " is unknown",
+                       "Set peers.rpc on every member, or use --cluster FILE."};
+}
+
+Duration Session::timeout() const {
+    return context_.has("--timeout") ? context_.duration("--timeout") : default_call_timeout;
+}
+
+std::vector<std::string> Session::dial_all(const std::vector<std::string>& addresses) {
+    return run_all<std::string>(io_, addresses,
+                                [this](const auto& address) { return dial_error(address, timeout()); });
+}
+
+std::vector<Response> Session::call_all(std::vector<http::RpcCall> calls, Duration at_least) {
+    http::JsonRpcClient rpc{client_};
+    for (auto& request : calls) request.limit = std::max(timeout(), at_least);
+    return run_all<Response>(io_, calls, [&rpc](const auto& request) { return rpc.call(request); });
+}
+
+Response Session::call(const http::Endpoint& endpoint, const std::string& method, const std::string& params,
+                       Duration at_least) {
+    return call_all({http::RpcCall{endpoint, method, params}}, at_least).front();
+}
+
+std::string Session::command(const std::string& id, const std::string& method, const std::string& params) {
+    const auto& endpoint = contact(id).conductor;
+    const auto response = call(endpoint, method, params, change_timeout);
+    if (response) return *response;
+    const auto error = explain(endpoint, method, response);
+    const bool responded = response.error().kind == http::RpcFailure::Kind::remote;
+    throw CommandError{id + " at " + error.what(),
+                       responded ? error.fix : "The call may have taken effect. Check: conductorctl status"};
+}
+
+// The conductor comes first, because it certainly knows the right node.
+Response Session::call_node(const std::string& id, const std::string& method, const std::string& hash) {
+    const auto& target = contact(id);
+    const auto limit =
+        method == "optimism_syncStatus" || method == "admin_sequencerActive" ? Duration{} : change_timeout;
+    if (member(id).conductord) {
+        auto response = call(target.conductor, "conductor_callNode",
+                             hash.empty() ? params_of(method) : params_of(method, hash), limit);
+        const bool declined = !response && response.error().message.starts_with(method + " needs");
+        if (!declined || !target.node) return response;
+    }
+    if (!target.node)
+        throw CommandError{"the op-node of " + id + " is unknown",
+                           "Give its node_rpc_url with --cluster FILE."};
+    return call(*target.node, method, hash.empty() ? "[]" : params_of(hash), limit);
+}
+
+CommandError Session::explain(const http::Endpoint& endpoint, const std::string& method,
+                              const Response& failed) {
+    using Kind = http::RpcFailure::Kind;
+    const auto failure = failed.error();
+    const auto prefix = endpoint.shown() + ": ";
+    if (failure.kind == Kind::no_answer)
+        return CommandError{prefix + "this is no conductor: its response is not JSON-RPC", address_hint_};
+    if (!is_unknown_method(failed))
+        return CommandError{prefix + failure.message, failure.kind == Kind::remote ? "" : address_hint_};
+    if (is_unknown_method(call(endpoint, "conductor_active")))
+        return CommandError{prefix + "this is no conductor: it has no conductor_ methods", address_hint_};
+    if (is_unknown_method(call(endpoint, "conductor_peerStatus")))
+        return CommandError{prefix + "this is op-conductor, which has no " + method};
+    return CommandError{prefix + "the daemon does not serve " + method,
+                        "Set OP_CONDUCTOR_RPC_ENABLE_ADMIN=true on this member and restart it."};
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,104 @@
+// A command's connection to the cluster: finds the members (docs/conductorctl.md#finding-the-cluster), keeps
+// their latest reports and calls them. Every function blocks, each within a timeout.
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/http/jsonrpc_client.hpp"
+#include "core/tools/cluster_view/survey.hpp"
+#include "core/tools/conductorctl/cluster/cluster_file.hpp"
+
+namespace conductor::conductorctl {
+
+using cluster_view::Cluster;
+using cluster_view::Contact;
+using cluster_view::Member;
+using cluster_view::Report;
+
+/// The JSON text of the result.
+using Response = Result<std::string, http::RpcFailure>;
+
+[[nodiscard]] bool is_unknown_method(const Response& response);
+
+using cluster_view::command_for;
+
+template <class... Values>
+[[nodiscard]] std::string params_of(const Values&... values) {
+    json::Array array;
+    (array.add(values), ...);
+    return array.text();
+}
+
+class Session {
+public:
+    /// For calls that change something. The daemon itself responds within 30 s.
+    static constexpr Duration change_timeout = std::chrono::seconds{35};
+
+    /// Reads the addresses and asks no member yet.
+    explicit Session(const Context& context);
+
+    /// Asks all members at once. References to the previous reports become invalid.
+    const Cluster& refresh();
+    /// As refresh(), but throws if no member responds.
+    const Cluster& connect();
+    [[nodiscard]] const Cluster& cluster() const { return survey_.cluster; }
+    [[nodiscard]] const ClusterFile& file() const { return file_; }
+
+    /// Throws for an unknown id and names the nearest one.
+    [[nodiscard]] const Member& member(const std::string& id) const;
+    /// The argument `ID`, or else the member that `--rpc` or the local configuration addresses.
+    [[nodiscard]] std::string chosen_id() const;
+    /// Throws if the member's RPC address is unknown.
+    [[nodiscard]] const Contact& contact(const std::string& id) const;
+    /// The address of `--rpc` or of the local daemon, or else the first one of the cluster file.
+    [[nodiscard]] const Contact& first_contact() const { return given_.front(); }
+    /// The address that the cluster file, the local `peers.rpc` or an earlier survey has for this id.
+    [[nodiscard]] std::optional<Contact> known_contact(const std::string& id) const;
+    /// From now on this conductor has a row, even if it is not in the Raft configuration.
+    void include(const Contact& wanted);
+    /// Includes all conductors of the local `peers.rpc`.
+    void include_local_peers();
+    /// Asks one conductor without including it.
+    [[nodiscard]] Member probe(const Contact& wanted);
+
+    /// Makes all calls at once. Their timeout is `--timeout`, but at least `at_least`.
+    std::vector<Response> call_all(std::vector<http::RpcCall> calls, Duration at_least = {});
+    Response call(const http::Endpoint& endpoint, const std::string& method, const std::string& params = "[]",
+                  Duration at_least = {});
+    /// Calls a method of the member's conductor that changes something. Throws if the call fails.
+    std::string command(const std::string& id, const std::string& method, const std::string& params = "[]");
+    /// Calls the member's op-node, through its conductor or directly.
+    Response call_node(const std::string& id, const std::string& method, const std::string& hash = {});
+    /// Connects to all `host:port` at once. Returns the error for each, or an empty text.
+    std::vector<std::string> dial_all(const std::vector<std::string>& addresses);
+    /// The error for a failed call. If the method is unknown, it finds out whether a conductor listens there.
+    [[nodiscard]] CommandError explain(const http::Endpoint& endpoint, const std::string& method,
+                                       const Response& failed);
+
+private:
+    void read_local_daemon();
+    [[nodiscard]] Duration timeout() const;
+    cluster_view::Survey run_survey(std::vector<Contact> contacts, bool discover,
+                                    std::optional<Duration> limit = {});
+    cluster_view::Survey survey_all(const std::vector<Contact>& contacts);
+
+    const Context& context_;
+    ClusterFile file_;
+    std::shared_ptr<const TlsTrust> trust_;
+    std::vector<Contact> given_;            // always have a row
+    std::map<std::string, Contact> known_;  // have a row while the Raft configuration lists them
+    std::string address_hint_;              // the fix if no conductor responds
+    boost::asio::io_context io_;
+    http::Client client_;
+    cluster_view::Survey survey_;
+    std::set<std::string> hanging_;  // timed out in the last full survey
+    Instant next_full_survey_{};
+};
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,95 @@
+#include "core/tools/conductorctl/context.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <iostream>
+
+#include "core/conductor/config/load.hpp"
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/lib/base/near_name.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::conductorctl {
+
+std::vector<std::string> Context::list(std::string_view name) const {
+    const auto found = values.find(name);
+    return found == values.end() ? std::vector<std::string>{} : found->second;
+}
+
+std::string Context::value(std::string_view name) const {
+    const auto all = list(name);
+    return all.empty() ? std::string{} : all.back();
+}
+
+Duration Context::duration(std::string_view name) const {
+    return value_or_fail(read_duration(value(name)), exit_usage);
+}
+
+std::string Context::paint(const std::string& text, Color tint) const {
+    return color ? painted(text, tint) : text;
+}
+
+config::LocalDaemon Context::local_daemon() const {
+    auto environment = config::process_environment();
+    if (has("--config")) environment["OP_CONDUCTOR_CONFIG"] = value("--config");
+    return config::find_local_daemon(std::move(environment), config::disk_files(), value("--env-file"));
+}
+
+void Context::repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed) {
+    for (const auto& word : typed)
+        address_options += " " + option + " " + cluster_view::shell_word(masked_urls(word));
+}
+
+std::string Context::ready_to_paste(std::string fix) const {
+    const std::string_view program{"conductorctl "};
+    for (auto at = fix.find(program); at != std::string::npos; at = fix.find(program, at)) {
+        auto end = at;
+        for (bool quoted = false; end < fix.size() && (quoted || fix[end] != ';'); ++end) {
+            if (fix[end] == '\'' && (quoted || fix[end - 1] != '\\')) quoted = !quoted;
+        }
+        const auto words = fix.substr(at, end - at);
+        const bool complete = words.ends_with("--help") || words.ends_with("URL") || words.ends_with("FILE");
+        if (!complete) fix.insert(end, address_options);
+        at = complete ? end : end + address_options.size();
+    }
+    return cluster_view::printable(fix);
+}
+
+int Context::report(const CommandError& error) const {
+    out.flush();
+    err << "conductorctl: " << cluster_view::printable(error.what()) << '\n';
+    if (!error.fix.empty()) err << "  -> " << ready_to_paste(error.fix) << '\n';
+    return error.code;
+}
+
+bool Context::confirm(const std::string& plan) const {
+    if (has("--yes") || ::isatty(STDIN_FILENO) != 1) return false;
+    out.flush();
+    err << plan << "Proceed? [y/N] " << std::flush;
+    std::string line;
+    std::getline(std::cin, line);
+    const auto word = text::lower(text::trim(line));
+    if (word != "y" && word != "yes") throw CommandError{"cancelled; nothing was changed"};
+    return true;
+}
+
+std::string suggestion(const std::string& wrong, const std::vector<std::string>& names) {
+    if (const auto near = near_name(wrong, names)) return "did you mean " + go_quote(*near) + "?";
+    return names.empty() ? "there is none" : "choose from: " + text::join(names, ", ");
+}
+
+Result<Duration, ErrorText> read_duration(const std::string& text) {
+    const bool bare_number = text.find_first_not_of("0123456789.") == std::string::npos;
+    const auto read = parse_go_duration(bare_number ? text + "s" : text);
+    if (!read) return ErrorText{go_quote(text) + " is not a duration such as 500ms, 30s or 1h30m"};
+    if (*read < std::chrono::milliseconds{10} || *read > std::chrono::days{365})
+        return ErrorText{go_quote(text) + " is not between 10ms and 8760h"};
+    return *read;
+}
+
+}  // namespace conductor::conductorctl

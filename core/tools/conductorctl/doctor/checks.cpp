@@ -1,0 +1,365 @@
+#include "core/tools/conductorctl/doctor/checks.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <set>
+
+#include "core/lib/base/go_duration.hpp"
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/diagnosis.hpp"
+
+namespace conductor::conductorctl::doctor {
+
+namespace {
+
+using cluster_view::Member;
+
+constexpr std::int64_t clock_warning_ms = 500;
+constexpr std::int64_t clock_error_ms = 2000;
+constexpr std::uint64_t flush_warning_ms = 100;
+constexpr std::uint64_t flush_error_ms = 500;
+constexpr std::uint64_t least_free_bytes = std::uint64_t{128} << 20U;
+constexpr std::int64_t certificate_warning_days = 30;
+
+/// The ids of the members, by the value that they have.
+using Groups = std::map<std::string, std::vector<std::string>>;
+/// Named values, by member id.
+using ValuesByMember = std::map<std::string, std::map<std::string, std::string>>;
+
+std::string string_of(const json::View& value) {
+    return value.string().value_or("");
+}
+
+std::string size_text(std::uint64_t bytes) {
+    const auto mib = bytes >> 20U;
+    return mib < 10240 ? std::to_string(mib) + " MiB" : std::to_string(mib >> 10U) + " GiB";
+}
+
+std::string groups_text(const Groups& groups) {
+    std::vector<std::string> parts;
+    for (const auto& [value, ids] : groups)
+        parts.push_back((value.empty() ? "not set" : value) + " on " + text::join(ids));
+    return text::join(parts, "; ");
+}
+
+/// The names whose values differ. If `absent_differs`, a member without the name has the empty value.
+std::map<std::string, Groups> differences(const ValuesByMember& members, bool absent_differs) {
+    std::map<std::string, Groups> out;
+    for (const auto& [id, values] : members)
+        for (const auto& [name, value] : values) out[name][value].push_back(id);
+    for (auto& [name, groups] : out)
+        for (const auto& [id, values] : members)
+            if (absent_differs && !values.contains(name)) groups[""].push_back(id);
+    std::erase_if(out, [](const auto& entry) { return entry.second.size() < 2; });
+    return out;
+}
+
+class Examination {
+public:
+    Examination(const cluster_view::Cluster& cluster, const std::map<std::string, MemberFacts>& facts)
+        : cluster_{cluster}, facts_{facts} {}
+
+    std::vector<Finding> run() && {
+        check_cluster();
+        for_each_member("ports", "connections", &Examination::check_ports);
+        check_clocks();
+        for_each_member("disk", "disk", &Examination::check_disk);
+        check_versions();
+        check_settings();
+        for_each_member("certificates", "connections", &Examination::check_certificates);
+        for (const auto& member : cluster_.members) {
+            begin("certificates", member.id);
+            check_certificate(member.rpc + ", seen from here,", facts_.at(member.id).certificate, "--cert");
+        }
+        for_each_member("network", "connections", &Examination::check_network);
+        compare_networks();
+        return std::move(findings_);
+    }
+
+private:
+    void begin(const char* check, const std::string& member = {}) {
+        check_ = check;
+        id_ = member;
+        found_ = false;
+    }
+    void add(Grade grade, const std::string& sentence, const std::string& fix = {}) {
+        using cluster_view::printable;
+        findings_.push_back({check_, printable(id_), grade, printable(sentence), printable(fix)});
+        found_ = true;
+    }
+    void otherwise_ok(const std::string& sentence) {
+        if (!found_) add(Grade::ok, sentence);
+    }
+    void skip(const Member& member) {
+        add(Grade::skipped, member.report ? "its version cannot report this" : "it does not respond");
+    }
+
+    void for_each_member(const char* check, const char* part, void (Examination::*inspect)(const json::View&)) {
+        for (const auto& member : cluster_.members) {
+            begin(check, member.id);
+            const auto& facts = facts_.at(member.id);
+            const auto result = json::View::parse(facts.diagnostics)[part];
+            if (!facts.error.empty()) {
+                add(Grade::skipped, "conductor_diagnostics failed");
+            } else if (!result.is_object()) {
+                skip(member);
+            } else {
+                (this->*inspect)(result);
+            }
+        }
+    }
+
+    void check_cluster() {
+        for (const auto& problem : cluster_view::diagnose(cluster_)) {
+            begin("cluster", problem.member);
+            add(problem.critical ? Grade::error : Grade::warning, problem.text,
+                problem.fix.ends_with("conductorctl doctor")
+                    ? "Fix the other findings first. If there are none, read the log: journalctl -u conductord"
+                    : problem.fix);
+        }
+        for (const auto& [id, facts] : facts_) {
+            begin("cluster", id);
+            if (!facts.error.empty())
+                add(Grade::warning, id + " could not examine itself: " + facts.error,
+                    "Run the command again. If a proxy filters methods, allow conductor_diagnostics.");
+        }
+        begin("cluster");
+        if (findings_.empty()) add(Grade::ok, "blocks are produced, and every voter could take over");
+    }
+
+    void check_ports(const json::View& connections) {
+        std::set<std::string> others;
+        for (const auto& link : connections["links"].elements()) {
+            others.insert(string_of(link["id"]));
+            if (string_of(link["result"]) != "ok") report_link(link);
+        }
+        const auto& report = cluster_.find(id_)->report;
+        const bool joined = report && !report->servers.empty();
+        otherwise_ok(others.empty()
+                         ? "knows no other member"
+                         : (joined ? "reaches Raft and RPC of " : "reaches the RPC of ") + text::join(others));
+    }
+
+    void report_link(const json::View& link) {
+        const auto other = string_of(link["id"]);
+        const auto address = string_of(link["address"]);
+        const auto result = string_of(link["result"]);
+        const auto detail = string_of(link["detail"]);
+        const auto* target = cluster_.find(other);
+        const auto allow =
+            (target != nullptr && !target->report ? "Start the conductor of " + other + ". " : "") +
+            "Allow TCP from " + id_ + " to " + address + " in the firewall, and check ";
+        if (result == "no_address") {
+            add(Grade::warning, id_ + " does not know the RPC address of " + other + ".",
+                "Add " + other + "=URL to peers.rpc on " + id_ + " and restart its conductor.");
+        } else if (result == "other_member") {
+            add(Grade::error,
+                id_ + " expects " + other + " at " + address + ", but " + detail + " responds there.",
+                "Correct peers.rpc on " + id_ + " and restart its conductor.");
+        } else if (result == "closed") {
+            add(Grade::error,
+                "The Raft port of " + other + " (" + address + ") closes connections from " + id_ + ".",
+                "Add " + detail + " to raft.allow-cidr on " + other +
+                    ", or check the proxy in front of the port.");
+        } else if (string_of(link["port"]) == "raft") {
+            add(Grade::error,
+                id_ + " cannot reach the Raft port of " + other + " at " + address + ": " + detail,
+                allow + "consensus.addr and consensus.advertised on " + other + ".");
+        } else {
+            add(Grade::error, id_ + " cannot reach the RPC port of " + other + " at " + address + ": " + detail,
+                allow + "peers.rpc on " + id_ + " and rpc.addr on " + other + ".");
+        }
+    }
+
+    // The reference is the median of the members. Of two middle values, the one nearer to this host counts.
+    void check_clocks() {
+        std::vector<ClockOffset> offsets;
+        for (const auto& entry : facts_)
+            if (const auto& clock = entry.second.clock) offsets.push_back(*clock);
+        if (offsets.size() < 2) offsets.emplace_back();
+        std::ranges::sort(offsets, {}, &ClockOffset::ms);
+        const auto reference =
+            std::ranges::min(offsets[(offsets.size() - 1) / 2], offsets[offsets.size() / 2], {},
+                             [](const ClockOffset& offset) { return std::abs(offset.ms); });
+        for (const auto& member : cluster_.members) {
+            begin("clock", member.id);
+            const auto& clock = facts_.at(member.id).clock;
+            if (!clock) {
+                skip(member);
+                continue;
+            }
+            const auto distance = std::abs(clock->ms - reference.ms);
+            const auto uncertainty = clock->uncertainty_ms + reference.uncertainty_ms;
+            if (distance - uncertainty > clock_warning_ms)
+                add(distance - uncertainty > clock_error_ms ? Grade::error : Grade::warning,
+                    "The clock of " + id_ + " is " + go_duration(std::chrono::milliseconds{distance}) +
+                        (clock->ms > reference.ms ? " ahead" : " behind") +
+                        ". Its health check misjudges the age of blocks.",
+                    "On " + id_ + ": timedatectl set-ntp true");
+            otherwise_ok("within " + std::to_string(distance + uncertainty) + " ms of the median");
+        }
+    }
+
+    void check_disk(const json::View& disk) {
+        if (disk["error"].exists())
+            return add(
+                Grade::error,
+                "The write test in the data directory of " + id_ + " failed: " + string_of(disk["error"]),
+                "Check the disk (dmesg) and the permissions of raft.storage.dir on " + id_ + ".");
+        const auto available = disk["freeBytes"].u64().value_or(0);
+        const auto retain = disk["retainBytes"].u64().value_or(0);
+        // Between two snapshots the log grows beyond storage.retain-bytes.
+        const auto growth = 2 * retain - std::min(2 * retain, disk["usedBytes"].u64().value_or(0));
+        if (available < growth + least_free_bytes)
+            add(available < least_free_bytes ? Grade::error : Grade::warning,
+                "The disk of " + id_ + " has " + size_text(available) + " free, and its log may need " +
+                    size_text(growth + least_free_bytes) + " more.",
+                "Free space on the file system of raft.storage.dir, or lower storage.retain-bytes on " + id_ +
+                    ".");
+        const auto micros = disk["flushMicros"].u64().value_or(0);
+        const auto ms = micros / 1000;
+        const auto speed =
+            "flushes 1 MiB in " + std::to_string(ms) + "." + std::to_string(micros / 100 % 10) + " ms";
+        if (ms > flush_warning_ms)
+            add(ms > flush_error_ms ? Grade::error : Grade::warning,
+                "The disk of " + id_ + " " + speed + ". Each block waits for the flushes of a majority.",
+                "Put raft.storage.dir of " + id_ + " on a local SSD that the execution client does not use.");
+        otherwise_ok(speed + ", " + size_text(available) + " free");
+    }
+
+    void check_versions() {
+        Groups versions;
+        for (const auto& member : cluster_.members)
+            if (member.report)
+                versions[member.report->version.empty() ? "unknown" : member.report->version].push_back(
+                    member.id);
+        begin("version");
+        if (versions.size() > 1)
+            add(Grade::warning, "The members run different versions: " + groups_text(versions) + ".",
+                "Upgrade one member at a time: conductorctl drain ID, install, conductorctl undrain ID");
+        if (versions.empty()) add(Grade::skipped, "no member responds");
+        otherwise_ok(groups_text(versions));
+    }
+
+    void check_settings() {
+        ValuesByMember settings;
+        std::vector<std::string> compared;
+        for (const auto& member : cluster_.members) {
+            begin("settings", member.id);
+            if (member.report && !member.report->settings.empty()) {
+                settings[member.id] = member.report->settings;
+                compared.push_back(member.id);
+            } else {
+                skip(member);
+            }
+        }
+        begin("settings");
+        for (const auto& [name, groups] : differences(settings, false))
+            add(Grade::warning, name + " differs: " + groups_text(groups) + ".",
+                "Give " + name + " one value on all members, and restart them one at a time.");
+        if (!compared.empty()) otherwise_ok("equal on " + text::join(compared));
+    }
+
+    void check_certificate(const std::string& server, const cluster_view::CertificateState& state,
+                           const std::string& ca_option) {
+        if (!state.error.empty())
+            return add(
+                Grade::error, "The certificate of " + server + " is not accepted: " + state.error,
+                "Install a current certificate for that name, or name its authority in " + ca_option + ".");
+        if (!state.expires_in) return;
+        const auto days = *state.expires_in / std::chrono::hours{24};
+        const auto expires = server + " expires in " + std::to_string(days) + (days == 1 ? " day" : " days");
+        if (days >= certificate_warning_days) return add(Grade::ok, expires);
+        add(Grade::warning, "The certificate of " + expires + ".",
+            "Renew it, or the authority that signed it.");
+    }
+
+    void check_certificates(const json::View& connections) {
+        for (const auto& entry : connections["certificates"].elements()) {
+            const auto option = string_of(entry["option"]);
+            const auto server = string_of(entry["address"]) + " (" + option + " of " + id_ + ")";
+            cluster_view::CertificateState state{.error = string_of(entry["error"])};
+            if (const auto seconds = entry["expiresInSeconds"].i64())
+                state.expires_in = std::chrono::seconds{*seconds};
+            if (state.error.empty() && !state.expires_in)
+                add(Grade::warning, "No TLS handshake with " + server + ".",
+                    "Start that server, or correct " + option + ".");
+            check_certificate(
+                server, state,
+                option == "rollupboost.ws-url" ? "rollupboost.ws-ca" : "the key `ca` of that address");
+        }
+        otherwise_ok("connects to no TLS server");
+    }
+
+    void check_side(const std::string& name, const char* option, const json::View& side,
+                    const std::string& network) {
+        const auto subject = "The " + name + " of " + id_;
+        if (side["error"].exists())
+            add(Grade::error, subject + " does not tell its network: " + string_of(side["error"]),
+                "Start the " + name + ", or correct " + option + " on " + id_ + ".");
+        std::vector<std::string> wrong;
+        for (const auto& mismatch : side["mismatches"].elements()) {
+            const auto fact = string_of(mismatch["fact"]);
+            wrong.insert(
+                fact == "chain_id" ? wrong.begin() : wrong.end(),
+                fact + " is " + string_of(mismatch["found"]) + ", not " + string_of(mismatch["expected"]));
+        }
+        if (const auto count = wrong.size(); count > 3) {
+            wrong.resize(2);
+            wrong.push_back(std::to_string(count - 2) + " more differences");
+        }
+        if (!wrong.empty())
+            add(Grade::error, subject + " does not match " + network + ": " + text::join(wrong, "; ") + ".",
+                std::string{"Correct "} + option + " or the configured network on " + id_ +
+                    ". If only a fork time differs, update the older side.");
+    }
+
+    void check_network(const json::View& connections) {
+        const auto network = string_of(connections["network"]);
+        const auto node = connections["node"];
+        const auto engine = connections["engine"];
+        check_side("node", "node.rpc", node, network);
+        check_side("engine", "execution.rpc", engine, network);
+        const auto compare = [this](const char* fact, const json::View& of_node, const json::View& of_engine) {
+            const auto first = text::lower(string_of(of_node));
+            const auto second = text::lower(string_of(of_engine));
+            if (first.empty() || second.empty() || first == second) return;
+            add(Grade::error,
+                "Node and engine of " + id_ + " have different " + fact + ": " + first + " and " + second + ".",
+                "Point node.rpc and execution.rpc on " + id_ + " at the two processes of one sequencer.");
+        };
+        compare("chain ids", node["facts"]["chain_id"], engine["facts"]["chain_id"]);
+        compare("genesis blocks", node["facts"]["genesis_l2_hash"], engine["genesisHash"]);
+        for (const auto& [fact, value] : node["facts"].members()) chains_[id_][fact] = string_of(value);
+        otherwise_ok("node and engine are on chain " + string_of(node["facts"]["chain_id"]) +
+                     (network.empty() ? "" : " and match " + network));
+    }
+
+    void compare_networks() {
+        begin("network");
+        const auto different = differences(chains_, true);
+        for (const auto& [fact, groups] : different)
+            if (fact == "chain_id" || !different.contains("chain_id"))
+                add(Grade::error, "The nodes differ in " + fact + ": " + groups_text(groups) + ".",
+                    "Give all op-nodes the same rollup configuration and version.");
+    }
+
+    const cluster_view::Cluster& cluster_;
+    const std::map<std::string, MemberFacts>& facts_;
+    ValuesByMember chains_;
+    std::vector<Finding> findings_;
+    // The check that is running, its member, and whether it has a finding yet.
+    std::string check_;
+    std::string id_;
+    bool found_{false};
+};
+
+}  // namespace
+
+std::vector<Finding> examine(const cluster_view::Cluster& cluster,
+                             const std::map<std::string, MemberFacts>& facts) {
+    return Examination{cluster, facts}.run();
+}
+
+}  // namespace conductor::conductorctl::doctor

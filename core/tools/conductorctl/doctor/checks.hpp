@@ -1,0 +1,43 @@
+// The checks of `conductorctl doctor` (docs/doctor.md): turns the measured facts into findings, each problem
+// with its fix. All thresholds are in checks.cpp. Pure.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "core/tools/cluster_view/certificate_check.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::conductorctl::doctor {
+
+/// A member's clock minus the clock of this host.
+struct ClockOffset {
+    std::int64_t ms{0};
+    std::int64_t uncertainty_ms{0};  ///< half of the round trip
+};
+
+struct MemberFacts {
+    std::string diagnostics{};  ///< JSON result of `conductor_diagnostics`; empty: none
+    std::string error{};        ///< why that call failed; empty if the member does not have the method
+    std::optional<ClockOffset> clock{};
+    cluster_view::CertificateState certificate{};  ///< of its RPC address, as this host sees it
+};
+
+enum class Grade : std::uint8_t { ok, skipped, warning, error };
+
+struct Finding {
+    std::string check{};
+    std::string member{};  ///< empty: the whole cluster
+    Grade grade{Grade::ok};
+    std::string text{};
+    std::string fix{};
+};
+
+/// `facts` has an entry for each member.
+[[nodiscard]] std::vector<Finding> examine(const cluster_view::Cluster& cluster,
+                                           const std::map<std::string, MemberFacts>& facts);
+
+}  // namespace conductor::conductorctl::doctor

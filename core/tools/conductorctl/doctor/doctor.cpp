@@ -1,0 +1,148 @@
+// `conductorctl doctor`: collects the facts of all members at once and prints the findings.
+#include <algorithm>
+#include <array>
+#include <ostream>
+
+#include "core/lib/base/json_view.hpp"
+#include "core/lib/runtime/clock.hpp"
+#include "core/lib/runtime/task_group.hpp"
+#include "core/tools/conductorctl/cluster/session.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/doctor/checks.hpp"
+
+namespace conductor::conductorctl::doctor {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+/// A member responds to `conductor_diagnostics` within 6 s.
+constexpr Duration diagnostics_time = 6s;
+/// The year 2255. A later time would overflow a Duration.
+constexpr std::int64_t latest_unix_ms = 9'000'000'000'000;
+
+// Of three samples, the one with the shortest round trip counts.
+boost::asio::awaitable<void> measure_clock(http::JsonRpcClient& rpc, http::RpcCall status, MemberFacts& facts) {
+    for (int sample = 0; sample < 3; ++sample) {
+        const auto sent = wall_clock().time_since_epoch();
+        const auto start = now();
+        const auto response = co_await rpc.call(status);
+        const auto half = (now() - start) / 2;
+        const auto report = response ? cluster_view::read_report(*response) : std::nullopt;
+        if (!report || !report->unix_ms) co_return;
+        const auto theirs = std::clamp<std::int64_t>(*report->unix_ms, 0, latest_unix_ms);
+        const ClockOffset offset{theirs - (sent + half) / 1ms, half / 1ms + 1};
+        if (!facts.clock || offset.uncertainty_ms < facts.clock->uncertainty_ms) facts.clock = offset;
+    }
+}
+
+boost::asio::awaitable<void> fetch_diagnostics(http::JsonRpcClient& rpc, http::RpcCall call,
+                                               MemberFacts& facts) {
+    const auto response = co_await rpc.call(std::move(call));
+    if (!response) {
+        if (!is_unknown_method(response)) facts.error = "conductor_diagnostics: " + response.error().message;
+        co_return;
+    }
+    const auto result = json::View::parse(*response);
+    if (result["connections"]["links"].is_array() && result["disk"].is_object()) {
+        facts.diagnostics = *response;
+    } else {
+        facts.error = result["connections"]["error"].string().value_or("the response has an unknown shape");
+    }
+}
+
+std::map<std::string, MemberFacts> collect(const Session& session, Duration timeout) {
+    std::map<std::string, MemberFacts> all;
+    boost::asio::io_context io{1};
+    http::Client client;
+    http::JsonRpcClient rpc{client};
+    TaskGroup tasks;
+    for (const auto& member : session.cluster().members) {
+        auto& facts = all[member.id];
+        if (member.rpc.empty()) continue;
+        const auto& endpoint = session.contact(member.id).conductor;
+        if (endpoint.trust)
+            tasks.spawn(io.get_executor(),
+                        cluster_view::check_certificate(endpoint, timeout, facts.certificate));
+        if (!member.report || !member.conductord) continue;
+        http::RpcCall call{endpoint, "conductor_status"};
+        call.limit = timeout;
+        call.repeat = http::Repeat::once;
+        tasks.spawn(io.get_executor(), measure_clock(rpc, call, facts));
+        call.method = "conductor_diagnostics";
+        call.limit += diagnostics_time;
+        tasks.spawn(io.get_executor(), fetch_diagnostics(rpc, call, facts));
+    }
+    while (tasks.size() > 0) io.run_one();
+    return all;
+}
+
+std::string grade_name(Grade grade) {
+    return std::array{"ok", "skipped", "warning", "error"}.at(static_cast<std::size_t>(grade));
+}
+
+Color grade_color(Grade grade) {
+    return std::array{Color::green, Color::none, Color::yellow, Color::red}.at(static_cast<std::size_t>(grade));
+}
+
+bool is_problem(const Finding& finding) {
+    return finding.grade >= Grade::warning;
+}
+
+void print_as_json(const Context& context, const std::vector<Finding>& findings) {
+    json::Array list;
+    for (const auto& finding : findings) {
+        json::Object entry;
+        entry.add("check", finding.check)
+            .add("member", finding.member)
+            .add("result", grade_name(finding.grade));
+        list.add(entry.add("text", finding.text).add("fix", finding.fix));
+    }
+    context.out
+        << json::Object{}.add("ok", std::ranges::none_of(findings, is_problem)).add("findings", list).text()
+        << '\n';
+}
+
+void print_as_text(const Context& context, const std::vector<Finding>& findings) {
+    Table table{{"check", "member", "result", "detail"}};
+    std::string problems;
+    std::size_t count = 0;
+    for (const auto& finding : findings) {
+        auto detail = finding.text;
+        const auto color = grade_color(finding.grade);
+        if (is_problem(finding)) {
+            const auto mark = "[" + std::to_string(++count) + "]";
+            detail = "see " + mark;
+            problems += context.paint(mark, color) + " " + finding.text + "\n    Fix: " + finding.fix + "\n";
+        }
+        table.add(
+            {finding.check, finding.member.empty() ? "all" : finding.member, grade_name(finding.grade), detail},
+            {Color::none, Color::none, color});
+    }
+    const bool skipped = std::ranges::count(findings, Grade::skipped, &Finding::grade) > 0;
+    if (count == 0)
+        problems = skipped ? "No problems found, but some checks were skipped.\n" : "No problems found.\n";
+    context.out << table.text(context.color) << '\n' << problems;
+}
+
+}  // namespace
+
+}  // namespace conductor::conductorctl::doctor
+
+namespace conductor::conductorctl {
+
+int run_doctor(const Context& context) {
+    Session session{context};
+    // Before the bootstrap, only `peers.rpc` names the other conductors.
+    if (session.connect().voters() == 0) {
+        session.include_local_peers();
+        session.connect();
+    }
+    const auto timeout = context.has("--timeout") ? context.duration("--timeout") : std::chrono::seconds{2};
+    const auto findings = doctor::examine(session.cluster(), doctor::collect(session, timeout));
+    (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
+    if (session.cluster().leaders().empty()) return exit_no_leader;
+    return std::ranges::any_of(findings, doctor::is_problem) ? exit_degraded : exit_ok;
+}
+
+}  // namespace conductor::conductorctl

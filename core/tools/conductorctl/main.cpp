@@ -1,0 +1,169 @@
+// conductorctl: builds the parser from the command table, runs the chosen command and reports its error.
+#include <signal.h>
+#include <unistd.h>
+
+#include <CLI/CLI.hpp>
+#include <algorithm>
+#include <cstdlib>
+#include <iostream>
+#include <sstream>
+
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/json_write.hpp"
+#include "core/lib/base/masked_url.hpp"
+#include "core/tools/conductorctl/cli/command_table.hpp"
+
+#ifndef CONDUCTOR_VERSION
+#error "CONDUCTOR_VERSION comes from the build"
+#endif
+
+namespace conductor::conductorctl {
+namespace {
+
+std::string variable(const std::string& name) {
+    const char* value = std::getenv(name.c_str());
+    return value == nullptr ? "" : value;
+}
+
+void declare(CLI::App& app, const Parameter& parameter) {
+    const auto names = parameter.alias.empty() ? parameter.name : parameter.alias + "," + parameter.name;
+    if (parameter.value == Value::none) {
+        app.add_flag(names)->disable_flag_override();
+    } else if (parameter.count == Count::any) {
+        app.add_option(names)->take_all()->allow_extra_args(!parameter.is_option());
+    } else {
+        app.add_option(names);
+    }
+}
+
+void declare_commands(CLI::App& root) {
+    // Subcommands inherit these settings. Errors and help are written here, not by CLI11.
+    root.fallthrough()->allow_extras()->require_subcommand(0, 1)->set_help_flag();
+    for (const auto& option : global_options()) declare(root, option);
+    std::map<std::string, CLI::App*> groups{{"", &root}};
+    for (const auto& command : all_commands()) {
+        auto& group = groups[command.group()];
+        if (group == nullptr) group = root.add_subcommand(command.group());
+        auto* app = group->add_subcommand(command.word());
+        for (const auto& parameter : command.all_parameters()) declare(*app, parameter);
+    }
+}
+
+CommandError usage_error(const Context& context, const std::string& text) {
+    const auto topic = context.command.empty() ? "" : context.command + " ";
+    return CommandError{masked_urls(text), "conductorctl " + topic + "--help", exit_usage};
+}
+
+void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, Context& context) {
+    for (const auto& parameter : parameters) {
+        auto values = app.get_option(parameter.name)->results();
+        auto source = parameter.name;
+        if (const auto set = variable(parameter.variable); values.empty() && !set.empty()) {
+            values = {set};
+            source = parameter.variable;
+        } else if (!values.empty() && !parameter.variable.empty()) {
+            context.repeat_in_fixes(parameter.name, values);
+        }
+        if (values.empty() && !parameter.default_value.empty()) values = {parameter.default_value};
+        if (values.empty() && parameter.count == Count::required)
+            throw usage_error(context, parameter.name + " is missing");
+        if (values.size() > 1 && parameter.count != Count::any && parameter.value != Value::none)
+            throw usage_error(context, parameter.name + " is given more than once");
+        for (const auto& value : values)
+            if (const auto problem = parameter.check(value); !problem.empty())
+                throw usage_error(context, source.append(": ").append(problem));
+        if (!values.empty()) context.values[parameter.name] = std::move(values);
+    }
+}
+
+CommandError unexpected_word(const Context& context, const std::string& word, const Command* command) {
+    if (word.starts_with('-')) {
+        auto options = command != nullptr ? command->all_parameters() : std::vector<Parameter>{};
+        options.insert(options.end(), global_options().begin(), global_options().end());
+        std::vector<std::string> names;
+        for (const auto& option : options)
+            if (option.is_option()) names.push_back(option.name);
+        const auto name = word.substr(0, word.find('='));
+        return usage_error(context, "unknown option " + name + "; " + suggestion(name, names));
+    }
+    if (command != nullptr)
+        return usage_error(context, "unexpected argument " + go_quote(word) + "; usage: " + command->usage());
+    return usage_error(
+        context, "unknown command " + go_quote(word) + "; " + suggestion(word, words_after(context.command)));
+}
+
+int run_command_line(Context& context, std::vector<std::string> words) {
+    if (!words.empty() && words.front() == "help") words.front() = "--help";
+    CLI::App root;
+    declare_commands(root);
+    try {
+        std::ranges::reverse(words);
+        root.parse(words);
+    } catch (const CLI::ParseError& error) {
+        throw usage_error(context, error.what());
+    }
+    const CLI::App* chosen = &root;
+    while (!chosen->get_subcommands().empty()) {
+        chosen = chosen->get_subcommands().front();
+        context.command += (context.command.empty() ? "" : " ") + chosen->get_name();
+    }
+    read_values(root, global_options(), context);
+    if (context.value("--output") == "json") context.format = Format::json;
+    if (context.has("--help") || context.has("--version")) {
+        context.out << (context.has("--help") ? help_text(context.command)
+                                              : "conductorctl version " CONDUCTOR_VERSION "\n");
+        return exit_ok;
+    }
+
+    const auto commands = all_commands();
+    const auto found = std::ranges::find(commands, context.command, &Command::name);
+    const auto* command = found == commands.end() ? nullptr : &*found;
+    for (const auto& word : root.remaining(true))
+        if (word != "--") throw unexpected_word(context, word, command);
+    if (command == nullptr) {
+        context.err << help_text(context.command);
+        return exit_usage;
+    }
+    read_values(*chosen, command->all_parameters(), context);
+    return command->run(context);
+}
+
+std::vector<std::string> member_ids(std::vector<std::string> options) {
+    std::stringstream lines;
+    Context context{lines, std::cerr};
+    options.insert(options.end(), {"members", "--ids", "--timeout", "1s"});
+    run_command_line(context, std::move(options));
+    std::vector<std::string> ids;
+    for (std::string id; std::getline(lines, id);) ids.push_back(id);
+    return ids;
+}
+
+int run_program(std::vector<std::string> words) {
+    if (!words.empty() && words.front() == "__complete") {
+        std::cout << completions({words.begin() + 1, words.end()}, member_ids);
+        return exit_ok;
+    }
+    Context context{std::cout, std::cerr};
+    context.terminal = ::isatty(STDOUT_FILENO) == 1 && variable("TERM") != "dumb";
+    context.color = context.terminal && variable("NO_COLOR").empty();
+    try {
+        return run_command_line(context, std::move(words));
+    } catch (const CommandError& error) {
+        if (context.json())
+            context.out << json::Object{}.add("error", error.what()).add("fix", error.fix).text() << '\n';
+        return context.report(error);
+    }
+}
+
+}  // namespace
+}  // namespace conductor::conductorctl
+
+int main(int argc, char** argv) {
+    ::signal(SIGPIPE, SIG_IGN);
+    try {
+        return conductor::conductorctl::run_program({argv + 1, argv + argc});
+    } catch (const std::exception& error) {
+        std::cerr << "conductorctl: " << error.what() << '\n';
+        return conductor::conductorctl::exit_failed;
+    }
+}

@@ -1,0 +1,49 @@
+#include "core/tools/conductorctl/plugins/lookup.hpp"
+
+#include <system_error>
+
+#include "core/conductor/config/local_daemon.hpp"
+#include "core/conductor/config/tables.hpp"
+
+namespace conductor::conductorctl {
+
+namespace fs = std::filesystem;
+
+plugin::Registry registry_of(const Context& context) {
+    auto settings = plugin::registry_settings(context.local_daemon().settings.values);
+    const auto given = context.list("--directory");
+    settings.directories.insert(settings.directories.begin(), given.begin(), given.end());
+    return plugin::Registry{std::move(settings)};
+}
+
+ChosenLibrary choose(const Context& context, const std::string& plugin) {
+    if (plugin.find('/') != std::string::npos || plugin.ends_with(".so")) {
+        std::error_code error;
+        const auto file = fs::absolute(plugin, error);
+        auto notes = value_or_fail(plugin::read_notes(file));
+        const auto bundled = plugin::own_executable().parent_path().parent_path() / "lib/conductord/plugins";
+        return ChosenLibrary{file, std::move(notes), file.parent_path() == bundled};
+    }
+    std::vector<std::string> ids;
+    for (const auto& found : registry_of(context).installed()) {
+        if (found.note.id == plugin) return ChosenLibrary{found.file, {found.note}, found.bundled};
+        ids.push_back(found.note.id);
+    }
+    throw CommandError{"plugin \"" + plugin + "\" is not installed" + config::suggestion(plugin, ids, ";") +
+                           " a library can also be named by its path",
+                       "conductorctl plugin list"};
+}
+
+std::string refusal(const Context& context, const ChosenLibrary& chosen) {
+    const auto registry = registry_of(context);
+    std::string reason;
+    for (const auto& note : chosen.notes) {
+        const auto checked =
+            registry.check_installed({note.id, note.kind, {}, {}, {}}, {chosen.file, note, chosen.bundled});
+        if (checked) return {};
+        reason = "it " + checked.error().text;
+    }
+    return reason;
+}
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,27 @@
+// Finds plugins in the directories that the daemon searches: the configured ones, the bundled one and the local
+// one.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/plugin/registry.hpp"
+#include "core/tools/conductorctl/context.hpp"
+
+namespace conductor::conductorctl {
+
+[[nodiscard]] plugin::Registry registry_of(const Context& context);
+
+/// The library that a path or an id names, with its notes.
+struct ChosenLibrary {
+    std::filesystem::path file;
+    std::vector<plugin::Note> notes;
+    bool bundled{false};
+};
+/// Throws if there is no such library.
+[[nodiscard]] ChosenLibrary choose(const Context& context, const std::string& plugin);
+
+/// Why this host's daemon would load none of the chosen plugins; empty if it would load one.
+[[nodiscard]] std::string refusal(const Context& context, const ChosenLibrary& chosen);
+
+}  // namespace conductor::conductorctl

@@ -1,0 +1,142 @@
+// `plugin validate`: runs the conformance suite in a child process, which reports each rule through a pipe.
+#include <algorithm>
+#include <charconv>
+#include <ostream>
+#include <sstream>
+
+#include "core/lib/base/json_write.hpp"
+#include "core/plugin/library.hpp"
+#include "core/plugin/text.hpp"
+#include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/plugins/child.hpp"
+#include "core/tools/conductorctl/plugins/conformance.hpp"
+#include "core/tools/conductorctl/plugins/lookup.hpp"
+
+namespace conductor::conductorctl {
+namespace {
+
+/// The progress of the child. If it crashed or hung, `unfinished` names the rule that was running.
+struct ValidationResult {
+    std::vector<RuleResult> lines;
+    std::string unfinished;
+    bool finished{false};
+};
+
+// Fields end with a unit separator, lines with a record separator: sanitized text contains neither.
+constexpr char field_end = '\x1f';
+constexpr char line_end = '\x1e';
+
+std::string encoded(char tag, const std::vector<std::string>& fields) {
+    std::string out{tag};
+    for (const auto& field : fields) out += plugin::sanitize_text(field) + field_end;
+    return out + line_end;
+}
+
+ValidationResult decoded(const std::string& written) {
+    ValidationResult out;
+    std::istringstream lines{written};
+    for (std::string line; std::getline(lines, line, line_end);) {
+        if (line.empty()) continue;
+        std::vector<std::string> fields;
+        std::istringstream in{line.substr(1)};
+        for (std::string field; std::getline(in, field, field_end);) fields.push_back(field);
+        fields.resize(3);
+        if (line[0] == 'b') out.unfinished = fields[0];
+        if (line[0] == 'e') {
+            out.lines.push_back({fields[0], fields[1], fields[2]});
+            out.unfinished.clear();
+        }
+        if (line[0] == 'f') out.finished = true;
+    }
+    return out;
+}
+
+/// Skips the options of the library's other plugins. An option that no plugin has is an error for each.
+std::vector<config::TomlEntry> options_of(const plugin::Library& library, const plugin::Descriptor& descriptor,
+                                          const std::vector<std::string>& values) {
+    std::vector<config::TomlEntry> out;
+    for (const auto& assignment : values) {
+        const auto equals = assignment.find('=');
+        const auto key = assignment.substr(0, equals);
+        const auto text = equals == std::string::npos ? std::string{} : assignment.substr(equals + 1);
+        const auto* spec = descriptor.option(key);
+        const bool of_other_plugin = std::ranges::any_of(
+            library.plugins, [&](const auto& other) { return other.option(key) != nullptr; });
+        if (spec == nullptr && of_other_plugin) continue;
+        const plugin::OptionSpec unknown;
+        const auto& like = spec == nullptr ? unknown : *spec;
+        const auto value = plugin::option_from_text(like, text);
+        const auto before = std::ranges::find(out, key, &config::TomlEntry::key);
+        if (!like.list)
+            out.push_back({key, {}, value});
+        else if (before == out.end())
+            out.push_back({key, {}, {{}, config::TomlArray{value}}});
+        else
+            std::get<config::TomlArray>(before->node.content).push_back(value);
+    }
+    return out;
+}
+
+void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& id,
+                       const std::vector<std::string>& values) {
+    const auto begins = [out](const std::string& name) { write_all(out, encoded('b', {name})); };
+    const auto ended = [out](const RuleResult& step) {
+        write_all(out, encoded('e', {step.name, step.problem, step.note}));
+    };
+    begins("it can be mapped");
+    const auto notes = plugin::read_notes(chosen.file);
+    const auto library = notes ? plugin::load_library(chosen.file, *notes)
+                               : Result<const plugin::Library*, ErrorText>{notes.error()};
+    ended({"it can be mapped", library ? "" : library.error().text, {}});
+    if (library) {
+        const auto& plugins = (*library)->plugins;
+        const auto descriptor = std::ranges::find(plugins, id, &plugin::Descriptor::id);
+        if (descriptor != plugins.end())
+            run_conformance_suite(**library, *descriptor, options_of(**library, *descriptor, values),
+                                  {begins, ended});
+    }
+    write_all(out, encoded('f', {}));
+}
+
+}  // namespace
+
+int plugin_validate(const Context& context) {
+    const auto chosen = choose(context, context.value("PLUGIN"));
+    const auto limit = std::chrono::ceil<std::chrono::milliseconds>(context.duration("--limit"));
+    std::size_t problems = 0;
+    Table table{{"plugin", "check", "result", "detail"}};
+    for (const auto& note : chosen.notes) {
+        const auto end =
+            in_child([&](int out) { validate_in_child(out, chosen, note.id, context.list("--set")); }, limit);
+        auto result = decoded(end.written);
+        if (!result.finished)
+            result.lines.push_back(
+                {result.unfinished.empty() ? "the suite" : result.unfinished,
+                 "the plugin " + (end.failure.empty() ? std::string{"ended the validation"} : end.failure),
+                 {}});
+        for (const auto& line : result.lines) {
+            if (!line.problem.empty()) ++problems;
+            table.add({plugin::sanitize_text(note.id), line.name, line.problem.empty() ? "ok" : "FAILED",
+                       line.problem.empty() ? line.note : line.problem});
+        }
+    }
+    const auto refused = refusal(context, chosen);
+    if (context.json()) {
+        context.out << json::Object{}
+                           .add("path", chosen.file.string())
+                           .add("valid", problems == 0)
+                           .add("refused", refused)
+                           .raw("checks", table.json())
+                           .text()
+                    << '\n';
+    } else {
+        context.out << table.text() << '\n'
+                    << (problems == 0 ? "valid"
+                                      : std::to_string(problems) + (problems == 1 ? " problem" : " problems"))
+                    << '\n';
+        if (!refused.empty()) context.out << "the daemon would not load it from this path: " << refused << '\n';
+    }
+    return problems == 0 ? exit_ok : exit_failed;
+}
+
+}  // namespace conductor::conductorctl
