@@ -70,6 +70,7 @@ endfunction()
 foreach(module IN ITEMS
     lib/base lib/runtime lib/http lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/transport lib/raft/node
     conductor/metrics conductor/config conductor/payload conductor/peer_status conductor/control conductor/chain_log conductor/rpc
-    plugin opstack/relay tools/cluster_view tools/conductorctl daemon)
+    plugin opstack/relay opstack/proxy opstack/bindings
+    tools/cluster_view tools/conductorctl daemon)
   add_subdirectory(${module})
 endforeach()

@@ -4,7 +4,7 @@
 # 1. Copy a folder such as health-disk, and change the names and the id. CMake finds the folder and its *_test.cpp.
 # 2. List the library in tests/unit/conformance/bundled_test.cpp and in docs/plugins.md.
 # 3. A plugin runs only if the configuration names it. To enable it by default or by a flag, add it to
-#    core/daemon/plugins/plugin_requests.cpp.
+#    core/opstack/bindings/plugin_requests.cpp.
 file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt)
 foreach(folder IN LISTS folders)
   get_filename_component(name ${folder} DIRECTORY)

@@ -29,10 +29,10 @@ constexpr auto membership_query_wait = 100ms;
 
 /// The facts of the network profile. Its defaults are in the settings already, so a failure here only skips the
 /// comparison with the node.
-ChainFacts chain_of(const std::string& network) {
+opstack::ChainFacts chain_of(const std::string& network) {
     if (network.empty()) return {};
     const auto facts = plugin::network_facts(network, plugin::network_providers());
-    return facts ? *facts : ChainFacts{};
+    return facts ? *facts : opstack::ChainFacts{};
 }
 
 boost::asio::awaitable<void> stop_then_clear(NodeAdmin admin, std::function<void()> clear) {
@@ -162,7 +162,7 @@ void Daemon::override_expires(const std::function<void()>& clear) {
 }
 
 bool Daemon::start_flashblocks() {
-    auto started = start_flashblocks_relay(settings_, [this] { return acts_as_leader(); }, *metrics_);
+    auto started = opstack::start_flashblocks_relay(settings_, [this] { return acts_as_leader(); }, *metrics_);
     if (!started) {
         failure_ = "failed to start: failed to start flashblocks handler: " + started.error().text;
         return false;

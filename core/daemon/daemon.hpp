@@ -17,14 +17,12 @@
 #include "core/conductor/rpc/methods.hpp"
 #include "core/conductor/rpc/metrics_observer.hpp"
 #include "core/conductor/rpc/metrics_route.hpp"
-#include "core/conductor/rpc/node_upstream.hpp"
 #include "core/conductor/rpc/routes.hpp"
 #include "core/daemon/cluster/hash_check.hpp"
 #include "core/daemon/cluster/raft_node_gate.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control/control_runtime.hpp"
-#include "core/daemon/flashblocks.hpp"
 #include "core/daemon/operator/node_admin.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
@@ -35,6 +33,8 @@
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/io_threads.hpp"
+#include "core/opstack/bindings/flashblocks.hpp"
+#include "core/opstack/proxy/node_upstream.hpp"
 #include "core/tools/cluster_view/live_page.hpp"
 
 namespace conductor::daemon {

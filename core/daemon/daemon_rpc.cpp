@@ -10,6 +10,7 @@
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/node_endpoints.hpp"
 
 namespace conductor::daemon {
 
@@ -120,7 +121,7 @@ void Daemon::log_namespaces() {
 }
 
 bool Daemon::add_proxy() {
-    const auto nodes = proxied_nodes(settings_);
+    const auto nodes = opstack::proxied_nodes(settings_);
     if (nodes) {
         upstream_.emplace(net_.next(), *nodes);
         add_node_admin_method(methods_, node_admin());

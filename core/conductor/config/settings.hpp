@@ -44,6 +44,8 @@ struct RaftSettings {
     bool fast_failover{true};
     std::uint64_t max_message_size{0};    ///< bytes; more than any body of a commit
     std::vector<std::string> allow_cidr;  ///< valid networks; empty: all
+
+    [[nodiscard]] std::string data_directory() const { return storage_dir + "/" + server_id; }
 };
 
 struct NodeSettings {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "core/daemon/node/node_port.hpp"
-#include "core/daemon/plugins/plugin_requests.hpp"
 #include "core/lib/base/check.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
 
@@ -121,8 +121,8 @@ void ClusterPort::rank(const control::RankTargets& task, Duration limit, Done do
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
     if (!member) return done(control::Ranked{});
     auto respond = [done = std::move(done), members = request.members,
-                    is_round_robin = strategy_->id() ==
-                                     round_robin_id](Result<std::vector<ServerId>, plugin::CallError> order) {
+                    is_round_robin = strategy_->id() == opstack::round_robin_id](
+                       Result<std::vector<ServerId>, plugin::CallError> order) {
         if (!order) return done(failure_of(order.error()));
         control::Ranked ranked{std::move(*order)};
         if (is_round_robin) ranked.round_robin = round_robin(ranked.targets, members);

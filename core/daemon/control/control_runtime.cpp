@@ -7,6 +7,7 @@
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/node_endpoints.hpp"
 
 namespace conductor::daemon {
 
@@ -49,7 +50,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  control_loop_.peers_seen(std::move(view));
              }},
       // Half of the time that a polling member waits, which leaves the other half for the network.
-      execution_head_{deps_.core, execution_node(settings), settings.peers.poll_timeout / 2},
+      execution_head_{deps_.core, opstack::execution_node(settings), settings.peers.poll_timeout / 2},
       chain_{deps_.core, settings, std::move(deps_.chain)} {
     control_loop_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });

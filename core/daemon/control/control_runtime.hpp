@@ -38,7 +38,7 @@ public:
         metrics::Metrics& metrics;
         const control::RaftView& cluster;
         peer_status::AddressBook peers;
-        ChainFacts chain;  ///< of the configured network; empty if there is none
+        opstack::ChainFacts chain;  ///< of the configured network; empty if there is none
         std::string version;
         std::function<void(std::function<void()>)> worker;  ///< as NodePort::Dependencies::worker
         std::function<void()> request_exit;                 ///< an operator asks the process to stop

@@ -10,7 +10,7 @@ namespace conductor::daemon {
 using namespace std::chrono_literals;
 
 control::PolicySettings policy_settings(const config::Settings& settings, std::uint64_t seed,
-                                        const ChainFacts& chain) {
+                                        const opstack::ChainFacts& chain) {
     control::PolicySettings out;
     // Apply op-conductor's rules first, so that the options below override them.
     if (settings.compat_go) control::apply_go_compat(out);

@@ -4,13 +4,13 @@
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/control/health_scheduler.hpp"
 #include "core/conductor/control/policy.hpp"
-#include "core/daemon/node/chain_facts.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::daemon {
 
 /// `ready` is false until the node has been probed. `chain` may be empty.
 [[nodiscard]] control::PolicySettings policy_settings(const config::Settings& settings, std::uint64_t seed,
-                                                      const ChainFacts& chain = {});
+                                                      const opstack::ChainFacts& chain = {});
 [[nodiscard]] control::HealthSchedulerSettings health_scheduler_settings(const config::Settings& settings,
                                                                          std::vector<control::CheckPlan> plans);
 

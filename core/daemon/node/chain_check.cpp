@@ -3,10 +3,10 @@
 #include <ranges>
 #include <utility>
 
-#include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/node_endpoints.hpp"
 
 namespace conductor::daemon {
 
@@ -20,20 +20,20 @@ constexpr auto retry_interval = std::chrono::seconds{15};
 
 }  // namespace
 
-ChainFacts facts_for(const config::NetworkSettings& network, ChainFacts facts) {
-    if (facts.empty()) facts = facts_in_rollup_config(network.rollup_config);
+opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::ChainFacts facts) {
+    if (facts.empty()) facts = opstack::facts_in_rollup_config(network.rollup_config);
     if (!facts.empty())
         for (const auto& [fork, time] : network.overrides) facts["forks." + fork] = std::to_string(time);
     return facts;
 }
 
-ChainCheck::ChainCheck(asio::io_context& core, const config::Settings& settings, ChainFacts facts)
+ChainCheck::ChainCheck(asio::io_context& core, const config::Settings& settings, opstack::ChainFacts facts)
     : core_{core}, settings_{settings}, facts_{std::move(facts)} {
     if (facts_.empty() && !settings.network.unknown) return;
-    if (auto node = execution_node(settings); node && !facts_.empty())
-        pending_.push_back({std::move(*node), "eth_chainId", &facts_in_chain_id});
-    if (auto node = consensus_node(settings))
-        pending_.push_back({std::move(*node), "optimism_rollupConfig", &facts_in_rollup_config});
+    if (auto node = opstack::execution_node(settings); node && !facts_.empty())
+        pending_.push_back({std::move(*node), "eth_chainId", &opstack::facts_in_chain_id});
+    if (auto node = opstack::consensus_node(settings))
+        pending_.push_back({std::move(*node), "optimism_rollupConfig", &opstack::facts_in_rollup_config});
 }
 
 void ChainCheck::begin() {
@@ -80,10 +80,10 @@ void ChainCheck::compare(const Responses& responses) const {
     const auto& network = settings_.network;
     const auto& source =
         network.profile.empty() || network.unknown ? network.rollup_config_path : network.profile;
-    std::map<std::string, Mismatch> differences;
+    std::map<std::string, opstack::Mismatch> differences;
     std::vector<std::string> methods;
     for (const auto& [method, reported] : responses) {
-        const auto found = mismatches(facts_, reported);
+        const auto found = opstack::mismatches(facts_, reported);
         for (const auto& mismatch : found) differences.emplace(mismatch.fact, mismatch);
         if (found.empty())
             logging::info("node matches the configured network", {{"network", source}, {"method", method}});

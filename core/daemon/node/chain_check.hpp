@@ -9,19 +9,19 @@
 #include <vector>
 
 #include "core/conductor/config/settings.hpp"
-#include "core/daemon/node/chain_facts.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::daemon {
 
 /// `facts`, or those of `rollup.config` if `facts` is empty, with the fork overrides applied.
-[[nodiscard]] ChainFacts facts_for(const config::NetworkSettings& network, ChainFacts facts);
+[[nodiscard]] opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::ChainFacts facts);
 
 class ChainCheck {
 public:
     /// `facts` comes from facts_for(). Reads the CA files of https endpoints.
-    ChainCheck(boost::asio::io_context& core, const config::Settings& settings, ChainFacts facts);
+    ChainCheck(boost::asio::io_context& core, const config::Settings& settings, opstack::ChainFacts facts);
 
     /// Queries each node until it responds, at most 20 times. Does nothing if no network is configured.
     void begin();
@@ -29,11 +29,11 @@ public:
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    using Responses = std::map<std::string, ChainFacts>;  ///< by method
+    using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by method
     struct Query {
         http::Endpoint node;
         std::string method;
-        ChainFacts (*read)(std::string_view);
+        opstack::ChainFacts (*read)(std::string_view);
     };
     boost::asio::awaitable<void> run();
     void log_rejection(const std::string& method, const std::string& error) const;
@@ -41,7 +41,7 @@ private:
 
     boost::asio::io_context& core_;
     const config::Settings& settings_;
-    ChainFacts facts_;
+    opstack::ChainFacts facts_;
     std::vector<Query> pending_;  ///< not answered yet
     http::Client http_;
     http::JsonRpcClient rpc_{http_};

@@ -8,7 +8,7 @@
 
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/rpc/methods.hpp"
-#include "core/conductor/rpc/proxy.hpp"
+#include "core/opstack/proxy/proxy.hpp"
 
 namespace conductor::daemon {
 

@@ -4,12 +4,12 @@
 #include <sstream>
 
 #include "core/daemon/operator/probes.hpp"
-#include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/deadline.hpp"
+#include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/relay/builder_link.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
 
@@ -25,8 +25,8 @@ public:
     explicit ConnectionProbe(const ProbeTargets& targets)
         : targets_{targets},
           settings_{targets.settings},
-          node_{consensus_node(settings_)},
-          engine_{execution_node(settings_)} {}
+          node_{opstack::consensus_node(settings_)},
+          engine_{opstack::execution_node(settings_)} {}
 
     std::string run(const std::vector<consensus::Server>& servers) {
         for (const auto& server : servers)
@@ -134,13 +134,13 @@ private:
         certificates_.add(out);
     }
 
-    void add_facts(json::Object& out, const Reply& reply, ChainFacts (*read)(std::string_view)) const {
-        const auto facts = reply ? read(*reply) : ChainFacts{};
+    void add_facts(json::Object& out, const Reply& reply, opstack::ChainFacts (*read)(std::string_view)) const {
+        const auto facts = reply ? read(*reply) : opstack::ChainFacts{};
         if (facts.empty()) out.add("error", reply ? "the response names no chain" : reply.error().message);
         json::Object listed;
         for (const auto& [name, value] : facts) listed.add(name, value);
         json::Array different;
-        for (const auto& mismatch : mismatches(targets_.chain, facts))
+        for (const auto& mismatch : opstack::mismatches(targets_.chain, facts))
             different.add(json::Object{}
                               .add("fact", mismatch.fact)
                               .add("expected", mismatch.configured)
@@ -151,7 +151,7 @@ private:
     // Also asks the engine for the block that op-node calls genesis. Test networks often share a chain id.
     asio::awaitable<void> ask_node() {
         const auto config = co_await call(node_, "optimism_rollupConfig", "[]");
-        add_facts(node_json_, config, &facts_in_rollup_config);
+        add_facts(node_json_, config, &opstack::facts_in_rollup_config);
         if (!config) co_return;
         std::ostringstream params;
         params << "[\"0x" << std::hex << json::View::parse(*config)["genesis"]["l2"]["number"].u64().value_or(0)
@@ -162,7 +162,7 @@ private:
 
     asio::awaitable<void> ask_engine() {
         const auto chain_id = co_await call(engine_, "eth_chainId", "[]");
-        add_facts(engine_json_, chain_id, &facts_in_chain_id);
+        add_facts(engine_json_, chain_id, &opstack::facts_in_chain_id);
     }
 
     const ProbeTargets& targets_;

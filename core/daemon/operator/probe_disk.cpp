@@ -9,7 +9,6 @@
 #include <random>
 
 #include "core/daemon/operator/probes.hpp"
-#include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/runtime/clock.hpp"
 
@@ -68,7 +67,7 @@ std::uint64_t bytes_below(const std::string& directory) {
 }  // namespace
 
 std::string probe_disk(const config::Settings& settings) {
-    const auto directory = store_options(settings).directory;
+    const auto directory = settings.raft.data_directory();
     json::Object out;
     std::error_code error;
     const auto space = std::filesystem::space(directory, error);

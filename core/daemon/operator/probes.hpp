@@ -7,14 +7,14 @@
 
 #include "core/conductor/config/settings.hpp"
 #include "core/conductor/peer_status/address_book.hpp"
-#include "core/daemon/node/chain_facts.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
 
 namespace conductor::daemon {
 
 struct ProbeTargets {
     config::Settings settings;
     peer_status::AddressBook peers;
-    ChainFacts chain;  ///< of the configured network; empty: none is configured
+    opstack::ChainFacts chain;  ///< of the configured network; empty: none is configured
 };
 
 /// Contacts the other members, op-node, the engine and all TLS servers at once. Takes at most 4 s.

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <limits>
 
-#include "core/daemon/plugins/plugin_requests.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 
 namespace conductor::daemon {
 
@@ -35,7 +35,7 @@ control::CheckPlan plan_of(const config::PluginInstance& instance, const plugin:
     settings.instance = instance.name;
     settings.role = instance.role == "advice" ? control::CheckRole::advice : control::CheckRole::gate;
     settings.names_reason = !loaded.bundled;
-    settings.logs_itself = loaded.bundled && is_op_conductor_check(loaded.descriptor->id);
+    settings.logs_itself = loaded.bundled && opstack::is_op_conductor_check(loaded.descriptor->id);
     settings.failures_to_unhealthy = saturated_count(
         instance.failures_to_unhealthy.value_or(values.count("healthcheck.failures-to-unhealthy")));
     settings.successes_to_healthy = saturated_count(

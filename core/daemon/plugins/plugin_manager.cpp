@@ -68,7 +68,7 @@ Result<std::unique_ptr<PluginManager>, Problems> PluginManager::load(boost::asio
     if (!http) return Problems{http.error().text};
 
     std::unique_ptr<PluginManager> manager{new PluginManager{core, std::move(*plan)}};
-    manager->gauges_ = std::make_shared<NodeGauges>(std::move(metrics));
+    manager->gauges_ = std::make_shared<opstack::NodeGauges>(std::move(metrics));
     manager->http_ = *http;
     manager->ports_ = {.log = std::make_shared<PluginLogWriter>(), .metrics = manager->gauges_, .http = *http};
     for (auto& resolved : manager->plan_.plugins) manager->add_slot(resolved, settings);

@@ -13,10 +13,10 @@
 #include "core/conductor/control/reload.hpp"
 #include "core/conductor/control/status_provider.hpp"
 #include "core/conductor/metrics/metrics.hpp"
-#include "core/daemon/node/node_gauges.hpp"
 #include "core/daemon/plugins/check_plan.hpp"
 #include "core/daemon/plugins/plugin_plan.hpp"
 #include "core/daemon/plugins/plugin_rebuild.hpp"
+#include "core/opstack/bindings/node_gauges.hpp"
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/leader_transfer.hpp"
 
@@ -59,7 +59,7 @@ public:
     /// The id of each check's plugin, in the order of `plans()`.
     [[nodiscard]] std::vector<std::string> check_plugin_ids() const;
     /// The node's head, head ages and peer counts, as measured by the bundled checks.
-    [[nodiscard]] const NodeGauges& gauges() const { return *gauges_; }
+    [[nodiscard]] const opstack::NodeGauges& gauges() const { return *gauges_; }
 
 private:
     PluginManager(boost::asio::io_context& core, PluginPlan plan) : core_{core}, plan_{std::move(plan)} {}
@@ -81,7 +81,7 @@ private:
     plugin::Ports ports_;
     std::shared_ptr<plugin::TimerThread> timer_{std::make_shared<plugin::TimerThread>()};
     std::shared_ptr<plugin::BlockingHttp> http_;
-    std::shared_ptr<NodeGauges> gauges_;
+    std::shared_ptr<opstack::NodeGauges> gauges_;
     PluginPlan plan_;  ///< the plan that is in effect
     std::vector<PluginSlot> slots_;
     std::vector<std::unique_ptr<plugin::Instance>> replacements_;  ///< being started or stopped by a reload

@@ -15,7 +15,7 @@ namespace {
 
 constexpr auto load_limit = std::chrono::seconds{5};
 
-plugin::LibraryRequest lookup_of(const PluginRequest& request) {
+plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
     const auto& wanted = request.instance;
     return {wanted.plugin, request.kind, request.subject, wanted.plugin_place,
             wanted.sha256.value_or(std::string{})};
@@ -29,9 +29,9 @@ public:
         : registry_{plugin::registry_settings(settings.values)}, crashes_{crashes}, running_{running} {}
 
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
-        auto requests = plugin_requests(settings);
+        auto requests = opstack::plugin_requests(settings);
         if (!requests) return requests.error();
-        out_.endpoints = endpoints_of_flags(settings);
+        out_.endpoints = opstack::endpoints_of_flags(settings);
         for (const auto& table : settings.plugins.endpoints) out_.endpoints[table.name] = endpoint_of(table);
         if (!problems_.empty()) return problems_;
         for (const auto& [name, endpoint] : out_.endpoints) endpoints_.push_back(name);
@@ -55,7 +55,7 @@ private:
     }
 
     /// Adds the plugin to the plan, leaves it out, or records why it cannot be used.
-    void add(const PluginRequest& request) {
+    void add(const opstack::PluginRequest& request) {
         if (!names_.insert(request.instance.name).second)
             problems_.push_back(plugin::to_prefix(request.instance.place) + request.subject +
                                 ": the name is taken by another instance");
@@ -79,7 +79,7 @@ private:
         add_loaded(request, *loaded);
     }
 
-    void add_loaded(const PluginRequest& request, const plugin::LoadedPlugin& loaded) {
+    void add_loaded(const opstack::PluginRequest& request, const plugin::LoadedPlugin& loaded) {
         auto options = plugin::check_options(request.subject, request.instance.place, *loaded.descriptor,
                                              request.instance.options.entries, endpoints_);
         if (options) return out_.plugins.push_back({request, loaded, std::move(*options)});
@@ -87,7 +87,7 @@ private:
     }
 
     // Bundled libraries are loaded before any third-party code runs.
-    void load_bundled(const std::vector<PluginRequest>& requests) {
+    void load_bundled(const std::vector<opstack::PluginRequest>& requests) {
         for (const auto& request : requests) {
             const auto lookup = lookup_of(request);
             const auto found = registry_.find(lookup);
@@ -114,7 +114,7 @@ private:
 
     // The daemon starts without the plugin, because refusing would leave the sequencer without a conductor for
     // ten minutes. Only the driver is indispensable.
-    void leave_out(const PluginRequest& request) {
+    void leave_out(const opstack::PluginRequest& request) {
         const auto text = plugin::to_prefix(request.instance.plugin_place) + request.subject + ": plugin \"" +
                           request.instance.plugin +
                           "\" crashed the daemon twice within ten minutes and is left out";

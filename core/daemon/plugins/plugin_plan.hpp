@@ -7,14 +7,16 @@
 #include <vector>
 
 #include "core/conductor/config/settings.hpp"
-#include "core/daemon/plugins/plugin_requests.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 #include "core/plugin/crash.hpp"
 #include "core/plugin/registry.hpp"
 
 namespace conductor::daemon {
 
+using opstack::Problems;
+
 struct ResolvedPlugin {
-    PluginRequest request;
+    opstack::PluginRequest request;
     plugin::LoadedPlugin loaded;   ///< empty if the library is accepted but not loaded until a restart
     plugin::OptionValues options;  ///< empty if the library is not loaded
 
@@ -22,7 +24,7 @@ struct ResolvedPlugin {
 };
 
 struct PluginPlan {
-    std::vector<ResolvedPlugin> plugins;  ///< in the order of plugin_requests()
+    std::vector<ResolvedPlugin> plugins;  ///< in the order of opstack::plugin_requests()
     plugin::HttpEndpoints endpoints;
     bool gate_missing{false};  ///< a gate is left out because it crashes
 

@@ -107,7 +107,7 @@ std::vector<std::string> changed_options(std::string_view previous, std::string_
     const auto before = json::View::parse(previous)["options"];
     std::vector<std::string> out;
     for (const auto& [name, option] : json::View::parse(updated)["options"].members())
-        if (option["value"].raw() != before[name]["value"].raw() && !is_live_plugin_flag(name))
+        if (option["value"].raw() != before[name]["value"].raw() && !opstack::is_live_plugin_flag(name))
             out.push_back(name);
     std::ranges::sort(out);
     return out;

@@ -5,15 +5,16 @@
 #include <boost/asio/ip/tcp.hpp>
 
 #include "core/conductor/config/validate.hpp"
-#include "core/conductor/rpc/proxy.hpp"
 #include "core/daemon/cluster/peer_watch.hpp"
 #include "core/daemon/cluster/raft_port.hpp"
-#include "core/daemon/flashblocks.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/raft/transport/dial_errors.hpp"
+#include "core/opstack/bindings/flashblocks.hpp"
+#include "core/opstack/bindings/node_endpoints.hpp"
+#include "core/opstack/proxy/proxy.hpp"
 
 namespace conductor::daemon {
 
@@ -69,12 +70,12 @@ std::vector<std::string> startup_problems(const config::Settings& settings) {
     if (const auto peers = address_book(settings); !peers) problems.push_back(peers.error().text);
     if (const auto fault = fault_of_advertised(settings.consensus.advertised); !fault.empty())
         problems.push_back("failed to initialize consensus: consensus.advertised: " + fault);
-    if (const auto builder = relay_builder_options(settings); !builder)
+    if (const auto builder = opstack::relay_builder_options(settings); !builder)
         problems.push_back(builder.error().text);
     if (settings.values.flag("rpc.enable-proxy")) {
         for (const auto& problem : rpc::proxy_method_errors(settings.values.list("proxy.methods")))
             problems.push_back("failed to initialize rpc server: " + problem);
-        if (const auto nodes = proxied_nodes(settings); !nodes)
+        if (const auto nodes = opstack::proxied_nodes(settings); !nodes)
             problems.push_back("failed to initialize rpc server: " + nodes.error().text);
     }
     return problems;

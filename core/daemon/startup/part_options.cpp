@@ -1,21 +1,11 @@
 #include "core/daemon/startup/part_options.hpp"
 
-#include <algorithm>
 #include <chrono>
 #include <random>
 
 #include "core/lib/base/check.hpp"
 
 namespace conductor::daemon {
-
-namespace {
-
-std::string ca_of(std::string_view endpoint, const config::PluginTables& plugins) {
-    const auto named = std::ranges::find(plugins.endpoints, endpoint, &config::Endpoint::name);
-    return named == plugins.endpoints.end() ? std::string{} : named->ca;
-}
-
-}  // namespace
 
 chain_log::Options raft_node_options(const config::Settings& settings, const std::string& header) {
     chain_log::Options options;
@@ -50,7 +40,7 @@ raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft) {
 
 storage::StoreOptions store_options(const config::Settings& settings) {
     storage::StoreOptions options;
-    options.directory = settings.raft.storage_dir + "/" + settings.raft.server_id;
+    options.directory = settings.raft.data_directory();
     options.retain_bytes = settings.values.count("storage.retain-bytes");
     return options;
 }
@@ -62,22 +52,6 @@ rpc::RouteOptions route_options(const config::Settings& settings, const std::str
     options.binary_body_limit = settings.rpc.binary_body_limit;
     options.cors_origins = settings.values.list("rpc.cors-origins");
     return options;
-}
-
-Result<http::Endpoint, ErrorText> consensus_node(const config::Settings& settings) {
-    return http::read_endpoint(settings.node.url, ca_of("node", settings.plugins));
-}
-
-Result<http::Endpoint, ErrorText> execution_node(const config::Settings& settings) {
-    return http::read_endpoint(settings.execution.url, ca_of("execution", settings.plugins));
-}
-
-Result<rpc::NodeUpstream::Nodes, ErrorText> proxied_nodes(const config::Settings& settings) {
-    const auto execution = execution_node(settings);
-    if (!execution) return ErrorText{"execution.rpc: " + execution.error().text};
-    const auto consensus = consensus_node(settings);
-    if (!consensus) return ErrorText{"node.rpc: " + consensus.error().text};
-    return rpc::NodeUpstream::Nodes{*execution, *consensus};
 }
 
 http::HttpServerOptions rpc_server_options(const config::RpcSettings& rpc) {

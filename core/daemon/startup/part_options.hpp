@@ -5,7 +5,6 @@
 
 #include "core/conductor/chain_log/chain_log.hpp"
 #include "core/conductor/config/settings.hpp"
-#include "core/conductor/rpc/node_upstream.hpp"
 #include "core/conductor/rpc/routes.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/raft/node/raft_links.hpp"
@@ -18,12 +17,6 @@ namespace conductor::daemon {
 [[nodiscard]] raft_node::RaftLinks::Options link_options(const config::RaftSettings& raft);
 [[nodiscard]] storage::StoreOptions store_options(const config::Settings& settings);
 [[nodiscard]] rpc::RouteOptions route_options(const config::Settings& settings, const std::string& version);
-/// This member's op-node and execution client. With https, the `ca` of `[endpoints.node]` or
-/// `[endpoints.execution]` replaces the system's certificate authorities.
-[[nodiscard]] Result<http::Endpoint, ErrorText> consensus_node(const config::Settings& settings);
-[[nodiscard]] Result<http::Endpoint, ErrorText> execution_node(const config::Settings& settings);
-/// An error names the option with the invalid URL.
-[[nodiscard]] Result<rpc::NodeUpstream::Nodes, ErrorText> proxied_nodes(const config::Settings& settings);
 [[nodiscard]] http::HttpServerOptions rpc_server_options(const config::RpcSettings& rpc);
 [[nodiscard]] http::HttpServerOptions metrics_server_options(const config::MetricsSettings& metrics);
 

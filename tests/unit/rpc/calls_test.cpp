@@ -3,7 +3,7 @@
 #include <boost/asio/use_future.hpp>
 #include <catch2/catch.hpp>
 
-#include "core/conductor/rpc/node_upstream.hpp"
+#include "core/opstack/proxy/node_upstream.hpp"
 #include "tests/support/port.hpp"
 #include "tests/unit/http/peer.hpp"
 #include "tests/unit/http/tls_server.hpp"

@@ -14,10 +14,10 @@
 #include "core/conductor/rpc/commit_handler.hpp"
 #include "core/conductor/rpc/conductor_methods.hpp"
 #include "core/conductor/rpc/operator_methods.hpp"
-#include "core/conductor/rpc/proxy.hpp"
 #include "core/conductor/rpc/routes.hpp"
 #include "core/lib/http/server.hpp"
 #include "core/lib/runtime/io_threads.hpp"
+#include "core/opstack/proxy/proxy.hpp"
 
 namespace conductor::rpc::test {
 

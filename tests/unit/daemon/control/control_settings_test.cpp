@@ -61,7 +61,7 @@ TEST_CASE("each option of the control loop reaches its setting", "[daemon][setti
 }
 
 TEST_CASE("a recovering leader gets five block times to make progress", "[daemon][settings]") {
-    const auto span = [](const ChainFacts& chain) {
+    const auto span = [](const opstack::ChainFacts& chain) {
         return policy_settings(settings(), 1, chain).rules.progress_span;
     };
     CHECK(span({{"block_time_s", "1"}}) == 5s);

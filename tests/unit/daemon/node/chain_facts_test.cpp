@@ -1,12 +1,11 @@
 // Comparison of a node's chain with the configured network.
-#include "core/daemon/node/chain_facts.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "core/plugin/network_lookup.hpp"
 
 using namespace conductor;
-using namespace conductor::daemon;
 
 namespace {
 
@@ -19,13 +18,13 @@ constexpr const char* base_config = R"({"genesis":{
   "fjord_time":1720627201,"granite_time":1726070401,"holocene_time":1736445601,"isthmus_time":1746806401,
   "jovian_time":1764691201})";
 
-ChainFacts base_mainnet() {
+opstack::ChainFacts base_mainnet() {
     const auto facts = plugin::network_facts("base-mainnet", plugin::network_providers());
     if (!facts) FAIL(facts.error().text);
     return *facts;
 }
 
-std::string described(const std::vector<Mismatch>& all) {
+std::string described(const std::vector<opstack::Mismatch>& all) {
     std::string out;
     for (const auto& mismatch : all)
         out += mismatch.fact + ": " + mismatch.configured + " / " + mismatch.node + "\n";
@@ -36,8 +35,8 @@ std::string described(const std::vector<Mismatch>& all) {
 
 TEST_CASE("a node of the network contradicts no fact of its profile", "[daemon][profile]") {
     CHECK(base_mainnet().at("chain_id") == "8453");
-    CHECK(described(mismatches(base_mainnet(), facts_in_rollup_config(base_config))).empty());
-    CHECK(described(mismatches(base_mainnet(), facts_in_chain_id("\"0x2105\""))).empty());
+    CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_rollup_config(base_config))).empty());
+    CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_chain_id("\"0x2105\""))).empty());
 }
 
 TEST_CASE("each fact that a node contradicts is named with both values", "[daemon][profile]") {
@@ -49,23 +48,25 @@ TEST_CASE("each fact that a node contradicts is named with both values", "[daemo
     change("\"block_time\":2", "\"block_time\":1");
     change("\"canyon_time\":1704992401", "\"canyon_time\":7");
     change("\"jovian_time\":1764691201", "\"jovian_time\":null");
-    CHECK(described(mismatches(base_mainnet(), facts_in_rollup_config(other))) ==
+    CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_rollup_config(other))) ==
           "block_time_s: 2 / 1\nchain_id: 8453 / 84532\nforks.canyon: 1704992401 / 7\n"
           "forks.jovian: 1764691201 / not scheduled\n");
-    CHECK(described(mismatches(base_mainnet(), facts_in_chain_id("\"0x385\""))) == "chain_id: 8453 / 901\n");
+    CHECK(described(opstack::mismatches(base_mainnet(), opstack::facts_in_chain_id("\"0x385\""))) ==
+          "chain_id: 8453 / 901\n");
 }
 
 TEST_CASE("forks that only the node knows are ignored", "[daemon][profile]") {
-    CHECK(mismatches({{"forks.canyon", "1"}}, {{"forks.canyon", "1"}, {"forks.karst", "9"}}).empty());
-    CHECK(described(mismatches({{"forks.pectra_blob_schedule", "5"}},
-                               facts_in_rollup_config(R"({"pectra_blob_schedule_time":6})"))) ==
-          "forks.pectra_blob_schedule: 5 / 6\n");
+    CHECK(opstack::mismatches({{"forks.canyon", "1"}}, {{"forks.canyon", "1"}, {"forks.karst", "9"}}).empty());
+    CHECK(
+        described(opstack::mismatches({{"forks.pectra_blob_schedule", "5"}},
+                                      opstack::facts_in_rollup_config(R"({"pectra_blob_schedule_time":6})"))) ==
+        "forks.pectra_blob_schedule: 5 / 6\n");
 }
 
 TEST_CASE("an invalid response yields no facts", "[daemon][profile]") {
     for (const auto* text :
          {"", "null", "[]", "17", "\"0x\"", "\"0xzz\"", "\"8453\"", "{", "\"0x10000000000000000\""}) {
-        CHECK(facts_in_chain_id(text).empty());
-        CHECK(facts_in_rollup_config(text).empty());
+        CHECK(opstack::facts_in_chain_id(text).empty());
+        CHECK(opstack::facts_in_rollup_config(text).empty());
     }
 }

@@ -1,11 +1,10 @@
-#include "core/daemon/node/node_gauges.hpp"
+#include "core/opstack/bindings/node_gauges.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "core/lib/runtime/clock.hpp"
 
 using namespace conductor;
-using namespace conductor::daemon;
 using namespace std::chrono_literals;
 
 namespace {
@@ -19,7 +18,7 @@ plugin::MetricSeries series(std::string_view instance, std::string_view name) {
 TEST_CASE("gauges of bundled checks are kept for ten seconds, and all metrics are forwarded",
           "[daemon][gauges]") {
     const auto registry = std::make_shared<metrics::Metrics>("v1");
-    NodeGauges gauges{registry};
+    opstack::NodeGauges gauges{registry};
     gauges.add_bundled_check("sync", "io.conductord.op-node-sync");
     gauges.add_bundled_check("peers", "io.conductord.op-node-peers");
     gauges.gauge(series("sync", "unsafe_head_number"), 41);

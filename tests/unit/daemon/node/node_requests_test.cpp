@@ -46,15 +46,17 @@ struct TlsNodes {
 
 TEST_CASE("the proxy uses the CA of the node's endpoint, by default the system's CAs", "[daemon][tls]") {
     TlsNodes nodes{"null"};
-    REQUIRE(proxied_nodes(nodes.settings));
-    CHECK(proxied_nodes(nodes.settings)->consensus.shown() == nodes.server.url());
+    REQUIRE(opstack::proxied_nodes(nodes.settings));
+    CHECK(opstack::proxied_nodes(nodes.settings)->consensus.shown() == nodes.server.url());
 
     nodes.settings.plugins.endpoints[0].ca = "/no/such/ca.pem";
-    REQUIRE_FALSE(proxied_nodes(nodes.settings));
-    CHECK(proxied_nodes(nodes.settings).error().text.starts_with("node.rpc: ca /no/such/ca.pem cannot be"));
+    REQUIRE_FALSE(opstack::proxied_nodes(nodes.settings));
+    CHECK(opstack::proxied_nodes(nodes.settings)
+              .error()
+              .text.starts_with("node.rpc: ca /no/such/ca.pem cannot be"));
 
     nodes.settings.plugins.endpoints.clear();
-    CHECK(proxied_nodes(nodes.settings)->execution.trust != nullptr);
+    CHECK(opstack::proxied_nodes(nodes.settings)->execution.trust != nullptr);
 }
 
 TEST_CASE("the head is read over TLS, also from a block with 100,000 transactions", "[daemon][tls]") {
@@ -62,7 +64,7 @@ TEST_CASE("the head is read over TLS, also from a block with 100,000 transaction
     const std::vector<std::string> transactions(GENERATE(0U, 100'000U), hash);
     TlsNodes nodes{
         json::Object{}.add("number", "0x7").add("hash", hash).add("transactions", transactions).text()};
-    ExecutionHead head{nodes.core, execution_node(nodes.settings), 5s};
+    ExecutionHead head{nodes.core, opstack::execution_node(nodes.settings), 5s};
     std::optional<peer_status::Head> reported;
     head.ask([&](const auto& newest) { reported = newest; });
     nodes.core.run_for(10s);

@@ -1,12 +1,11 @@
 // The list of plugins that results from op-conductor's flags and from the file.
-#include "core/daemon/plugins/plugin_requests.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 
 #include <catch2/catch.hpp>
 
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;
-using namespace conductor::daemon;
 using config::test::Start;
 using namespace std::chrono_literals;
 
@@ -25,13 +24,13 @@ Start plain() {
     return start;
 }
 
-std::vector<PluginRequest> requests_of(const Start& start) {
-    auto requests = plugin_requests(settings_of(start));
+std::vector<opstack::PluginRequest> requests_of(const Start& start) {
+    auto requests = opstack::plugin_requests(settings_of(start));
     if (!requests) FAIL(requests.error().front());
     return std::move(*requests);
 }
 
-std::vector<std::string> check_ids(const std::vector<PluginRequest>& requests) {
+std::vector<std::string> check_ids(const std::vector<opstack::PluginRequest>& requests) {
     std::vector<std::string> out;
     for (const auto& request : requests)
         if (request.kind == CONDUCTOR_HEALTH_CHECK) out.push_back(request.instance.plugin);
@@ -39,7 +38,7 @@ std::vector<std::string> check_ids(const std::vector<PluginRequest>& requests) {
 }
 
 /// The value of an option as text; empty if it is not set.
-std::string option_of(const PluginRequest& request, const std::string& key) {
+std::string option_of(const opstack::PluginRequest& request, const std::string& key) {
     for (const auto& option : request.instance.options.entries) {
         if (option.key != key) continue;
         const auto& value = option.node.content;
@@ -89,7 +88,7 @@ TEST_CASE("flags append the execution peer and rollup-boost checks in op-conduct
     // The flag limits the HTTP request, and the check gets a margin.
     CHECK(requests[3].instance.timeout == Duration{7100ms});
 
-    const auto endpoints = endpoints_of_flags(settings_of(start));
+    const auto endpoints = opstack::endpoints_of_flags(settings_of(start));
     CHECK(endpoints.at("execution-p2p").url == "http://127.0.0.1:8545");
     CHECK(endpoints.at("rollup-boost").url == "http://127.0.0.1:8545");
     CHECK(endpoints.at("rollup-boost").timeout == Duration{7s});
@@ -110,7 +109,7 @@ TEST_CASE("rollup-boost's next variant and the execution peer check use the URLs
     const auto* fallback = requests.at(4).instance.options.find("execution_fallback");
     REQUIRE(fallback != nullptr);
     CHECK(*fallback->node.as<config::TomlArray>()->at(0).as<std::string>() == "execution-p2p");
-    const auto endpoints = endpoints_of_flags(settings_of(start));
+    const auto endpoints = opstack::endpoints_of_flags(settings_of(start));
     CHECK(endpoints.at("execution-p2p").url == "http://127.0.0.1:8551");
     CHECK(endpoints.at("rollup-boost").url == "http://127.0.0.1:8081/health");
 }
@@ -145,7 +144,8 @@ TEST_CASE("the 65th check is rejected with its position", "[daemon][requests]") 
         std::string file;
         for (int i = 0; i < count; ++i)
             file += "[[health]]\nname = \"disk-" + std::to_string(i) + "\"\nplugin = \"io.conductord.disk\"\n";
-        return plugin_requests(settings_of(plain().words({"--config", "/c.toml"}).file("/c.toml", file)));
+        return opstack::plugin_requests(
+            settings_of(plain().words({"--config", "/c.toml"}).file("/c.toml", file)));
     };
     CHECK(check_ids(*with(62)).size() == 64);
     const auto requests = with(63);

@@ -10,7 +10,7 @@
 #include "core/plugin/blocking_http.hpp"
 #include "core/plugin/options.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 using Problems = std::vector<std::string>;  ///< each begins with file, line and column if they are known
 
@@ -36,4 +36,4 @@ struct PluginRequest {
 /// there are too many health checks.
 [[nodiscard]] Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Settings& settings);
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 /// Keys as in a profile: `chain_id`, `block_time_s`, `forks.canyon`. Numbers are decimal.
 using ChainFacts = std::map<std::string, std::string, std::less<>>;
@@ -26,4 +26,4 @@ struct Mismatch {
 /// configured fork that the node lacks although it reports other forks.
 [[nodiscard]] std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts& node);
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

@@ -7,7 +7,7 @@
 #include "core/lib/base/result.hpp"
 #include "core/opstack/relay/relay.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 /// Fails if a URL or `rollupboost.ws-ca` is invalid. Opens no port.
 [[nodiscard]] Result<relay::BuilderOptions, ErrorText> relay_builder_options(const config::Settings& settings);
@@ -17,4 +17,4 @@ namespace conductor::daemon {
 [[nodiscard]] Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(
     const config::Settings& settings, const relay::IsLeader& is_leader, metrics::Metrics& metrics);
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

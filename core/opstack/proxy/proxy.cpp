@@ -1,4 +1,4 @@
-#include "core/conductor/rpc/proxy.hpp"
+#include "core/opstack/proxy/proxy.hpp"
 
 #include <algorithm>
 #include <array>

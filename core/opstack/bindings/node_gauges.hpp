@@ -12,7 +12,7 @@
 #include "core/lib/base/clock.hpp"
 #include "core/plugin/ports.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 class NodeGauges final : public plugin::PluginMetrics {
 public:
@@ -43,4 +43,4 @@ private:
     std::map<std::pair<std::string, std::string>, Sample> samples_;
 };
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

@@ -4,8 +4,8 @@
 
 #include <boost/asio/any_io_executor.hpp>
 
-#include "core/conductor/rpc/proxy.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
+#include "core/opstack/proxy/proxy.hpp"
 
 namespace conductor::rpc {
 

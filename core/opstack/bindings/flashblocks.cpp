@@ -1,9 +1,9 @@
-#include "core/daemon/flashblocks.hpp"
+#include "core/opstack/bindings/flashblocks.hpp"
 
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 namespace {
 
@@ -62,4 +62,4 @@ Result<std::unique_ptr<relay::Relay>, ErrorText> start_flashblocks_relay(const c
     return running;
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

@@ -1,4 +1,4 @@
-#include "core/conductor/rpc/node_upstream.hpp"
+#include "core/opstack/proxy/node_upstream.hpp"
 
 #include <boost/asio/co_spawn.hpp>
 #include <boost/asio/use_awaitable.hpp>

@@ -1,4 +1,4 @@
-#include "core/daemon/node/chain_facts.hpp"
+#include "core/opstack/bindings/chain_facts.hpp"
 
 #include <algorithm>
 #include <cstdint>
@@ -8,7 +8,7 @@
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 namespace {
 
@@ -70,4 +70,4 @@ std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts&
     return out;
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

@@ -1,8 +1,8 @@
-#include "core/daemon/node/node_gauges.hpp"
+#include "core/opstack/bindings/node_gauges.hpp"
 
 #include "core/lib/runtime/clock.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 namespace {
 
@@ -46,4 +46,4 @@ void NodeGauges::show(Instant now, metrics::ChainGauges& chain) const {
     chain.el_peers = as_count(recent_value(now, engine_peers, "connected_peers"));
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

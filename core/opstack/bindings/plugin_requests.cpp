@@ -1,4 +1,4 @@
-#include "core/daemon/plugins/plugin_requests.hpp"
+#include "core/opstack/bindings/plugin_requests.hpp"
 
 #include <conductor/plugin.h>
 
@@ -9,7 +9,7 @@
 
 #include "core/lib/base/go_duration.hpp"
 
-namespace conductor::daemon {
+namespace conductor::opstack {
 
 namespace {
 
@@ -156,4 +156,4 @@ Result<std::vector<PluginRequest>, Problems> plugin_requests(const config::Setti
     return out;
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::opstack

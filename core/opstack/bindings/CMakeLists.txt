@@ -1,0 +1,4 @@
+conductor_module(bindings
+  SOURCES chain_facts.cpp flashblocks.cpp node_endpoints.cpp node_gauges.cpp plugin_requests.cpp
+  LINK conductor_config conductor_metrics conductor_plugin conductor_plugin_http conductor_proxy conductor_relay)
+conductor_rarely_run(conductor_bindings)
