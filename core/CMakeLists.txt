@@ -40,6 +40,8 @@ add_library(conductor_asio INTERFACE)
 target_link_libraries(conductor_asio INTERFACE Boost::headers Threads::Threads)
 target_compile_definitions(conductor_asio INTERFACE
   BOOST_ASIO_SEPARATE_COMPILATION BOOST_BEAST_SEPARATE_COMPILATION BOOST_ASIO_NO_DEPRECATED)
+# GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
+target_compile_options(conductor_asio INTERFACE $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 # Parsing Asio, Beast or toml++ takes longer than compiling one of our files, so several sources form one unit (a unity
 # build). They share one anonymous namespace.
@@ -71,6 +73,6 @@ foreach(module IN ITEMS
     lib/base lib/runtime lib/http lib/raft/consensus lib/raft/wire lib/raft/storage lib/raft/transport lib/raft/node
     conductor/metrics conductor/config conductor/payload conductor/peer_status conductor/control conductor/chain_log conductor/rpc
     plugin opstack/relay opstack/proxy opstack/bindings
-    tools/cluster_view tools/conductorctl daemon)
+    tools/cluster_view tools/diagnostics tools/local_daemon tools/conductorctl daemon)
   add_subdirectory(${module})
 endforeach()

@@ -2,10 +2,8 @@ file(GLOB_RECURSE sources CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}
 list(REMOVE_ITEM sources main.cpp)
 conductor_module(daemon BATCH 15
   SOURCES ${sources}
-  LINK conductor_bindings conductor_cluster_view conductor_config conductor_control conductor_logging conductor_metrics conductor_peer_poller conductor_peer_status
+  LINK conductor_bindings conductor_cluster_view conductor_config conductor_control conductor_diagnostics conductor_logging conductor_metrics conductor_peer_poller conductor_peer_status
     conductor_plugin conductor_plugin_http conductor_plugin_networks conductor_chain_log conductor_relay conductor_rpc conductor_storage conductor_transport)
-# GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
-target_compile_options(conductor_daemon PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
 # The commit path is in other modules, so this one is compiled for size.
 conductor_rarely_run(conductor_daemon)
 

@@ -8,11 +8,11 @@
 
 #include <boost/asio/executor_work_guard.hpp>
 #include <csignal>
-#include "core/daemon/operator/diagnostics.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/raft/consensus/describe.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/plugin/network_lookup.hpp"
+#include "core/tools/diagnostics/diagnostics.hpp"
 
 namespace conductor::daemon {
 
@@ -116,7 +116,7 @@ bool Daemon::load_plugins() {
         return false;
     }
     const auto chain = facts_for(settings_.network, chain_of(settings_.network.profile));
-    add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
+    diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
     const auto worker = [this](std::function<void()> work) {
         boost::asio::post(workers_.next(), std::move(work));
     };

@@ -1,6 +1,6 @@
 conductor_module(config
   SOURCES addresses.cpp dump.cpp environment.cpp file.cpp flags.cpp go_values.cpp help.cpp load.cpp
-          local_daemon.cpp options.cpp options_go.cpp options_conductord.cpp process.cpp raw_value.cpp resolved.cpp
+          options.cpp options_go.cpp options_conductord.cpp process.cpp raw_value.cpp resolved.cpp
           settings.cpp tables.cpp toml.cpp validate.cpp
   LINK conductor_base)
 conductor_rarely_run(conductor_config)

@@ -6,6 +6,3 @@ conductor_module(peer_status
 conductor_module(peer_poller
   SOURCES address_book.cpp membership_query.cpp poller.cpp
   LINK conductor_peer_status conductor_consensus conductor_http)
-# Optimised a little, GCC 12 inlines Asio's allocation of a coroutine frame into its caller but not its release, and
-# takes the two for a mismatch.
-target_compile_options(conductor_peer_poller PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")

@@ -3,5 +3,3 @@ conductor_module(http
   SOURCES answer.cpp body_pool.cpp client.cpp connection.cpp connection_body.cpp cors.cpp endpoint.cpp gzip.cpp
     jsonrpc_client.cpp media_type.cpp message.cpp parser.cpp request_head.cpp server.cpp tls_session.cpp url.cpp url_path.cpp
   LINK conductor_logging conductor_runtime OpenSSL::SSL ZLIB::ZLIB)
-# GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
-target_compile_options(conductor_http PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")

@@ -2,4 +2,3 @@ conductor_module(cluster_view BATCH 4
   SOURCES cluster.cpp diagnosis.cpp report.cpp status_page.cpp live_page.cpp member_query.cpp survey.cpp certificate_check.cpp
   LINK conductor_http)
 conductor_rarely_run(conductor_cluster_view)
-target_compile_options(conductor_cluster_view PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")

@@ -5,9 +5,7 @@ list(REMOVE_ITEM sources main.cpp)
 conductor_module(ctl
   SOURCES ${sources}
   LINK conductor_cluster_view conductor_config conductor_http conductor_plugin conductor_plugin_networks conductor_chain_state
-    conductor_metrics conductor_transport ${YAML_LIBRARY})
-# GCC 12 inlines Asio's operator new for a coroutine's frame without its operator delete, and finds no match.
-target_compile_options(conductor_ctl PRIVATE "$<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>")
+    conductor_local_daemon conductor_metrics conductor_transport ${YAML_LIBRARY})
 conductor_rarely_run(conductor_ctl)
 # The SDK's function text() and the namespace of core/lib/base/text.hpp cannot share a unit.
 set_source_files_properties(plugins/conformance.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -6,13 +6,13 @@
 #include <iostream>
 
 #include "core/conductor/config/load.hpp"
-#include "core/conductor/config/local_daemon.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 

@@ -1,7 +1,7 @@
 // Input from env files, charts and guides: each mistake gets one error, under the name that was set.
 #include <catch2/catch.hpp>
 
-#include "core/conductor/config/local_daemon.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;

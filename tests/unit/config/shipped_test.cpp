@@ -8,9 +8,9 @@
 #include <map>
 
 #include "core/conductor/config/help.hpp"
-#include "core/conductor/config/local_daemon.hpp"
 #include "core/conductor/config/options.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 #include "tests/support/checkout.hpp"
 #include "tests/unit/config/support.hpp"
 

@@ -9,10 +9,10 @@
 #include <ostream>
 
 #include "core/conductor/chain_log/data_directory.hpp"
-#include "core/conductor/config/local_daemon.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {

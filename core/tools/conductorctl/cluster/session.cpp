@@ -4,11 +4,11 @@
 #include <boost/asio/co_spawn.hpp>
 
 #include "core/conductor/config/load.hpp"
-#include "core/conductor/config/local_daemon.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/raft/transport/dial.hpp"
 #include "core/lib/runtime/clock.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {

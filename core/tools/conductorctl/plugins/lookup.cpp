@@ -2,8 +2,8 @@
 
 #include <system_error>
 
-#include "core/conductor/config/local_daemon.hpp"
 #include "core/conductor/config/tables.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 

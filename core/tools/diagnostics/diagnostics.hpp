@@ -6,11 +6,11 @@
 
 #include "core/conductor/control/interfaces.hpp"
 #include "core/conductor/rpc/methods.hpp"
-#include "core/daemon/operator/probes.hpp"
+#include "core/tools/diagnostics/probes.hpp"
 
-namespace conductor::daemon {
+namespace conductor::diagnostics {
 
 /// `cluster` outlives the RPC server.
 void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cluster, ProbeTargets targets);
 
-}  // namespace conductor::daemon
+}  // namespace conductor::diagnostics

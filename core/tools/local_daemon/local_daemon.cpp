@@ -1,4 +1,4 @@
-#include "core/conductor/config/local_daemon.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 #include <algorithm>
 

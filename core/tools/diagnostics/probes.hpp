@@ -9,7 +9,7 @@
 #include "core/conductor/peer_status/address_book.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
 
-namespace conductor::daemon {
+namespace conductor::diagnostics {
 
 struct ProbeTargets {
     config::Settings settings;
@@ -24,4 +24,4 @@ struct ProbeTargets {
 /// Measures the free space, and flushes five blocks of 1 MiB to a file without a name in the data directory.
 [[nodiscard]] std::string probe_disk(const config::Settings& settings);
 
-}  // namespace conductor::daemon
+}  // namespace conductor::diagnostics

@@ -8,11 +8,11 @@
 #include <filesystem>
 #include <random>
 
-#include "core/daemon/operator/probes.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/runtime/clock.hpp"
+#include "core/tools/diagnostics/probes.hpp"
 
-namespace conductor::daemon {
+namespace conductor::diagnostics {
 
 namespace {
 
@@ -81,4 +81,4 @@ std::string probe_disk(const config::Settings& settings) {
     return out.add("flushMicros", *time / std::chrono::microseconds{1}).text();
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::diagnostics

@@ -1,4 +1,4 @@
-#include "core/daemon/operator/diagnostics.hpp"
+#include "core/tools/diagnostics/diagnostics.hpp"
 
 #include <future>
 #include <mutex>
@@ -8,7 +8,7 @@
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/deadline.hpp"
 
-namespace conductor::daemon {
+namespace conductor::diagnostics {
 
 using namespace std::chrono_literals;
 
@@ -88,4 +88,4 @@ void add_diagnostics_method(rpc::MethodTable& table, const control::RaftView& cl
                 [state, &cluster] { return run_diagnostics(*state, cluster); });
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::diagnostics

@@ -3,7 +3,6 @@
 #include <boost/asio/redirect_error.hpp>
 #include <sstream>
 
-#include "core/daemon/operator/probes.hpp"
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/http/jsonrpc_client.hpp"
@@ -12,8 +11,9 @@
 #include "core/opstack/bindings/node_endpoints.hpp"
 #include "core/opstack/relay/builder_link.hpp"
 #include "core/tools/cluster_view/certificate_check.hpp"
+#include "core/tools/diagnostics/probes.hpp"
 
-namespace conductor::daemon {
+namespace conductor::diagnostics {
 
 namespace asio = boost::asio;
 using namespace std::chrono_literals;
@@ -184,4 +184,4 @@ std::string probe_connections(const ProbeTargets& targets, const std::vector<con
     return ConnectionProbe{targets}.run(servers);
 }
 
-}  // namespace conductor::daemon
+}  // namespace conductor::diagnostics

@@ -1,0 +1,2 @@
+conductor_module(local_daemon SOURCES local_daemon.cpp LINK conductor_config)
+conductor_rarely_run(conductor_local_daemon)
