@@ -3,6 +3,9 @@
 # relative to its executable.
 include(GNUInstallDirs)
 
+# The programs and libraries that the packages contain.
+add_custom_target(shipped DEPENDS conductord conductorctl ${CONDUCTOR_BUNDLED_PLUGINS})
+
 install(TARGETS conductord RUNTIME DESTINATION bin COMPONENT daemon)
 install(FILES systemd/conductord.service DESTINATION lib/systemd/system COMPONENT daemon)
 install(FILES systemd/conductord.conf DESTINATION lib/sysusers.d COMPONENT daemon)

@@ -1,6 +1,7 @@
 # A test runs about once for each compilation, so it is barely optimised; bench and sim set -O2 themselves. Catch2 prints
 # the line of a failure without debug information. The sanitizer presets keep line numbers.
 add_compile_options("$<$<CONFIG:RelWithDebInfo>:-O1;-g0>")
+add_compile_options(-U_FORTIFY_SOURCE)  # it needs optimisation, and renames the calls that preloaded libraries replace
 set(CONDUCTOR_NOT_OPTIMISED $<$<CONFIG:RelWithDebInfo>:-O0>)
 
 # Tests in Python use modules from Debian packages, which another interpreter on the PATH would not find.
