@@ -9,10 +9,12 @@ declare -A package=([daemon]=conductord [plugins]=conductord-plugins [sdk]=condu
 declare -A architecture=([daemon]=amd64 [plugins]=amd64 [sdk]=all [ctl]=amd64 [compat]=all)
 declare -A section=([daemon]=net [plugins]=net [sdk]=libdevel [ctl]=net [compat]=net)
 
-# @VERSION@, @ABI@ (0.1) and @ABI_MAJOR@ (0) are substituted. Before ABI 1.0 the versions must match exactly.
+# @VERSION@, @ABI@ (0.2) and @ABI_MAJOR@ (0) are substituted. The daemon provides every ABI that it loads, because
+# the package of a plugin may depend on exactly one.
 declare -A depends=([daemon]='conductord-plugins (= @VERSION@)' [plugins]='conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
   [sdk]='' [ctl]='' [compat]='conductord (>= @VERSION@)')
-declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)' [compat]='op-conductor')
+declare -A provides=([daemon]='conductord-plugin-abi-@ABI_MAJOR@ (= 0.1), conductord-plugin-abi-@ABI_MAJOR@ (= @ABI@)'
+  [compat]='op-conductor')
 declare -A conflicts=([compat]='op-conductor')
 declare -A suggests=([daemon]='conductorctl' [sdk]='cmake, conductorctl' [plugins]='' [ctl]='conductord')
 

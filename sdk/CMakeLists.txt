@@ -15,7 +15,7 @@ string(APPEND CONDUCTOR_SDK_VERSION .${CMAKE_MATCH_1})
 
 include(CMakePackageConfigHelpers)
 write_basic_package_version_file(${CMAKE_CURRENT_BINARY_DIR}/ConductorConfigVersion.cmake
-  VERSION ${CONDUCTOR_SDK_VERSION} COMPATIBILITY SameMinorVersion ARCH_INDEPENDENT)
+  VERSION ${CONDUCTOR_SDK_VERSION} COMPATIBILITY SameMajorVersion ARCH_INDEPENDENT)
 configure_file(cmake/conductor.pc.in ${CMAKE_CURRENT_BINARY_DIR}/conductor.pc @ONLY)
 install(DIRECTORY include/conductor DESTINATION include COMPONENT sdk)
 install(FILES cmake/ConductorConfig.cmake cmake/ConductorPlugin.cmake plugin.map

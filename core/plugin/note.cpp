@@ -160,8 +160,7 @@ Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& pat
 }
 
 bool speaks_abi(std::uint32_t major, std::uint32_t minor) noexcept {
-    if (major != CONDUCTOR_ABI_MAJOR) return false;
-    return CONDUCTOR_ABI_MAJOR == 0 ? minor == CONDUCTOR_ABI_MINOR : minor <= CONDUCTOR_ABI_MINOR;
+    return major == CONDUCTOR_ABI_MAJOR && minor >= 1 && minor <= CONDUCTOR_ABI_MINOR;
 }
 
 std::string own_abi() {

@@ -25,8 +25,7 @@ struct Note {
 /// no note or a malformed one. The error begins with the path.
 [[nodiscard]] Result<std::vector<Note>, ErrorText> read_notes(const std::filesystem::path& file);
 
-/// Before ABI 1.0 the version must match exactly. From 1.0 on the major must match and the minor must not be
-/// newer.
+/// True for every ABI from 0.1 to that of this program.
 [[nodiscard]] bool speaks_abi(std::uint32_t major, std::uint32_t minor) noexcept;
 /// The ABI version as text, such as `0.1`.
 [[nodiscard]] std::string own_abi();

@@ -45,6 +45,16 @@ public:
         return conductor::Outcome::done;
     }
 
+    void override_conductor(const conductor_call&) override { overridden_ = true; }
+
+    conductor::ChainFacts chain_facts(const conductor_call&) override {
+        return {{"chain_id", "901"}, {"block_time_s", "2"}};
+    }
+
+    std::string node_status(const conductor_call&) override {
+        return overridden_ ? R"({"overridden":true})" : R"({"overridden":false})";
+    }
+
 private:
     static conductor::Hash hash_of(std::uint64_t number) {
         conductor::Hash hash{};
@@ -63,6 +73,7 @@ private:
 
     conductor::Host host_;
     bool running_ = false;
+    bool overridden_ = false;
     std::uint64_t head_ = 0;
 };
 

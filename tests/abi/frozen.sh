@@ -1,6 +1,7 @@
 #!/bin/sh
 # Checks that the frozen headers of each ABI version still compile to their recorded layout, and that the
-# current headers have the layout of their version.
+# current headers have the layout of their version, keep every older member in its place, and that the packages
+# provide every version.
 # usage: frozen.sh SDK_DIRECTORY SIZES_C
 set -eu
 sdk=$1 program=$2
@@ -13,7 +14,17 @@ for frozen in "$sdk"/abi/[0-9]*.[0-9]*; do
   version=${frozen##*/}
   gcc -std=c11 "-I$frozen" "$program" -o "$work/sizes"
   "$work/sizes" | diff -u "$frozen/sizes.txt" - || { echo "the frozen headers of $version are not what they were"; exit 1; }
-  if [ "$version" = "$today" ]; then
+  if grep -F . "$frozen/sizes.txt" | grep -vxFf "$sdk/abi/sizes.txt"; then
+    echo "these members of $version have moved or are gone"
+    exit 1
+  fi
+  if [ "$version" != "$today" ]; then
+    if ! grep -q "provides=.*@ABI_MAJOR@ (= $version)" "$sdk/../packaging/packages.sh" ||
+      ! grep -qx "Provides: conductord-plugin-abi-@ABI_MAJOR@ = $version" "$sdk/../packaging/rpm/conductord.spec.in"; then
+      echo "the deb and the rpm of the daemon must both provide ABI $version"
+      exit 1
+    fi
+  else
     diff -u "$frozen/sizes.txt" "$sdk/abi/sizes.txt" || { echo "the layout has changed: raise the minor above $today"; exit 1; }
     found=1
   fi

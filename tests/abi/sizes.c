@@ -102,6 +102,11 @@ int main(void) {
     AT(conductor_sequencer_driver, block_at)
     AT(conductor_sequencer_driver, post_payload)
     AT(conductor_sequencer_driver, payload_at)
+#if CONDUCTOR_ABI_MINOR >= 2
+    AT(conductor_sequencer_driver, override_conductor)
+    AT(conductor_sequencer_driver, chain_facts)
+    AT(conductor_sequencer_driver, node_status)
+#endif
     SIZE(conductor_member)
     AT(conductor_member, id)
     AT(conductor_member, address)

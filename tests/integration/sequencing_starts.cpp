@@ -231,7 +231,7 @@ TEST_CASE("a library with another ABI, a false description or a link error is re
         const char* message;
     };
     const auto library =
-        GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.1"},
+        GENERATE(BadLibrary{"other_abi", "for ABI 2.0; this conductord speaks ABI 0.2"},
                  BadLibrary{"unlike_note", "differs from its note"},
                  BadLibrary{"throws_in_create", "an exception left the plugin"},
                  BadLibrary{"short_entry", "its entry table has 8 bytes"},

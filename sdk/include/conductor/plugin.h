@@ -19,8 +19,8 @@ extern "C" {
 #endif
 
 #define CONDUCTOR_ABI_MAGIC 0x314e4443u /* "CDN1" */
-#define CONDUCTOR_ABI_MAJOR 0           /* 0.x until the freeze, then 1.0 */
-#define CONDUCTOR_ABI_MINOR 1
+#define CONDUCTOR_ABI_MAJOR 0
+#define CONDUCTOR_ABI_MINOR 2 /* a host loads every minor from 1 to its own */
 #define CONDUCTOR_HAS(type, table, member) ((table)->size >= offsetof(type, member) + sizeof((table)->member))
 
 /* Frozen value types: they never grow. */
@@ -160,7 +160,13 @@ typedef struct conductor_health_check {
 } conductor_health_check;
 
 #define CONDUCTOR_SEQUENCER_DRIVER "conductor.sequencer-driver/1"
-enum { CONDUCTOR_NEEDS_NO_HEAD = 1 };
+enum {
+    CONDUCTOR_NEEDS_NO_HEAD = 1,
+    /* Since 0.2. The host may call `active`, `unsafe_head`, `block_at`, `chain_facts` and `node_status` on
+     * further threads while any other call runs. Without this flag it cancels such a query when it needs the
+     * driver for a start or a stop. */
+    CONDUCTOR_CONCURRENT_QUERIES = 2
+};
 /* All functions run on the worker, one at a time. A call may block until its deadline (10 s by default) and
  * must then return TIMED_OUT or CANCELLED within 50 ms. UNREACHABLE means no response, and REMOTE_ERROR may be
  * retried. BAD_CONFIG means a disabled admin API or sequencer, or bad credentials. `out` and `head` are written
@@ -193,6 +199,20 @@ typedef struct conductor_sequencer_driver {
     /* Optional (NULL or UNSUPPORTED): the canonical payload of that height as JSON envelope, at most 32 MiB;
      * NOT_FOUND as above; TRUNCATED when the sink was cut. The core recomputes its hash before use. */
     conductor_status (*payload_at)(void* self, const conductor_call*, uint64_t number, conductor_sink envelope);
+
+    /* Since 0.2, and all optional (NULL or UNSUPPORTED). For a missing one the host tries op-node's method at
+     * `node.rpc`. */
+
+    /* Makes the node build and publish blocks without asking its conductor, until the node restarts. Does not
+     * start the sequencer. */
+    conductor_status (*override_conductor)(void* self, const conductor_call*);
+    /* What the node knows of its chain, one `key=value` per line. The keys are those of a profile's chain, such
+     * as `chain_id`, `block_time_s` and `forks.canyon`; numbers are decimal. A key is repeated if parts of the
+     * node disagree on it. */
+    conductor_status (*chain_facts)(void* self, const conductor_call*, conductor_sink lines);
+    /* The node's own report for operators, as a JSON object of at most 1 MiB. `unsafe_l2.hash` is the block on
+     * which a start would build; if `unsafe_l2` is absent, the host adds it from `unsafe_head`. */
+    conductor_status (*node_status)(void* self, const conductor_call*, conductor_sink object);
 } conductor_sequencer_driver;
 
 #define CONDUCTOR_LEADER_TRANSFER "conductor.leader-transfer/1"

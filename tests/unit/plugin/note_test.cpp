@@ -72,9 +72,10 @@ TEST_CASE("a note that lacks a required key is refused", "[plugin][note]") {
     }
 }
 
-TEST_CASE("before ABI 1.0 a host accepts only its own version", "[plugin][note]") {
+TEST_CASE("a host accepts every ABI from 0.1 to its own", "[plugin][note]") {
     CHECK(speaks_abi(0, 1));
-    CHECK_FALSE(speaks_abi(0, 2));
+    CHECK(speaks_abi(0, 2));
+    CHECK_FALSE(speaks_abi(0, 3));
     CHECK_FALSE(speaks_abi(0, 0));
     CHECK_FALSE(speaks_abi(1, 1));
 }

@@ -8,7 +8,7 @@
 #include <cstdint>
 
 namespace conductor {
-inline namespace sdk_0_1 {
+inline namespace sdk_0_2 {
 
 constexpr conductor_option required(conductor_option o) {
     o.flags |= CONDUCTOR_REQUIRED;
@@ -83,5 +83,5 @@ constexpr conductor_metric counter(const char* name, const char* help, const cha
     return {name, help, label, CONDUCTOR_COUNTER, 0};
 }
 
-}  // namespace sdk_0_1
+}  // namespace sdk_0_2
 }  // namespace conductor

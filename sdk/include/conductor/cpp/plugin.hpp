@@ -16,7 +16,7 @@
 #include <utility>
 
 namespace conductor {
-inline namespace sdk_0_1 {
+inline namespace sdk_0_2 {
 
 class Host;
 
@@ -218,7 +218,7 @@ constexpr std::array<Note, sizeof...(Ts)> notes_of() {
 }
 
 }  // namespace detail
-}  // namespace sdk_0_1
+}  // namespace sdk_0_2
 }  // namespace conductor
 
 /// Exports these classes as the plugins of this library: once per library, at global scope.

@@ -5,13 +5,20 @@
 
 #include <array>
 #include <optional>
+#include <type_traits>
+#include <vector>
 
 namespace conductor {
-inline namespace sdk_0_1 {
+inline namespace sdk_0_2 {
 
 using Hash = std::array<std::uint8_t, 32>;  ///< bytes in printed order
 
 enum class Outcome : std::int32_t { done = CONDUCTOR_OK, already = CONDUCTOR_ALREADY };
+
+/// Keys and values, such as `chain_id` and `10`. Neither contains a line break.
+using ChainFacts = std::vector<std::pair<std::string, std::string>>;
+
+class SequencerDriver;
 
 namespace detail {
 template <class T>
@@ -72,21 +79,51 @@ struct DriverGlue {
             return conductor_status{write(envelope, text) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
         });
     }
+    // These call through the base class, because a driver written for 0.1 may use the names for other purposes.
+    using Base = std::conditional_t<true, SequencerDriver, T>;
+    static conductor_status override_conductor(void* self, const conductor_call* call) noexcept {
+        return guarded(call, [&] {
+            static_cast<Base&>(plugin_of<T>(self)).override_conductor(*call);
+            return conductor_status{CONDUCTOR_OK};
+        });
+    }
+    static conductor_status chain_facts(void* self, const conductor_call* call, conductor_sink out) noexcept {
+        return guarded(call, [&] {
+            std::string lines;
+            for (const auto& fact : static_cast<Base&>(plugin_of<T>(self)).chain_facts(*call))
+                lines.append(fact.first).append("=").append(fact.second).push_back('\n');
+            return conductor_status{write(out, lines) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
+        });
+    }
+    static conductor_status node_status(void* self, const conductor_call* call, conductor_sink out) noexcept {
+        return guarded(call, [&] {
+            const auto object = static_cast<Base&>(plugin_of<T>(self)).node_status(*call);
+            return conductor_status{write(out, object) ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED};
+        });
+    }
 };
 }  // namespace detail
 
-/// All functions run on the worker thread, one at a time, and report errors by throwing Failure.
+/// All functions report errors by throwing Failure. They run one at a time, unless `driver_flags` has
+/// CONDUCTOR_CONCURRENT_QUERIES.
 class SequencerDriver : public Plugin {
 public:
     static constexpr const char* kind = CONDUCTOR_SEQUENCER_DRIVER;
-    static constexpr std::uint32_t driver_flags = 0;  ///< CONDUCTOR_NEEDS_NO_HEAD
+    static constexpr std::uint32_t driver_flags = 0;  ///< CONDUCTOR_NEEDS_NO_HEAD, CONDUCTOR_CONCURRENT_QUERIES
     template <class T>
-    static constexpr conductor_sequencer_driver table{
-        sizeof(conductor_sequencer_driver),      T::driver_flags,
-        &detail::DriverGlue<T>::start_sequencer, &detail::DriverGlue<T>::stop_sequencer,
-        &detail::DriverGlue<T>::active,          &detail::DriverGlue<T>::conductor_enabled,
-        &detail::DriverGlue<T>::unsafe_head,     &detail::DriverGlue<T>::block_at,
-        &detail::DriverGlue<T>::post_payload,    &detail::DriverGlue<T>::payload_at};
+    static constexpr conductor_sequencer_driver table{sizeof(conductor_sequencer_driver),
+                                                      T::driver_flags,
+                                                      &detail::DriverGlue<T>::start_sequencer,
+                                                      &detail::DriverGlue<T>::stop_sequencer,
+                                                      &detail::DriverGlue<T>::active,
+                                                      &detail::DriverGlue<T>::conductor_enabled,
+                                                      &detail::DriverGlue<T>::unsafe_head,
+                                                      &detail::DriverGlue<T>::block_at,
+                                                      &detail::DriverGlue<T>::post_payload,
+                                                      &detail::DriverGlue<T>::payload_at,
+                                                      &detail::DriverGlue<T>::override_conductor,
+                                                      &detail::DriverGlue<T>::chain_facts,
+                                                      &detail::DriverGlue<T>::node_status};
 
     virtual Outcome start_sequencer(const conductor_call& call, const std::optional<Hash>& head) = 0;
     /// Leave `head` zero if the node does not report it.
@@ -101,9 +138,19 @@ public:
     virtual std::string payload_at(const conductor_call&, std::uint64_t) {
         throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read payloads back");
     }
+    virtual void override_conductor(const conductor_call&) {
+        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot override the node's conductor");
+    }
+    virtual ChainFacts chain_facts(const conductor_call&) {
+        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read the facts of the chain");
+    }
+    /// A JSON object. `{}` is enough: the host adds the head.
+    virtual std::string node_status(const conductor_call&) {
+        throw Failure(CONDUCTOR_UNSUPPORTED, "this driver cannot read the node's status");
+    }
 };
 
-}  // namespace sdk_0_1
+}  // namespace sdk_0_2
 }  // namespace conductor
 
 #define CONDUCTOR_EXPORT_SEQUENCER_DRIVER(T) CONDUCTOR_EXPORT_PLUGINS(T)

@@ -10,7 +10,7 @@
 #include <functional>
 
 namespace conductor {
-inline namespace sdk_0_1 {
+inline namespace sdk_0_2 {
 namespace testing {
 
 struct WorkCall {
@@ -87,6 +87,20 @@ inline std::vector<WorkCall> driver_calls(const conductor_sequencer_driver& t) {
                              std::string out;
                              return t.payload_at(self, &call, 1, into(out));
                          }});
+    if (CONDUCTOR_HAS(conductor_sequencer_driver, &t, override_conductor) && t.override_conductor != nullptr)
+        calls.push_back({"override_conductor", [&t](void* self, const conductor_call& call) {
+                             return t.override_conductor(self, &call);
+                         }});
+    if (CONDUCTOR_HAS(conductor_sequencer_driver, &t, chain_facts) && t.chain_facts != nullptr)
+        calls.push_back({"chain_facts", [&t](void* self, const conductor_call& call) {
+                             std::string out;
+                             return t.chain_facts(self, &call, into(out));
+                         }});
+    if (CONDUCTOR_HAS(conductor_sequencer_driver, &t, node_status) && t.node_status != nullptr)
+        calls.push_back({"node_status", [&t](void* self, const conductor_call& call) {
+                             std::string out;
+                             return t.node_status(self, &call, into(out));
+                         }});
     return calls;
 }
 
@@ -151,5 +165,5 @@ inline std::vector<WorkCall> work_calls(std::string_view kind, const void* table
 }
 
 }  // namespace testing
-}  // namespace sdk_0_1
+}  // namespace sdk_0_2
 }  // namespace conductor

@@ -12,7 +12,7 @@
 #include <iterator>
 
 namespace conductor {
-inline namespace sdk_0_1 {
+inline namespace sdk_0_2 {
 namespace testing {
 
 /// The lines of one note.
@@ -192,5 +192,5 @@ private:
 };
 
 }  // namespace testing
-}  // namespace sdk_0_1
+}  // namespace sdk_0_2
 }  // namespace conductor

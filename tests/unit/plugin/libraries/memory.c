@@ -91,9 +91,15 @@ static conductor_status payload_at(void* self, const conductor_call* call, uint6
                               (unsigned long long)number);
     return envelope.append(envelope.self, t) == 1 ? CONDUCTOR_OK : CONDUCTOR_TRUNCATED;
 }
-static const conductor_sequencer_driver driver = {
-    sizeof driver,     0,           start_sequencer, stop_sequencer, active,
-    conductor_enabled, unsafe_head, block_at,        post_payload,   payload_at};
+static const conductor_sequencer_driver driver = {.size = sizeof driver,
+                                                  .start_sequencer = start_sequencer,
+                                                  .stop_sequencer = stop_sequencer,
+                                                  .active = active,
+                                                  .conductor_enabled = conductor_enabled,
+                                                  .unsafe_head = unsafe_head,
+                                                  .block_at = block_at,
+                                                  .post_payload = post_payload,
+                                                  .payload_at = payload_at};
 
 static conductor_status rank(void* self, const conductor_call* call, const conductor_transfer* t) {
     uint32_t i;
@@ -151,11 +157,16 @@ static conductor_status create(const char* id, const conductor_host* host, const
     *out = &m->table;
     return CONDUCTOR_OK;
 }
+#if CONDUCTOR_ABI_MINOR == 1
+#define ABI "abi=0.1"
+#else
+#define ABI "abi=0.2"
+#endif
 #define NOTE(variable, kind, id)                                                         \
     __attribute__((used, section(".note.conductord"), aligned(4))) static const struct { \
         uint32_t name_size, text_size, type;                                             \
         char name[12], text[244];                                                        \
-    } variable = {11, 244, 1, "conductord", "abi=0.1\nkind=" kind "\nid=" id "\nversion=1.0.0\n"}
+    } variable = {11, 244, 1, "conductord", ABI "\nkind=" kind "\nid=" id "\nversion=1.0.0\n"}
 NOTE(driver_note, CONDUCTOR_SEQUENCER_DRIVER, "org.example.memory-driver");
 NOTE(transfer_note, CONDUCTOR_LEADER_TRANSFER, "org.example.next-fit");
 
