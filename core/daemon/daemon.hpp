@@ -71,32 +71,39 @@ private:
         return raft_gate_.holds_lease() || control_->control_loop().leader_overridden();
     }
 
+    /// An error is the text of the last log line.
+    using Started = Result<void, ErrorText>;
+
+    // daemon_start.cpp
+    boost::asio::awaitable<void> start();
+    void fail(ErrorText reason);
+    [[nodiscard]] Started load_plugins();
+    [[nodiscard]] Started create_control();
+    void restore_override();
+    void restore_pause();
+    [[nodiscard]] Started start_flashblocks();
+    [[nodiscard]] Started start_metrics();
+    void start_plugins_and_probe_node();
+    boost::asio::awaitable<StoreOpener::Opened> open_store();
+    boost::asio::awaitable<Result<RaftAddress, ErrorText>> ask_members_and_open_raft_port(
+        const storage::LogStore& store);
+    boost::asio::awaitable<void> start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address);
+
     // daemon.cpp
     [[nodiscard]] control::Committer& committer();
-    [[nodiscard]] bool load_plugins();
-    void restore_overrides();
-    [[nodiscard]] bool start_metrics();
-    [[nodiscard]] bool start_flashblocks();
-    void open_plugins();
-    void open_store();
-    void store_opened(StoreOpener::Opened opened);
-    void listen_for_raft();
-    void start_raft();
-    void raft_ready();
     void bootstrap_cluster(const control::OperatorDone& done);
     void bootstrap_on_request(const control::OperatorDone& done);
     [[nodiscard]] NodeAdmin node_admin();
     void override_expires(const std::function<void()>& clear);
     void update_gauges();
     [[nodiscard]] std::string status() const;
-    void fail(int code, const std::string& message);
     void reload();
 
     // daemon_rpc.cpp
-    [[nodiscard]] bool start_rpc();
+    [[nodiscard]] Started start_rpc();
     void add_conductorctl_methods();
     void log_namespaces();
-    [[nodiscard]] bool add_proxy();
+    [[nodiscard]] Started add_proxy();
     void admit_clients_after(Duration limit);
     void admit_clients();
 
@@ -111,7 +118,7 @@ private:
     const config::Settings settings_;
     const std::string version_;
     int exit_code_{exit_ok};
-    std::string failure_;  ///< the reason for a failed start
+    std::optional<ErrorText> failure_;  ///< the reason for a failed start
     bool stopping_{false};
     bool thread_stuck_{false};  ///< a thread is stuck in a plugin or in a disk call
     StartContext context_;
@@ -125,15 +132,12 @@ private:
     boost::asio::steady_timer gauge_timer_;
     boost::asio::steady_timer admission_timer_;
 
+    TaskGroup start_task_;
+
     std::optional<raft_node::RaftLinks> links_;
     std::shared_ptr<metrics::Metrics> metrics_;
     std::unique_ptr<PluginManager> plugins_;
     std::optional<StoreOpener> opener_;
-    // Raft starts once the store is open, the Raft port is open and the other conductors have been asked.
-    std::unique_ptr<storage::LogStore> store_;
-    bool port_requested_{false};
-    std::optional<RaftAddress> address_;
-    bool peers_asked_{false};
     std::optional<chain_log::ChainLog> raft_node_;
     RaftNodeGate raft_gate_;
     std::optional<HashCheck> hash_check_;  ///< empty unless `commit.check-hash` is `async`

@@ -38,7 +38,7 @@ rpc::Answer bootstrap_response(const std::string& error) {
 
 }  // namespace
 
-bool Daemon::start_rpc() {
+Daemon::Started Daemon::start_rpc() {
     auto& loop = control_->control_loop();
     rpc::add_read_methods(methods_, raft_gate_, loop);
     rpc::add_commit_method(methods_, commits_);
@@ -51,7 +51,7 @@ bool Daemon::start_rpc() {
         rpc::add_config_method(methods_, context_.effective);
         rpc::add_reset_method(methods_, control_->cluster_admin());
     }
-    if (!add_proxy()) return false;
+    if (auto added = add_proxy(); !added) return added;
     rpc::add_server_methods(methods_, version_);
     rpc_observer_.create_series(methods_.names());
     log_namespaces();
@@ -63,18 +63,14 @@ bool Daemon::start_rpc() {
     logging::info("starting JSON-RPC server");
     server_.emplace([this] { return net_.next(); }, *routes_, rpc_observer_, rpc_server_options(settings_.rpc));
     const auto port = server_->bind();
-    if (!port) {
-        failure_ = "failed to start: failed to start JSON-RPC server: " + port.error().text;
-        return false;
-    }
+    if (!port) return ErrorText{"failed to start: failed to start JSON-RPC server: " + port.error().text};
     logging::info("Started RPC server",
                   {{"endpoint", "http://" + settings_.rpc.addr + ":" + std::to_string(*port)}});
     page_.emplace(page_contacts(settings_, *port, control_->peer_addresses()));
     std::error_code ignored;
-    admit_clients_after(std::filesystem::exists(store_options(settings_).directory, ignored)
-                            ? recovery_wait
-                            : first_start_wait);
-    return true;
+    admit_clients_after(std::filesystem::exists(settings_.raft.data_directory(), ignored) ? recovery_wait
+                                                                                          : first_start_wait);
+    return {};
 }
 
 // `conductor_status` returns everything that conductorctl shows about one member. `conductor_bootstrap` creates
@@ -120,20 +116,19 @@ void Daemon::log_namespaces() {
     }
 }
 
-bool Daemon::add_proxy() {
+Daemon::Started Daemon::add_proxy() {
     const auto nodes = opstack::proxied_nodes(settings_);
     if (nodes) {
         upstream_.emplace(net_.next(), *nodes);
         add_node_admin_method(methods_, node_admin());
     }
-    if (!settings_.values.flag("rpc.enable-proxy")) return true;
+    if (!settings_.values.flag("rpc.enable-proxy")) return {};
     const auto leads = [this] { return acts_as_leader(); };
     const auto added =
         nodes ? rpc::add_proxied_methods(methods_, settings_.values.list("proxy.methods"), {leads, *upstream_})
               : Result<void, ErrorText>{nodes.error()};
-    if (added) return true;
-    failure_ = "failed to setup: failed to initialize rpc server: " + added.error().text;
-    return false;
+    if (!added) return ErrorText{"failed to setup: failed to initialize rpc server: " + added.error().text};
+    return {};
 }
 
 }  // namespace conductor::daemon

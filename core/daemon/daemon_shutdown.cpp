@@ -75,6 +75,7 @@ void Daemon::stop(int code) {
 // After a failed start some parts do not exist. A thread that hangs in a disk call or in a plugin is abandoned;
 // run() then exits without destructors.
 asio::awaitable<void> Daemon::stop_parts() {
+    co_await start_task_.stop();
     if (relay_) {
         logging::info("stopping flashblocks handler");
         relay_->stop();
@@ -86,7 +87,6 @@ asio::awaitable<void> Daemon::stop_parts() {
     if (opener_ && !opener_->stop(store_close_limit)) thread_stuck_ = true;
     co_await control_->stop();  // before Raft, which its tasks call
 
-    store_.reset();  // if Raft never started
     if (raft_node_ && !raft_node_->stop(store_close_limit)) thread_stuck_ = true;
     co_await expiry_tasks_.stop();
     co_await rejoin_check_->stop();

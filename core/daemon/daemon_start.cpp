@@ -1,0 +1,236 @@
+// The order of the start (docs/design/process.md#start).
+#include <unistd.h>
+
+#include <boost/asio/post.hpp>
+#include <cstdio>
+#include <utility>
+
+#include "core/conductor/rpc/pending.hpp"
+#include "core/daemon/daemon.hpp"
+#include "core/daemon/startup/part_options.hpp"
+#include "core/lib/runtime/deadline.hpp"
+#include "core/lib/runtime/logging.hpp"
+#include "core/plugin/network_lookup.hpp"
+#include "core/tools/diagnostics/diagnostics.hpp"
+
+namespace conductor::daemon {
+
+namespace asio = boost::asio;
+using namespace std::chrono_literals;
+
+namespace {
+
+/// How long both ports stay closed while this member asks the others for their membership. They may be starting
+/// too and asking this one, and they wait only for `peers.poll-timeout`.
+constexpr auto membership_query_wait = 100ms;
+
+/// The facts of the network profile. Its defaults are in the settings already, so a failure here only skips the
+/// comparison with the node.
+opstack::ChainFacts chain_of(const std::string& network) {
+    if (network.empty()) return {};
+    const auto facts = plugin::network_facts(network, plugin::network_providers());
+    return facts ? *facts : opstack::ChainFacts{};
+}
+
+asio::awaitable<void> arrival_of(rpc::Pending<bool> event) {
+    co_await event.wait();
+}
+
+[[noreturn]] void exit_at_once(const ErrorText& error) {
+    logging::crit("Application failed", {{"message", "failed to setup: " + error.text}});
+    std::fflush(nullptr);
+    ::_exit(exit_failed);  // a refused library may have started threads
+}
+
+/// Logs the failure, and words it for the last log line, both as op-conductor does.
+ErrorText setup_failure(const std::string& message) {
+    logging::error("failed to initialize OpConductor", {{"err", message}});
+    return {"failed to setup: failed to create conductor: " + message};
+}
+
+ErrorText consensus_failure(const std::string& message) {
+    return setup_failure("failed to initialize consensus: failed to create raft consensus: " + message);
+}
+
+}  // namespace
+
+// A signal or a failed plugin may begin the shutdown during any wait. The start then goes no further.
+asio::awaitable<void> Daemon::start() {
+    logging::info("initializing OpConductor", {{"version", version_}});
+    wait_for_signal();
+    service_manager_.open([this] { return status(); });
+
+    if (const auto loaded = load_plugins(); !loaded) exit_at_once(loaded.error());
+    if (const auto created = create_control(); !created) exit_at_once(created.error());
+
+    // The ports open before all slow steps, so that clients get a response early.
+    logging::info("starting OpConductor");
+    if (const auto rpc = start_rpc(); !rpc) co_return fail(rpc.error());
+    if (const auto relay = start_flashblocks(); !relay) co_return fail(relay.error());
+    if (const auto metrics = start_metrics(); !metrics) co_return fail(metrics.error());
+
+    start_plugins_and_probe_node();  // in parallel with the following steps
+
+    auto store = co_await open_store();
+    if (stopping_) co_return;
+    if (!store) co_return fail(consensus_failure(store.error().text));
+    restore_pause();
+
+    const auto address = co_await ask_members_and_open_raft_port(**store);
+    if (stopping_) co_return;
+    if (!address) co_return fail(consensus_failure(address.error().text));
+
+    co_await start_raft(std::move(*store), *address);
+    if (stopping_) co_return;
+
+    metrics_->up.set(1);
+    admit_clients();
+    service_manager_.ready();
+    logging::info("OpConductor started");
+    if (expired_override_) override_expires(std::exchange(expired_override_, {}));
+}
+
+void Daemon::fail(ErrorText reason) {
+    failure_ = std::move(reason);
+    stop(exit_failed);
+}
+
+Daemon::Started Daemon::load_plugins() {
+    auto plugins = PluginManager::load(core_, settings_, metrics_);
+    if (!plugins) {
+        for (const auto& problem : plugins.error()) logging::error("plugin refused", {{"err", problem}});
+        return ErrorText{"failed to load plugins: " + plugins.error().front()};
+    }
+    plugins_ = std::move(*plugins);
+    reloader_.emplace(DaemonReloader::Dependencies{core_, *plugins_, context_.read, context_.effective,
+                                                   [this] { service_manager_.reloading(); },
+                                                   [this] { service_manager_.reloaded(); }});
+    return {};
+}
+
+Daemon::Started Daemon::create_control() {
+    auto peers = address_book(settings_);
+    if (!peers) return peers.error();
+    const auto chain = facts_for(settings_.network, chain_of(settings_.network.profile));
+    diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
+    const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
+    rejoin_check_.emplace(core_, settings_, *peers);
+    control_.emplace(settings_, ControlRuntime::Dependencies{
+                                    core_, *plugins_, *metrics_, raft_gate_, std::move(*peers), chain, version_,
+                                    worker, [this] { stop(exit_ok); },
+                                    [this](bool started) { overrides_->save_started_by_hand(started); }});
+    restore_override();
+    return {};
+}
+
+// Runs before RPC opens, so that other members never miss a saved override.
+void Daemon::restore_override() {
+    const auto directory = settings_.raft.data_directory();
+    const auto keep = settings_.values.flag("paused.persist") ? KeepPause::yes : KeepPause::no;
+    overrides_.emplace(core_, control_->control_loop(), files_, directory, keep);
+    overrides_->before_expiry([this](const std::function<void()>& clear) { override_expires(clear); });
+    auto saved = read_overrides(files_, directory);
+    saved.paused.reset();
+    overrides_->restore(saved);
+    if (!plugins_->gate_missing()) return;
+    logging::warn("starting paused: a gate health check is disabled", {{"event", "paused_without_gate"}});
+    control_->control_loop().pause({}, [](const auto&) {});
+}
+
+// Runs under the directory's lock, and before the control loop acts.
+void Daemon::restore_pause() {
+    const auto saved = read_overrides(files_, settings_.raft.data_directory());
+    overrides_->restore(saved);
+    if (saved.started_by_hand) control_->restore_started_by_hand();
+}
+
+Daemon::Started Daemon::start_flashblocks() {
+    auto started = opstack::start_flashblocks_relay(settings_, [this] { return acts_as_leader(); }, *metrics_);
+    if (!started)
+        return ErrorText{"failed to start: failed to start flashblocks handler: " + started.error().text};
+    relay_ = std::move(*started);
+    return {};
+}
+
+Daemon::Started Daemon::start_metrics() {
+    if (!settings_.values.flag("metrics.enabled")) return {};
+    logging::info("starting metrics server",
+                  {{"addr", settings_.metrics.addr}, {"port", settings_.metrics.port}});
+    metrics_route_.emplace(*metrics_);
+    metrics_server_.emplace([this] { return net_.next(); }, *metrics_route_, rpc_log_,
+                            metrics_server_options(settings_.metrics));
+    const auto port = metrics_server_->listen();
+    if (!port) return ErrorText{"failed to start: failed to start metrics server: " + port.error().text};
+    logging::info("started metrics server",
+                  {{"endpoint", "http://" + settings_.metrics.addr + ":" + std::to_string(*port)}});
+    update_gauges();
+    return {};
+}
+
+void Daemon::start_plugins_and_probe_node() {
+    plugins_->open([this](const Problems& problems) {
+        if (stopping_) return;
+        for (const auto& problem : problems) logging::error("plugin does not start", {{"err", problem}});
+        if (!problems.empty()) return fail(setup_failure("failed to load plugins: " + problems.front()));
+        reloader_->allow();
+        control_->probe_node([this](const std::string& why) {
+            if (!why.empty()) return fail(setup_failure(why));
+            raft_gate_.node_answered();
+        });
+    });
+}
+
+asio::awaitable<StoreOpener::Opened> Daemon::open_store() {
+    const rpc::Pending<StoreOpener::Opened> opened{core_.get_executor()};
+    opener_.emplace(core_, files_, store_options(settings_), settings_.values.duration("storage.lock-wait"),
+                    [this, opened](StoreOpener::Opened store) {
+                        if (!stopping_) opened.give(std::move(store));
+                    });
+    auto store = co_await opened.wait();
+    if (!store) co_return nullptr;  // cancelled by the shutdown
+    co_return std::move(*store);
+}
+
+asio::awaitable<Result<RaftAddress, ErrorText>> Daemon::ask_members_and_open_raft_port(
+    const storage::LogStore& store) {
+    links_.emplace(core_, ServerId{settings_.raft.server_id}, link_options(settings_.raft));
+    const rpc::Pending<bool> responses{core_.get_executor()};
+    bool asking =
+        rejoin_check_->query_before_listening(store.recovered(), [responses] { responses.give(true); });
+    if (asking) {
+        admit_clients_after(first_start_wait);
+        const auto responded = co_await within(membership_query_wait, arrival_of(responses));
+        asking = !responded;
+    }
+
+    auto address = co_await open_raft_port(settings_.consensus, settings_.compat_go, *links_);
+    if (!address) co_return address;
+    control_->readiness().advertise(address->configured, address->header);
+
+    if (asking) {
+        admit_clients();  // the members that have not responded may be waiting for this one's response
+        co_await responses.wait();
+    }
+    co_return address;
+}
+
+asio::awaitable<void> Daemon::start_raft(std::unique_ptr<storage::LogStore> store, RaftAddress address) {
+    auto events = raft_events();
+    control_->listen_to(events);
+    rejoin_check_->listen_to(events);
+    raft_node_.emplace(core_, raft_node_options(settings_, address.header), std::move(store), *links_,
+                       std::move(events));
+    links_->open(*raft_node_);
+    raft_gate_.open(*raft_node_);
+    control_->open(*raft_node_);
+
+    const rpc::Pending<bool> log_read{core_.get_executor()};
+    raft_node_->start([this, address, log_read] {
+        // Not after the wait: Raft could grant a vote in between, before the check has held it.
+        rejoin_check_->begin(*raft_node_, address, [this] { bootstrap_cluster([](const std::string&) {}); });
+        log_read.give(true);
+    });
+    co_await log_read.wait();
+}
+
+}  // namespace conductor::daemon
