@@ -34,8 +34,13 @@ add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
 conductor_unity(conductor_test_sites 0)
 
+# What the tests with the labels `unit` and `integration` need. `./dev test` builds and runs the second group first.
+add_custom_target(unit_tests)
+add_custom_target(integration_tests)
+add_dependencies(integration_tests shipped simnode demo disk_faults wall_clock)
+
 # conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
-# ctest. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
+# ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.
 # Its sources are compiled as one unit, since reading Catch2 and Asio costs more than compiling a test; so names in
 # anonymous namespaces are the program's, and shared helpers belong in a header.
 function(conductor_test name)
@@ -47,8 +52,17 @@ function(conductor_test name)
   endif()
   target_link_libraries(test_${name} PRIVATE conductor_test_main ${arg_LINK})
   add_test(NAME ${name} COMMAND test_${name} "~[slow]")
+  if(NOT arg_LABELS)
+    set(arg_LABELS unit)
+  endif()
+  if(TARGET ${arg_LABELS}_tests)
+    add_dependencies(${arg_LABELS}_tests test_${name})
+  endif()
   # The timeout only ends a hang. It is long because a machine may be slow or busy.
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS "${arg_LABELS}")
+  if(arg_COMPUTES)
+    set_tests_properties(${name} PROPERTIES PROCESSORS 3)  # a whole core: ./dev runs three tests on each
+  endif()
 endfunction()
 
 file(GLOB parts CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */CMakeLists.txt unit/*/CMakeLists.txt

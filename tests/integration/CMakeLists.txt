@@ -62,8 +62,6 @@ conductor_test(cluster_scenarios
   LINK conductor_test_sites
   LABELS integration)
 add_dependencies(test_cluster_scenarios conductord simnode)
-# The next leader depends on the responses that arrive within 300 ms; ctest runs two tests at a time.
-set_tests_properties(failover cluster_scenarios PROPERTIES RUN_SERIAL TRUE)
 
 # Compares the daemon with recordings of op-conductor.
 conductor_test(corpus
@@ -72,3 +70,8 @@ conductor_test(corpus
   LINK conductor_test_support conductor_test_blocks conductor_test_recordings conductor_storage
   LABELS integration)
 add_dependencies(test_corpus conductord simnode driver-op-node health-op-node)
+
+# ctest starts the tests with the highest cost first. The figures are seconds.
+set_tests_properties(cluster_faults PROPERTIES COST 215)
+set_tests_properties(sequencing PROPERTIES COST 165)
+set_tests_properties(cluster_scenarios PROPERTIES COST 100)

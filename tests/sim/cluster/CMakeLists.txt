@@ -36,6 +36,7 @@ add_test(NAME sim_itself_is_not_clean COMMAND ${clean_binary} $<TARGET_FILE:sim>
 set_tests_properties(sim_itself_is_not_clean PROPERTIES PASS_REGULAR_EXPRESSION "votes_before_the_disk: in ")
 set_tests_properties(sim sim_replay sim_planted sim_planted_places sim_shrink sim_daemon_is_clean sim_itself_is_not_clean
   PROPERTIES TIMEOUT 300 LABELS sim)
+set_tests_properties(sim sim_planted PROPERTIES PROCESSORS 3)
 if(CONDUCTOR_SANITIZE)
   set_tests_properties(sim sim_planted PROPERTIES TIMEOUT 1800)  # under TSan a seed takes about a second
 endif()

@@ -2,5 +2,4 @@ conductor_test(storage
   SOURCES corruption_test.cpp crc32c_test.cpp faults_test.cpp log_store_test.cpp real_files_test.cpp record_test.cpp
     second_start_test.cpp fault_sweep_test.cpp vote_file_test.cpp ../../../support/crash_files.cpp ../../../support/faulty_files.cpp
     ../../../support/store_model.cpp
-  LINK conductor_storage
-  LABELS storage)
+  LINK conductor_storage)
