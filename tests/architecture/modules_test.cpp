@@ -1,5 +1,5 @@
-// Includes between modules point one way. The table under "Modules" in docs/architecture.md says which module
-// may include which.
+// Includes between modules point one way. The tables under "Modules" in docs/architecture.md give the order of
+// the layers, and say which module may include which.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
@@ -22,12 +22,16 @@ const std::vector<std::string> headers_of_impure_modules{
     "boost/asio", "boost/beast", "prometheus/", "leveldb/", "fstream", "filesystem",
     "thread",     "sys/",        "unistd.h",    "fcntl.h",  "fmt/",    "iostream"};
 
-// Rows have the form: | `core/NAME` | task | yes or no | names, separated by commas |
-std::map<std::string, Module> modules() {
-    std::map<std::string, Module> found;
+std::vector<std::string> architecture_page() {
     const auto page = files_under({"docs/architecture.md"}, {".md"});
     REQUIRE(page.size() == 1);
-    for (const auto& line : page.front().lines) {
+    return page.front().lines;
+}
+
+// Rows have the form: | `core/PATH` | task | yes or no | last parts of paths, separated by commas |
+std::map<std::string, Module> modules() {
+    std::map<std::string, Module> found;
+    for (const auto& line : architecture_page()) {
         const auto row =
             conductor::pattern::matches(line, R"(^\| `core/([a-z_/]+)` \| [^|]+ \| (?:yes|no) \| )");
         if (row.empty()) continue;
@@ -35,17 +39,37 @@ std::map<std::string, Module> modules() {
         Module module;
         module.pure = row.front().text.ends_with("| yes | ");
         module.may_include_all = list == "all |";
-        for (const auto& name : conductor::pattern::matches(list, "([a-z_]+(?:/[a-z_]+)?)"))
+        for (const auto& name : conductor::pattern::matches(list, "([a-z_]+)"))
             module.may_include.insert(name.group);
         found.emplace(row.front().group, std::move(module));
     }
     return found;
 }
 
-// "core/lib/raft/wire/entry.hpp" is of raft/wire, "core/lib/base/hex.hpp" of base. Empty outside of core.
+// The folders of core, lowest first.
+std::vector<std::string> layers() {
+    const auto page = architecture_page();
+    std::vector<std::string> found;
+    for (auto line = std::ranges::find(page, "| Layer | Content |"); line != page.end() && !line->empty();
+         ++line)
+        for (const auto& name : conductor::pattern::matches(*line, R"(^\| `([a-z]+)` )"))
+            found.push_back(name.group);
+    return found;
+}
+
+// "core/lib/raft/wire/entry.hpp" is of lib/raft/wire, "core/plugin/note.hpp" of plugin. Empty outside of core.
 std::string module_of(const std::string& path) {
-    const auto found = conductor::pattern::matches(path, "^core/(raft/[a-z_]+|[a-z_]+)/");
+    const auto found =
+        conductor::pattern::matches(path, "^core/(lib/raft/[a-z_]+|plugin|daemon|[a-z_]+/[a-z_]+|[a-z_]+)/");
     return found.empty() ? std::string{} : found.front().group;
+}
+
+std::string layer_of(const std::string& module) {
+    return module.substr(0, module.find('/'));
+}
+
+std::string name_of(const std::string& module) {
+    return module.substr(module.rfind('/') + 1);
 }
 
 }  // namespace
@@ -63,13 +87,37 @@ TEST_CASE("a module of core includes only the modules of its row in docs/archite
             const auto to = module_of(included_by(line));
             if (to.empty() || to == from) continue;
             ++includes;
-            if (!module.may_include_all && !module.may_include.contains(to))
+            if (!module.may_include_all && !module.may_include.contains(name_of(to)))
                 wrong.push_back(file.path + ": " + line);
         }
     }
     CAPTURE(wrong);
     CHECK(wrong.empty());
     CHECK(includes > 100);
+}
+
+TEST_CASE("no layer of core includes a higher one", "[architecture]") {
+    const auto order = layers();
+    REQUIRE(order.size() == 6);
+    std::vector<std::string> wrong;
+    for (const auto& file : sources_under({"core"})) {
+        const auto own = std::ranges::find(order, layer_of(module_of(file.path)));
+        if (own == order.end()) wrong.push_back(file.path + ": in no layer");
+        for (const auto& line : file.lines) {
+            const auto to = module_of(included_by(line));
+            if (!to.empty() && std::ranges::find(order, layer_of(to)) > own)
+                wrong.push_back(file.path + ": " + line);
+        }
+    }
+    CAPTURE(wrong);
+    CHECK(wrong.empty());
+}
+
+TEST_CASE("the minimal core has at most 15,000 lines", "[architecture]") {
+    std::size_t lines = 0;
+    for (const auto& file : sources_under({"core/conductor"})) lines += file.lines.size();
+    CHECK(lines > 0);
+    CHECK(lines <= 15'000);
 }
 
 TEST_CASE("pure modules include no header for sockets, files, threads or logs", "[architecture]") {
