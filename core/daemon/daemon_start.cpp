@@ -10,7 +10,6 @@
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/plugin/network_lookup.hpp"
 #include "core/tools/diagnostics/diagnostics.hpp"
 
 namespace conductor::daemon {
@@ -23,14 +22,6 @@ namespace {
 /// How long both ports stay closed while this member asks the others for their membership. They may be starting
 /// too and asking this one, and they wait only for `peers.poll-timeout`.
 constexpr auto membership_query_wait = 100ms;
-
-/// The facts of the network profile. Its defaults are in the settings already, so a failure here only skips the
-/// comparison with the node.
-opstack::ChainFacts chain_of(const std::string& network) {
-    if (network.empty()) return {};
-    const auto facts = plugin::network_facts(network, plugin::network_providers());
-    return facts ? *facts : opstack::ChainFacts{};
-}
 
 asio::awaitable<void> arrival_of(rpc::Pending<bool> event) {
     co_await event.wait();
@@ -111,7 +102,7 @@ Daemon::Started Daemon::load_plugins() {
 Daemon::Started Daemon::create_control() {
     auto peers = address_book(settings_);
     if (!peers) return peers.error();
-    const auto chain = facts_for(settings_.network, chain_of(settings_.network.profile));
+    const auto chain = facts_for(settings_.network, settings_.network.facts);
     diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     rejoin_check_.emplace(core_, settings_, *peers);

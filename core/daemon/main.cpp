@@ -5,13 +5,14 @@
 
 #include <algorithm>
 #include <cstdio>
+#include <memory>
 
 #include "core/conductor/config/load.hpp"
 #include "core/daemon/daemon.hpp"
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/plugin/network_lookup.hpp"
+#include "core/plugin/profile_plugins.hpp"
 
 #ifndef CONDUCTOR_VERSION
 #error "CONDUCTOR_VERSION comes from the build"
@@ -45,11 +46,28 @@ void ignore_unused_signals() {
 }
 
 /// Empty if a provider fails, so that --help works in a broken installation.
-std::vector<std::string> known_networks() {
+std::vector<std::string> known_networks(const plugin::NetworkProviders& providers) {
     std::vector<std::string> names;
-    if (const auto known = plugin::network_names(plugin::network_providers()))
+    if (const auto known = plugin::network_names(providers.all()))
         for (const auto& [name, provider] : *known) names.push_back(name);
     return names;
+}
+
+/// The functions share the providers with those of a reload. Only one thread reads the configuration at a time.
+void add_networks(config::Dependencies& deps) {
+    const auto providers = std::make_shared<plugin::NetworkProviders>();
+    deps.choose_providers = [providers](const config::Resolved& values, const config::PluginTables& tables) {
+        return providers->choose(plugin::Registry{plugin::registry_settings(values)}, values, tables,
+                                 values.text("network"));
+    };
+    deps.profile = [providers](const std::string& name) {
+        return plugin::read_network(name, providers->all());
+    };
+    deps.unknown_network = [providers](const std::string& name) {
+        const auto texts = plugin::profile_texts(name, providers->all());
+        return texts && texts->empty();
+    };
+    deps.networks = [providers] { return known_networks(*providers); };
 }
 
 /// For a reload: reads the files again, with the arguments and variables of the start.
@@ -76,12 +94,7 @@ int main(int argc, char** argv) {
     config::Dependencies deps;
     deps.environment = config::process_environment();
     deps.files = config::disk_files();
-    deps.profile = [](const std::string& name) { return plugin::network_option_defaults(name); };
-    deps.unknown_network = [](const std::string& name) {
-        const auto texts = plugin::profile_texts(name, plugin::network_providers());
-        return texts && texts->empty();
-    };
-    deps.networks = &known_networks;
+    add_networks(deps);
     deps.version = CONDUCTOR_VERSION;
     deps.output_is_terminal = ::isatty(STDOUT_FILENO) == 1;
     const std::vector<std::string> arguments{argv + 1, argv + argc};

@@ -10,7 +10,8 @@ target_compile_definitions(conductor_plugin PRIVATE BOOST_DLL_USE_STD_FS)
 conductor_module(plugin_http SOURCES blocking_http.cpp LINK conductor_base conductor_http conductor_sdk)
 
 # Lookup of network profiles; separate for the same reason.
-conductor_module(plugin_networks SOURCES network_lookup.cpp profile_text.cpp LINK conductor_plugin conductor_asio)
+conductor_module(plugin_networks SOURCES child.cpp network_lookup.cpp profile_plugins.cpp profile_text.cpp
+  LINK conductor_plugin conductor_asio)
 conductor_rarely_run(conductor_plugin_networks)
 conductor_rarely_run(conductor_plugin)
 conductor_rarely_run(conductor_plugin_http)

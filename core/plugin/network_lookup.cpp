@@ -2,6 +2,7 @@
 
 #include <conductor/plugin.h>
 
+#include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 #include <chrono>
@@ -25,14 +26,14 @@ constexpr const char* operators_files = "/etc/conductord/networks.d";
 constexpr const char* shipped_files = "/usr/share/conductord/networks.d";
 constexpr const char* superchain_id = "io.conductord.superchain";
 constexpr auto open_limit = 5s;
-constexpr auto call_limit = 2s;
 constexpr auto close_limit = 500ms;
 
 /// Blocking calls to a provider. The calling thread acts as the core thread while it waits.
 class Provider {
 public:
-    Provider(const LoadedPlugin& loaded, OptionValues options)
-        : instance_{{"network", loaded, std::move(options)},
+    Provider(const LoadedPlugin& loaded, OptionValues options, Instance::Limit call_limit = profile_call_limit)
+        : call_limit_{call_limit},
+          instance_{{"network", loaded, std::move(options)},
                     Ports{},  // logging, metrics and endpoints do not exist yet
                     std::make_shared<TimerThread>(),
                     [this](std::function<void()> work) { boost::asio::post(core_, std::move(work)); }},
@@ -49,11 +50,11 @@ public:
     }
     Result<std::optional<std::string>, CallError> resolve(const std::string& name) {
         return wait<Result<std::optional<std::string>, CallError>>(
-            [&](auto done) { profiles_.resolve(name, call_limit, std::move(done)); });
+            [&](auto done) { profiles_.resolve(name, call_limit_, std::move(done)); });
     }
     Result<std::vector<std::string>, CallError> names() {
         return wait<Result<std::vector<std::string>, CallError>>(
-            [this](auto done) { profiles_.list(call_limit, std::move(done)); });
+            [this](auto done) { profiles_.list(call_limit_, std::move(done)); });
     }
 
 private:
@@ -68,6 +69,7 @@ private:
         return std::move(*answer);
     }
 
+    Instance::Limit call_limit_;
     boost::asio::io_context core_;
     Instance instance_;
     NetworkProfile profiles_;
@@ -94,7 +96,8 @@ std::vector<config::TomlEntry> files_in(std::string directory) {
 
 /// The name of the profile in error messages: its file, if it has one.
 std::string file_of(const ProfileText& text, const std::string& name) {
-    return text.provider == files_id ? "networks.d/" + name + ".toml" : "profile of " + name;
+    return text.provider == files_id && !text.configured ? "networks.d/" + name + ".toml"
+                                                         : "profile of " + name;
 }
 
 }  // namespace
@@ -120,7 +123,10 @@ Result<ProfileContent, ErrorText> merge_profiles(const std::vector<ProfileText>&
                                               " is ", value, ", ", provider, " that it is ", shipped,
                                               "; facts cannot be overridden")};
         }
-        for (const auto& [option, value] : read->policy) merged.policy[option] = value;
+        for (const auto& [option, value] : read->policy) {
+            merged.policy[option] = value;
+            if (text->configured) merged.plugin_of[option] = text->provider;
+        }
     }
     return merged;
 }
@@ -129,6 +135,14 @@ Result<std::vector<ProfileText>, ErrorText> profile_texts(const std::string& nam
                                                           const std::vector<NetworkProvider>& providers) {
     std::vector<ProfileText> texts;
     for (const auto& source : providers) {
+        if (const auto& answers = source.answers) {
+            if (answers->network != name && std::ranges::count(answers->names, name) != 0)
+                return ErrorText{"its profile comes from the plugin \"" + source.id +
+                                 "\", which is asked only at the start: restart conductord"};
+            if (answers->network == name && answers->profile)
+                texts.push_back({source.id, *answers->profile, true});
+            continue;
+        }
         const auto provider = open_provider(source);
         if (!provider) return provider.error();
         const auto text = (*provider)->resolve(name);
@@ -138,18 +152,13 @@ Result<std::vector<ProfileText>, ErrorText> profile_texts(const std::string& nam
     return texts;
 }
 
-Result<config::Profile, ErrorText> network_facts(const std::string& name,
-                                                 const std::vector<NetworkProvider>& providers) {
-    const auto texts = profile_texts(name, providers);
-    if (!texts) return texts.error();
-    const auto merged = merge_profiles(*texts, name);
-    if (!merged) return merged.error();
-    return merged->facts;
-}
-
 Result<NetworkNames, ErrorText> network_names(const std::vector<NetworkProvider>& providers) {
     NetworkNames known;
     for (const auto& source : providers) {
+        if (source.answers) {
+            for (const auto& name : source.answers->names) known.try_emplace(name, source.id);
+            continue;
+        }
         const auto provider = open_provider(source);
         if (!provider) return provider.error();
         const auto names = (*provider)->names();
@@ -175,10 +184,27 @@ Result<ProfileContent, ErrorText> read_network(const std::string& name,
                      "of the health checks are set by their flags"};
 }
 
-Result<config::Profile, ErrorText> network_option_defaults(const std::string& name) {
-    const auto profile = read_network(name, network_providers());
-    if (!profile) return profile.error();
-    return profile->policy;
+Result<ProviderAnswers, ErrorText> ask_provider(const LoadedPlugin& loaded, OptionValues options,
+                                                const std::string& network, std::chrono::nanoseconds limit,
+                                                const std::function<void(const char*)>& begins) {
+    const auto failed = [](const char* call, const CallError& error) {
+        return ErrorText{text::concat("failed in ", call, ": ", error.text)};
+    };
+    Provider provider{loaded, std::move(options), limit};
+    begins("create");
+    if (const auto opened = provider.open(); !opened) return failed("create", opened.error());
+    begins("list");
+    auto names = provider.names();
+    if (!names) return failed("list", names.error());
+    ProviderAnswers answers{network, {}, std::move(*names)};
+    if (!network.empty()) {
+        begins("resolve");
+        auto profile = provider.resolve(network);
+        if (!profile) return failed("resolve", profile.error());
+        answers.profile = std::move(*profile);
+    }
+    begins("stop");
+    return answers;
 }
 
 }  // namespace conductor::plugin

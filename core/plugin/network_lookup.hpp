@@ -1,21 +1,33 @@
-// Looks up the profile of a network in the bundled providers (docs/plugins.md#network-profiles). This runs
-// while the configuration is being read, and only if a network is named. Blocks.
+// Looks up the profile of a network in its providers (docs/plugins.md#network-profiles). This runs while the
+// configuration is being read. Blocks.
 #pragma once
 
+#include <chrono>
+#include <functional>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "core/conductor/config/toml.hpp"
 #include "core/plugin/profile_text.hpp"
+#include "core/plugin/registry.hpp"
 
 namespace conductor::plugin {
+
+/// What a plugin of `plugins.profiles` has answered (profile_plugins.hpp).
+struct ProviderAnswers {
+    std::string network;                 ///< the one network that it was asked for; may be empty
+    std::optional<std::string> profile;  ///< empty if it does not know `network`
+    std::vector<std::string> names;
+};
 
 struct NetworkProvider {
     std::string id;
     std::vector<config::TomlEntry> options;
+    std::optional<ProviderAnswers> answers{};  ///< if empty, the provider is bundled and is called when needed
 };
-/// In order of precedence: the operator's files, packaged files, built-in profiles.
+/// The bundled providers, in order of precedence: the operator's files, packaged files, built-in profiles.
 [[nodiscard]] std::vector<NetworkProvider> network_providers();
 
 /// The profile of the network, merged key by key from all providers. Fails if a provider fails, facts
@@ -23,21 +35,24 @@ struct NetworkProvider {
 /// a network.
 [[nodiscard]] Result<ProfileContent, ErrorText> read_network(const std::string& name,
                                                              const std::vector<NetworkProvider>& providers);
-/// The option defaults from read_network() with the standard providers.
-[[nodiscard]] Result<config::Profile, ErrorText> network_option_defaults(const std::string& name);
+
+/// The time limit of `list` and of `resolve`, unless the configuration sets another.
+inline constexpr std::chrono::seconds profile_call_limit{2};
+/// Creates the plugin, asks it for its names and for `network`, and stops it. `begins` gets the name of each
+/// call before the call.
+[[nodiscard]] Result<ProviderAnswers, ErrorText> ask_provider(const LoadedPlugin& loaded, OptionValues options,
+                                                              const std::string& network,
+                                                              std::chrono::nanoseconds limit,
+                                                              const std::function<void(const char*)>& begins);
 
 struct ProfileText {
     std::string provider;
     std::string text;
+    bool configured{false};  ///< from a plugin of `plugins.profiles`
 };
 /// The profile from each provider that knows the name, in provider order. Empty for an unknown name.
 [[nodiscard]] Result<std::vector<ProfileText>, ErrorText> profile_texts(
     const std::string& name, const std::vector<NetworkProvider>& providers);
-
-/// The facts of the network, such as `chain_id` and `forks.canyon`. Empty for an unknown name. Fails if a
-/// provider fails or a profile is invalid.
-[[nodiscard]] Result<config::Profile, ErrorText> network_facts(const std::string& name,
-                                                               const std::vector<NetworkProvider>& providers);
 
 /// Every name and alias, with the first provider that has it.
 using NetworkNames = std::map<std::string, std::string>;

@@ -50,6 +50,10 @@ Result<void, ErrorText> check_fact(const std::string& name, const config::TomlEn
 }
 
 Result<void, ErrorText> check_policy(const std::string& name, const config::TomlEntry& entry) {
+    // These options decide which code may run, and they have already chosen the providers of this profile.
+    if (name.starts_with("plugins."))
+        return at(entry.key_place,
+                  "a profile cannot set " + name + "; set it in the configuration of conductord");
     const auto* option = config::find_option(name);
     if (option == nullptr) {
         Names names;

@@ -10,13 +10,10 @@
 
 namespace conductor::plugin {
 
-struct ProfileContent {
-    config::Profile facts;   ///< `chain_id`, `forks.canyon`, … as text
-    config::Profile policy;  ///< option name → value in flag syntax
-};
+using config::ProfileContent;
 
 /// `file` is used in errors. Fails on invalid TOML, any other table, a misspelled fact or one of the wrong
-/// type, and an unknown option or invalid value in the policy.
+/// type, and on an unknown option, an invalid value or an option `plugins.*` in the policy.
 [[nodiscard]] Result<ProfileContent, ErrorText> read_profile_text(std::string_view text,
                                                                   const std::string& file);
 

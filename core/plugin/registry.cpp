@@ -1,8 +1,11 @@
 #include "core/plugin/registry.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <future>
 #include <span>
 #include <system_error>
+#include <thread>
 
 #include "core/conductor/config/tables.hpp"
 #include "core/lib/base/text.hpp"
@@ -15,6 +18,7 @@ namespace fs = std::filesystem;
 
 constexpr const char* local_directory = "/usr/local/lib/conductord/plugins";
 constexpr std::size_t skipped_files_limit = 5;
+constexpr auto load_limit = std::chrono::seconds{5};
 constexpr std::string_view draft = "conductor.draft.";
 
 std::vector<fs::path> libraries_in(const fs::path& directory) {
@@ -57,7 +61,6 @@ RegistrySettings registry_settings(const config::Resolved& values) {
     out.executable = own_executable();
     out.allow = values.list("plugins.allow");
     out.trust = values.text("plugins.trust") == "user" ? Trust::user : Trust::root;
-    out.drafts = values.flag("plugins.drafts");
     return out;
 }
 
@@ -112,8 +115,8 @@ Result<void, ErrorText> Registry::check_installed(const LibraryRequest& request,
     if (!speaks_abi(note.abi_major, note.abi_minor))
         return ErrorText{"is installed as " + sanitize_text(note.version) + " for ABI " + abi_of(note) +
                          "; this conductord speaks ABI " + own_abi()};
-    if (note.kind.starts_with(draft) && !settings_.drafts)
-        return ErrorText{"is of the draft kind " + quote(note.kind) + "; plugins.drafts = true allows it"};
+    if (note.kind.starts_with(draft))
+        return ErrorText{"is of the draft kind " + quote(note.kind) + ", which this conductord does not use"};
     if (note.kind != request.kind)
         return ErrorText{"is a " + quote(note.kind) + "; " + request.subject + " needs a " +
                          quote(request.kind)};
@@ -137,6 +140,20 @@ Result<LoadedPlugin, ErrorText> Registry::load(const LibraryRequest& request, co
     const auto descriptor = std::ranges::find(plugins, found.note.id, &Descriptor::id);
     if (descriptor == plugins.end()) return refused(request, "has a note but no descriptor");
     return LoadedPlugin{*library, &*descriptor, found.bundled};
+}
+
+Result<LoadedPlugin, ErrorText> Registry::load_in_time(const LibraryRequest& request, const Installed& found,
+                                                       bool& hung) {
+    std::packaged_task work{&Registry::load};
+    auto loaded = work.get_future();
+    std::thread thread{std::move(work), request, found};
+    if (loaded.wait_for(load_limit) == std::future_status::ready) {
+        thread.join();
+        return loaded.get();
+    }
+    thread.detach();  // tidy: the process leaves by _exit
+    hung = true;
+    return refused(request, "cannot be loaded: its constructors or describe() did not return within 5 s");
 }
 
 bool Registry::allowed(std::string_view id) const {

@@ -26,7 +26,6 @@ struct RegistrySettings {
     std::filesystem::path executable;                  ///< bundled plugins are in ../lib/conductord/plugins
     std::vector<std::string> allow{};  ///< ids, or prefixes that end in `*`; empty: all are allowed
     Trust trust{Trust::root};
-    bool drafts{false};  ///< `plugins.drafts`: allow kinds with an unstable interface
 };
 
 /// The executable this process runs.
@@ -73,6 +72,10 @@ public:
     /// Loads a library that find() has accepted.
     [[nodiscard]] static Result<LoadedPlugin, ErrorText> load(const LibraryRequest& request,
                                                               const Installed& found);
+    /// load() with a time limit, because constructors and describe() may hang. A hanging library holds the
+    /// loader's lock: if `hung` is set, the process must load no other library and must end by _exit.
+    [[nodiscard]] static Result<LoadedPlugin, ErrorText> load_in_time(const LibraryRequest& request,
+                                                                      const Installed& found, bool& hung);
 
 private:
     struct Directory {

@@ -36,7 +36,7 @@ public:
 
     Loaded run() {
         if (!variables_.problems.empty() || flags_.problem) return refuse_usage();
-        if (flags_.help) return finish({0, help_text(deps_.version, deps_.networks()), {}});
+        if (flags_.help) return finish({0, help(), {}});
         if (flags_.version) return finish({0, version_text(deps_.version), {}});
 
         auto settings = read_settings();
@@ -71,6 +71,7 @@ public:
         auto settings = make_settings(values_, file_, deps_.output_is_terminal);
         settings.peers.rpc = peers();
         settings.network.unknown = unknown_network_;
+        settings.network.facts = facts_;
         return settings;
     }
 
@@ -92,11 +93,23 @@ private:
         out_.lines.push_back({Level::warn, std::move(message), std::move(fields)});
     }
 
+    // The files may name profile plugins. The help is also printed if a file or a plugin is broken.
+    std::string help() {
+        read_files();
+        apply_sources();
+        for (const auto& problem : choose_providers())
+            warn("the networks of a profile plugin are not listed", {{"err", problem}});
+        return help_text(deps_.version, deps_.networks());
+    }
+
+    [[nodiscard]] std::vector<std::string> choose_providers() const {
+        return deps_.choose_providers ? deps_.choose_providers(values_, file_) : std::vector<std::string>{};
+    }
+
     Loaded refuse_usage() {
         if (values_.flag("check-config")) return finish(check_result(input_problems()));
-        const auto problem = text::join(input_problems(), "; ");
-        return finish({1, "Incorrect Usage: " + problem + "\n\n" + help_text(deps_.version, deps_.networks()),
-                       application_failed(problem)});
+        const auto problem = text::join(input_problems(), "; ");  // before help() adds those of the files
+        return finish({1, "Incorrect Usage: " + problem + "\n\n" + help(), application_failed(problem)});
     }
 
     [[nodiscard]] bool is_compat_go() const { return values_.text("compat") == "go"; }
@@ -151,12 +164,22 @@ private:
     }
 
     void apply_profile() {
+        // The other providers do not stand in for a failed plugin: their limits may be those that it replaces.
+        if (const auto failed = choose_providers(); !failed.empty()) {
+            for (const auto& problem : failed) problems_.push_back({read_error_prefix, problem});
+            file_.rejected.emplace("network.profile");
+            return;
+        }
         const auto network = values_.text("network");
         if (network.empty() || !deps_.profile) return;
         const auto profile = deps_.profile(network);
         if (!profile) return profile_failed(network, profile.error().text);
-        for (const auto& [name, written] : *profile) {
-            const auto origin = "profile " + go_quote(network) + ": " + name;
+        facts_ = profile->facts;
+        for (const auto& [name, written] : profile->policy) {
+            const auto plugin = profile->plugin_of.find(name);
+            const auto from =
+                plugin == profile->plugin_of.end() ? "" : " of plugin " + go_quote(plugin->second);
+            const auto origin = text::concat("profile ", go_quote(network), from, ": ", name);
             const auto* option = find_option(name);
             if (option == nullptr)
                 problems_.push_back({read_error_prefix, origin + ": no such option"});
@@ -262,6 +285,7 @@ private:
     FileContents file_;
     Resolved values_;
     bool unknown_network_{false};
+    Profile facts_;
     std::vector<Problem> problems_;
     Loaded out_{{}, {}, Exit{}, {}, {}, {}};
 };

@@ -20,6 +20,12 @@ namespace conductor::config {
 /// The defaults of a network: option name → value in command line syntax.
 using Profile = std::map<std::string, std::string, std::less<>>;
 
+struct ProfileContent {
+    Profile facts{};      ///< `chain_id`, `forks.canyon`, … as text
+    Profile policy{};     ///< option name → value in flag syntax
+    Profile plugin_of{};  ///< option name → id, if a plugin of `plugins.profiles` has set the option
+};
+
 struct FileText {
     std::string text;
 };
@@ -36,8 +42,12 @@ struct Files {
 struct Dependencies {
     Environment environment;
     Files files;
+    /// Called first, with the options that no profile has changed yet: chooses the providers behind the next
+    /// three functions. Returns the problems of the plugins in `plugins.profiles`. May be null.
+    std::function<std::vector<std::string>(const Resolved& values, const PluginTables& tables)>
+        choose_providers;
     /// The profile of a network. If null, network names are not checked.
-    std::function<Result<Profile, ErrorText>(const std::string& network)> profile;
+    std::function<Result<ProfileContent, ErrorText>(const std::string& network)> profile;
     /// Called if `profile` fails: true if no provider knows the name, false if its profile is invalid.
     std::function<bool(const std::string& network)> unknown_network;
     /// The names that --help lists.

@@ -84,12 +84,14 @@ constexpr Option conductord_table[]{
            "RPC URLs of the other conductors, as id=url pairs. The list may include this member."),
     Option("plugins.allow", Type::list, "",
            "Ids of the plugins that may be loaded; a final * matches any suffix. Empty: bundled plugins and "
-           "those named in the TOML file.",
+           "those named in the configuration.",
            {.has_variable = false}),
     Option("plugins.directories", Type::list, "",
            "Directories that are searched for plugins before the bundled one.", {.has_variable = false}),
     Option("plugins.drafts", Type::boolean, "false", "Load plugins whose interface is still a draft.",
-           {.has_variable = false}),
+           {.no_effect = "no kind of plugin is a draft", .has_variable = false}),
+    Option("plugins.profiles", Type::list, "",
+           "Ids of the network profile plugins that are asked before the bundled ones, in this order."),
     Option("plugins.trust", Type::choice, "root",
            "Required owner of plugin files. root: only root. user: also the user of this process, for "
            "development.",

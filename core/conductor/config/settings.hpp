@@ -84,11 +84,12 @@ struct PeersSettings {
 };
 
 struct NetworkSettings {
-    std::string profile;                             ///< empty: none
-    bool unknown{false};                             ///< no provider knows `profile`
-    std::string rollup_config_path;                  ///< empty: none
-    std::string rollup_config;                       ///< its text; empty where it could not be read
-    std::map<std::string, std::uint64_t> overrides;  ///< fork → unix seconds, only those that were set
+    std::string profile;                                    ///< empty: none
+    bool unknown{false};                                    ///< no provider knows `profile`
+    std::map<std::string, std::string, std::less<>> facts;  ///< of `profile`: `chain_id`, `forks.canyon`, …
+    std::string rollup_config_path;                         ///< empty: none
+    std::string rollup_config;                              ///< its text; empty where it could not be read
+    std::map<std::string, std::uint64_t> overrides;         ///< fork → unix seconds, only those that were set
 };
 
 struct Settings {

@@ -100,6 +100,17 @@ private:
     std::vector<std::string> known_;
 };
 
+// The last keys of every table that names a plugin.
+void read_library_keys(TableReader& reader, const TomlTable& table, PluginInstance& out) {
+    if (const auto* sum = reader.take<std::string>("sha256", "a string")) {
+        const bool hex = sum->size() == 64 && sum->find_first_not_of("0123456789abcdef") == std::string::npos;
+        if (!hex) reader.report(table.find("sha256")->node.place, "sha256: expected 64 digits 0-9, a-f");
+        out.sha256 = *sum;
+    }
+    if (const auto* options = reader.take<TomlTable>("options", "a table")) out.options = *options;
+    reader.finish();
+}
+
 PluginInstance read_instance(FileContents& into, std::string_view kind, const TomlTable& table,
                              const Place& place) {
     PluginInstance out;
@@ -126,13 +137,7 @@ PluginInstance read_instance(FileContents& into, std::string_view kind, const To
         out.failures_to_unhealthy = reader.count("failures_to_unhealthy");
         out.successes_to_healthy = reader.count("successes_to_healthy");
     }
-    if (const auto* sum = reader.take<std::string>("sha256", "a string")) {
-        const bool hex = sum->size() == 64 && sum->find_first_not_of("0123456789abcdef") == std::string::npos;
-        if (!hex) reader.report(table.find("sha256")->node.place, "sha256: expected 64 digits 0-9, a-f");
-        out.sha256 = *sum;
-    }
-    if (const auto* options = reader.take<TomlTable>("options", "a table")) out.options = *options;
-    reader.finish();
+    read_library_keys(reader, table, out);
     return out;
 }
 
@@ -209,6 +214,39 @@ void read_peers(FileContents& into, const TomlNode& node) {
     }
 }
 
+// A list of ids alone is an ordinary option.
+bool has_tables(const TomlNode& node) {
+    const auto* items = node.as<TomlArray>();
+    return items != nullptr &&
+           std::ranges::any_of(*items, [](const TomlNode& item) { return item.as<TomlTable>() != nullptr; });
+}
+
+// Sets the option to the ids, and keeps each table for the plugin that it names.
+void read_profiles(FileContents& into, const std::string& key, const TomlNode& node) {
+    std::vector<std::string> ids;
+    for (const auto& item : *node.as<TomlArray>()) {
+        if (const auto* id = item.as<std::string>()) {
+            ids.push_back(*id);
+        } else if (const auto* table = item.as<TomlTable>()) {
+            TableReader reader{into, key, *table, item.place};
+            PluginInstance instance;
+            instance.place = item.place;
+            instance.plugin = reader.text("plugin", true);
+            if (const auto* entry = table->find("plugin")) instance.plugin_place = entry->node.place;
+            instance.timeout = reader.duration("timeout");
+            read_library_keys(reader, *table, instance);
+            if (instance.plugin.empty()) continue;
+            ids.push_back(instance.plugin);
+            std::erase_if(into.profiles, [&](const PluginInstance& p) { return p.plugin == instance.plugin; });
+            into.profiles.push_back(std::move(instance));
+        } else {
+            wrong_shape(into, key, item, "an id or a table");
+        }
+    }
+    into.options.push_back(
+        {find_option(key), Value{std::move(ids)}, Source::file, to_string(node.place) + ": " + key});
+}
+
 }  // namespace
 
 bool read_special_table(FileContents& into, const std::string& key, const TomlEntry& entry) {
@@ -222,6 +260,8 @@ bool read_special_table(FileContents& into, const std::string& key, const TomlEn
         read_endpoints(into, entry.node);
     else if (key == "peers.rpc")
         read_peers(into, entry.node);
+    else if (key == "plugins.profiles" && has_tables(entry.node))
+        read_profiles(into, key, entry.node);
     else
         return false;
     return true;

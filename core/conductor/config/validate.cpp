@@ -174,8 +174,13 @@ public:
 private:
     [[nodiscard]] bool given(std::string_view name) const { return values_.given(name); }
 
-    void add(std::string_view prefix, const std::string& text, std::string_view option) {
-        problems_.push_back({std::string{prefix}, text + " (" + std::string{option} + ")"});
+    // The operator has not written the values of a profile, so their problems name the profile.
+    void add(std::string_view prefix, const std::string& text, std::string_view option,
+             const std::string& value = {}) {
+        const auto name =
+            values_.source(option) == Source::profile ? values_.origin(option) : std::string{option};
+        problems_.push_back(
+            {std::string{prefix}, text + " (" + name + (value.empty() ? "" : ": " + value) + ")"});
     }
 
     /// Unless `error` is empty, reports it under the flag, variable or key that set the option.
@@ -191,8 +196,7 @@ private:
 
     void port(std::string_view name, const std::string& text) {
         const auto number = values_.integer(name);
-        if (number < 0 || number > last_port)
-            add(config_prefix, text, std::string{name} + ": " + std::to_string(number));
+        if (number < 0 || number > last_port) add(config_prefix, text, name, std::to_string(number));
     }
 
     void body_limit(std::string_view name, const std::string& subject) {

@@ -1,9 +1,7 @@
 #include "core/daemon/plugins/plugin_plan.hpp"
 
 #include <algorithm>
-#include <future>
 #include <set>
-#include <thread>
 #include <utility>
 
 #include "core/conductor/config/load.hpp"
@@ -12,8 +10,6 @@
 namespace conductor::daemon {
 
 namespace {
-
-constexpr auto load_limit = std::chrono::seconds{5};
 
 plugin::LibraryRequest lookup_of(const opstack::PluginRequest& request) {
     const auto& wanted = request.instance;
@@ -31,6 +27,7 @@ public:
     Result<PluginPlan, Problems> plan(const config::Settings& settings) {
         auto requests = opstack::plugin_requests(settings);
         if (!requests) return requests.error();
+        out_.profiles = settings.plugins.profiles;
         out_.endpoints = opstack::endpoints_of_flags(settings);
         for (const auto& table : settings.plugins.endpoints) out_.endpoints[table.name] = endpoint_of(table);
         if (!problems_.empty()) return problems_;
@@ -74,7 +71,7 @@ private:
             // Checked before loading, because the library's constructors may cause the crash.
             if (crashes_->excluded(request.instance.plugin)) return leave_out(request);
         }
-        const auto loaded = load(lookup, *found);
+        const auto loaded = plugin::Registry::load_in_time(lookup, *found, hung_);
         if (!loaded) return problems_.push_back(loaded.error().text);
         add_loaded(request, *loaded);
     }
@@ -86,30 +83,13 @@ private:
         for (const auto& problem : options.error()) problems_.push_back(problem);
     }
 
-    // Bundled libraries are loaded before any third-party code runs.
+    // Bundled libraries are loaded before any third-party code runs. add() reports their errors.
     void load_bundled(const std::vector<opstack::PluginRequest>& requests) {
         for (const auto& request : requests) {
             const auto lookup = lookup_of(request);
             const auto found = registry_.find(lookup);
-            if (found && found->bundled) (void)load(lookup, *found);  // add() reports errors later
+            if (found && found->bundled) (void)plugin::Registry::load_in_time(lookup, *found, hung_);
         }
-    }
-
-    // Constructors and describe() may hang, so they run on a separate thread. A hanging library holds the
-    // loader's lock, and no other library can be loaded afterwards.
-    Result<plugin::LoadedPlugin, ErrorText> load(const plugin::LibraryRequest& request,
-                                                 const plugin::Installed& found) {
-        std::packaged_task work{&plugin::Registry::load};
-        auto loaded = work.get_future();
-        std::thread thread{std::move(work), request, found};
-        if (loaded.wait_for(load_limit) == std::future_status::ready) {
-            thread.join();
-            return loaded.get();
-        }
-        thread.detach();  // tidy: the start is refused, the process leaves by _exit
-        hung_ = true;
-        return ErrorText{plugin::to_prefix(request.place) + "plugin \"" + request.id +
-                         "\" cannot be loaded: its constructors or describe() did not return within 5 s"};
     }
 
     // The daemon starts without the plugin, because refusing would leave the sequencer without a conductor for
@@ -138,6 +118,38 @@ bool same_instance(const config::PluginInstance& a, const config::PluginInstance
            a.on_unknown == b.on_unknown && a.hold_for == b.hold_for && a.fault_cooldown == b.fault_cooldown &&
            a.failures_to_unhealthy == b.failures_to_unhealthy &&
            a.successes_to_healthy == b.successes_to_healthy && a.sha256 == b.sha256;
+}
+
+template <class T>
+bool same_scalar(const config::TomlNode& a, const config::TomlNode& b) {
+    return a.as<T>() == nullptr || *a.as<T>() == std::get<T>(b.content);
+}
+
+/// Compares the values, not their places.
+bool same_value(const config::TomlNode& a, const config::TomlNode& b) {
+    if (a.content.index() != b.content.index()) return false;
+    if (const auto* items = a.as<config::TomlArray>())
+        return std::ranges::equal(*items, *b.as<config::TomlArray>(), same_value);
+    if (const auto* table = a.as<config::TomlTable>()) {
+        const auto& other = *b.as<config::TomlTable>();
+        return table->entries.size() == other.entries.size() &&
+               std::ranges::all_of(table->entries, [&](const config::TomlEntry& entry) {
+                   const auto* same_key = other.find(entry.key);
+                   return same_key != nullptr && same_value(entry.node, same_key->node);
+               });
+    }
+    return same_scalar<std::string>(a, b) && same_scalar<std::int64_t>(a, b) && same_scalar<double>(a, b) &&
+           same_scalar<bool>(a, b);
+}
+
+/// Adds the id of each profile plugin whose table in `one` has no equal in `other`.
+void add_changed_profiles(const PluginPlan& one, const PluginPlan& other, std::set<std::string>& ids) {
+    for (const auto& table : one.profiles)
+        if (std::ranges::none_of(other.profiles, [&](const config::PluginInstance& candidate) {
+                return same_instance(table, candidate) &&
+                       same_value({{}, table.options}, {{}, candidate.options});
+            }))
+            ids.insert(table.plugin);
 }
 
 }  // namespace
@@ -196,6 +208,8 @@ std::vector<std::string> instances_needing_restart(const PluginPlan& previous, c
             if (loaded.descriptor != nullptr && options.names_endpoint(*loaded.descriptor, name))
                 out.insert(request.instance.name);
     }
+    add_changed_profiles(previous, updated, out);
+    add_changed_profiles(updated, previous, out);
     return {out.begin(), out.end()};
 }
 

@@ -26,7 +26,8 @@ struct ResolvedPlugin {
 struct PluginPlan {
     std::vector<ResolvedPlugin> plugins;  ///< in the order of opstack::plugin_requests()
     plugin::HttpEndpoints endpoints;
-    bool gate_missing{false};  ///< a gate is left out because it crashes
+    bool gate_missing{false};                        ///< a gate is left out because it crashes
+    std::vector<config::PluginInstance> profiles{};  ///< tables of the profile plugins, only for comparison
 
     /// The instance with the kind and name of `other`, or null.
     [[nodiscard]] const ResolvedPlugin* find(const ResolvedPlugin& other) const;
@@ -48,7 +49,8 @@ enum class Difference : std::uint8_t {
 };
 [[nodiscard]] Difference difference_of(const ResolvedPlugin& previous, const ResolvedPlugin& updated);
 
-/// The instances that were added, removed or reordered, or that use a changed endpoint.
+/// The instances that were added, removed or reordered, or that use a changed endpoint, and the ids of
+/// profile plugins whose table has changed.
 [[nodiscard]] std::vector<std::string> instances_needing_restart(const PluginPlan& previous,
                                                                  const PluginPlan& updated);
 

@@ -46,11 +46,11 @@ TEST_CASE("with only the required variables, every other option has its default"
 TEST_CASE("flag beats variable beats file beats profile beats default", "[config][load]") {
     Start start;
     start.required().without("RAFT_STORAGE_DIR");
-    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
-        return Profile{{"raft.trailing-logs", "1"},
-                       {"rpc.addr", "profile"},
-                       {"metrics.addr", "profile"},
-                       {"pprof.addr", "profile"}};
+    start.deps.profile = [](const std::string&) -> Result<ProfileContent, ErrorText> {
+        return ProfileContent{.policy = {{"raft.trailing-logs", "1"},
+                                         {"rpc.addr", "profile"},
+                                         {"metrics.addr", "profile"},
+                                         {"pprof.addr", "profile"}}};
     };
     start.variable("NETWORK", "n").variable("RAFT_TRAILING_LOGS", "3").variable("RPC_ADDR", "variable");
     start.words({"--raft.trailing-logs=4"});
@@ -289,17 +289,42 @@ TEST_CASE("a profile that cannot be loaded is refused", "[config][load]") {
     Start start;
     start.required().variable("NETWORK", "op-mainet");
     CHECK(start.settings().network.profile == "op-mainet");
-    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
+    start.deps.profile = [](const std::string&) -> Result<ProfileContent, ErrorText> {
         return ErrorText{"did you mean \"op-mainnet\"?"};
     };
     CHECK(contains(start.refusal(),
                    "failed to load rollup config: invalid network: \"op-mainet\"; did you mean "
                    "\"op-mainnet\"?"));
-    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> {
-        return Profile{{"no.such", "1"}, {"rpc.port", "x"}};
+    start.deps.profile = [](const std::string&) -> Result<ProfileContent, ErrorText> {
+        return ProfileContent{.policy = {{"no.such", "1"}, {"rpc.port", "x"}}};
     };
     CHECK(contains(start.refusal(), "profile \"op-mainet\": no.such: no such option"));
     CHECK(contains(start.refusal(), "profile \"op-mainet\": rpc.port: strconv.ParseInt"));
+}
+
+TEST_CASE("plugins.profiles takes ids and tables, and a flag replaces the list", "[config][load]") {
+    Start start;
+    start.required().variable("CONFIG", "/c.toml");
+    start.file("/c.toml", "plugins.profiles = [\"a\", {plugin = \"b\", options = {n = 1}}, \"c\"]\n");
+    CHECK(start.settings().values.list("plugins.profiles") == std::vector<std::string>{"a", "b", "c"});
+    start.words({"--plugins.profiles=b"});
+    const auto settings = start.settings();
+    CHECK(settings.values.list("plugins.profiles") == std::vector<std::string>{"b"});
+    REQUIRE(settings.plugins.profiles.size() == 1);
+    CHECK(settings.plugins.profiles[0].options.find("n") != nullptr);
+
+    start.file("/c.toml", "plugins.profiles = [{plugn = \"b\"}, 7]\n");
+    CHECK(contains(start.refusal(), "/c.toml:1:22: plugins.profiles: unknown option \"plugn\"; did you mean"));
+    CHECK(contains(start.refusal(), "plugins.profiles: expected an id or a table, got an integer"));
+}
+
+TEST_CASE("the facts of the profile reach the settings", "[config][load]") {
+    Start start;
+    start.required().variable("NETWORK", "n");
+    start.deps.profile = [](const std::string&) -> Result<ProfileContent, ErrorText> {
+        return ProfileContent{.facts = {{"chain_id", "7"}}};
+    };
+    CHECK(start.settings().network.facts == Profile{{"chain_id", "7"}});
 }
 
 TEST_CASE("a missing or invalid rollup config is only a warning", "[config][load]") {

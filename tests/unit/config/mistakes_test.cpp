@@ -130,7 +130,9 @@ TEST_CASE("an unreadable default file or conf.d is an error", "[config][mistakes
 TEST_CASE("an unknown network is a warning unless its profile is needed", "[config][mistakes]") {
     Start start;
     start.required().variable("NETWORK", "devnet");
-    start.deps.profile = [](const std::string&) -> Result<Profile, ErrorText> { return ErrorText{"a hint"}; };
+    start.deps.profile = [](const std::string&) -> Result<ProfileContent, ErrorText> {
+        return ErrorText{"a hint"};
+    };
     start.deps.unknown_network = [](const std::string&) { return true; };
     CHECK(start.settings().network.unknown);
     CHECK(has_line(start.load(), "unknown network, continuing without its profile", "devnet"));

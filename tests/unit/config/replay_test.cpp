@@ -128,8 +128,8 @@ test::Start as_recorded(const RecordedStart& recorded) {
     start.file("/net/rollup.json", R"({"l2_chain_id":901})");
     if (recorded.name == "rollup config bad")
         start.file(recorded.environment.at("OP_CONDUCTOR_ROLLUP_CONFIG"), "{");
-    start.deps.profile = [](const std::string& network) -> Result<Profile, ErrorText> {
-        if (network == "op-sepolia") return Profile{};
+    start.deps.profile = [](const std::string& network) -> Result<ProfileContent, ErrorText> {
+        if (network == "op-sepolia") return ProfileContent{};
         return ErrorText{"did you mean \"op-sepolia\"?"};
     };
     start.deps.unknown_network = [](const std::string&) { return true; };

@@ -28,8 +28,8 @@ public:
         ::chmod(file.c_str(), 0755);
         return file;
     }
-    [[nodiscard]] Registry registry(std::vector<std::string> allow = {}, bool drafts = false) const {
-        return Registry{{{third_party()}, executable(), std::move(allow), Trust::user, drafts}};
+    [[nodiscard]] Registry registry(std::vector<std::string> allow = {}) const {
+        return Registry{{{third_party()}, executable(), std::move(allow), Trust::user}};
     }
 
 private:
@@ -198,14 +198,12 @@ TEST_CASE("a loaded library stays in use when its file is replaced", "[plugin][r
     world.close(instance);
 }
 
-TEST_CASE("a draft kind needs plugins.drafts", "[plugin][registry]") {
+TEST_CASE("a draft kind is refused", "[plugin][registry]") {
     const Installation installation;
     (void)installation.install(installation.third_party(), "draft-kind");
     auto lookup = request(raw_id("draft_kind"));
     lookup.kind = "conductor.draft.thing/1";
-    CHECK(refusal(installation.registry(), lookup).find("plugins.drafts = true allows it") !=
-          std::string::npos);
-    CHECK(installation.registry({}, true).find_and_load(lookup));
+    CHECK(refusal(installation.registry(), lookup).find("is of the draft kind") != std::string::npos);
 }
 
 TEST_CASE("a plugin of the wrong kind is rejected", "[plugin][registry]") {

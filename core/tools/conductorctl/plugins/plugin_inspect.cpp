@@ -4,10 +4,10 @@
 
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/plugin/child.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 #include "core/tools/conductorctl/commands.hpp"
-#include "core/tools/conductorctl/plugins/child.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 
 namespace conductor::conductorctl {
@@ -110,9 +110,10 @@ int plugin_inspect(const Context& context) {
         notes.add({plugin::sanitize_text(note.id), plugin::sanitize_text(note.kind),
                    plugin::sanitize_text(note.version), plugin::abi_of(note)});
     const auto refused = refusal(context, chosen);
-    ChildResult child;
+    plugin::ChildResult child;
     if (context.has("--options"))
-        child = in_child([&](int out) { write_all(out, declared(chosen, context.format)); }, inspect_timeout);
+        child = plugin::in_child([&](int out) { plugin::write_all(out, declared(chosen, context.format)); },
+                                 inspect_timeout);
 
     if (context.json()) {
         json::Object object;

@@ -5,10 +5,10 @@
 #include <sstream>
 
 #include "core/lib/base/json_write.hpp"
+#include "core/plugin/child.hpp"
 #include "core/plugin/library.hpp"
 #include "core/plugin/text.hpp"
 #include "core/tools/conductorctl/commands.hpp"
-#include "core/tools/conductorctl/plugins/child.hpp"
 #include "core/tools/conductorctl/plugins/conformance.hpp"
 #include "core/tools/conductorctl/plugins/lookup.hpp"
 
@@ -79,9 +79,9 @@ std::vector<config::TomlEntry> options_of(const plugin::Library& library, const 
 
 void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& id,
                        const std::vector<std::string>& values) {
-    const auto begins = [out](const std::string& name) { write_all(out, encoded('b', {name})); };
+    const auto begins = [out](const std::string& name) { plugin::write_all(out, encoded('b', {name})); };
     const auto ended = [out](const RuleResult& step) {
-        write_all(out, encoded('e', {step.name, step.problem, step.note}));
+        plugin::write_all(out, encoded('e', {step.name, step.problem, step.note}));
     };
     begins("it can be mapped");
     const auto notes = plugin::read_notes(chosen.file);
@@ -95,7 +95,7 @@ void validate_in_child(int out, const ChosenLibrary& chosen, const std::string& 
             run_conformance_suite(**library, *descriptor, options_of(**library, *descriptor, values),
                                   {begins, ended});
     }
-    write_all(out, encoded('f', {}));
+    plugin::write_all(out, encoded('f', {}));
 }
 
 }  // namespace
@@ -106,8 +106,8 @@ int plugin_validate(const Context& context) {
     std::size_t problems = 0;
     Table table{{"plugin", "check", "result", "detail"}};
     for (const auto& note : chosen.notes) {
-        const auto end =
-            in_child([&](int out) { validate_in_child(out, chosen, note.id, context.list("--set")); }, limit);
+        const auto end = plugin::in_child(
+            [&](int out) { validate_in_child(out, chosen, note.id, context.list("--set")); }, limit);
         auto result = decoded(end.written);
         if (!result.finished)
             result.lines.push_back(

@@ -6,18 +6,30 @@
 #include "core/conductor/config/options.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_write.hpp"
-#include "core/plugin/network_lookup.hpp"
+#include "core/lib/base/text.hpp"
+#include "core/plugin/profile_plugins.hpp"
 #include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/plugins/lookup.hpp"
+#include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
 namespace {
 
 using Facts = std::map<std::string, std::string>;  // `facts.chain_id` → text
 
+/// The providers of this host's daemon, asked for `network`.
+std::vector<plugin::NetworkProvider> providers_of(const Context& context, const std::string& network) {
+    const auto settings = context.local_daemon().settings;
+    plugin::NetworkProviders providers;
+    const auto problems = providers.choose(registry_of(context), settings.values, settings.plugins, network);
+    if (!problems.empty()) throw CommandError{text::join(problems, "; ")};
+    return providers.all();
+}
+
 /// The merged profile of all providers.
-Facts facts_of(const std::string& name) {
+Facts facts_of(const Context& context, const std::string& name) {
     // The same checks as at the daemon's start: contradictions, invalid values and misspelt names.
-    const auto profile = plugin::read_network(name, plugin::network_providers());
+    const auto profile = plugin::read_network(name, providers_of(context, name));
     if (!profile) throw CommandError{"network " + go_quote(name) + ": " + profile.error().text};
     Facts out;
     for (const auto& [fact, value] : profile->facts) out["facts." + fact] = value;
@@ -37,7 +49,7 @@ Facts defaults() {
 }  // namespace
 
 int profile_list(const Context& context) {
-    const auto names = value_or_fail(plugin::network_names(plugin::network_providers()));
+    const auto names = value_or_fail(plugin::network_names(providers_of(context, {})));
     Table table{{"network", "provider"}};
     for (const auto& [name, provider] : names) table.add({name, provider});
     context.out << table.in(context.format);
@@ -45,7 +57,7 @@ int profile_list(const Context& context) {
 }
 
 int profile_show(const Context& context) {
-    const auto facts = facts_of(context.value("NETWORK"));
+    const auto facts = facts_of(context, context.value("NETWORK"));
     if (context.json()) {
         json::Object object;
         for (const auto& [key, value] : facts) object.add(key, value);
@@ -61,9 +73,9 @@ int profile_show(const Context& context) {
 int profile_diff(const Context& context) {
     const auto network = context.value("NETWORK");
     const auto other = context.value("OTHER");
-    const auto left = facts_of(network);
+    const auto left = facts_of(context, network);
     const bool with_defaults = other.empty();
-    const auto right = with_defaults ? defaults() : facts_of(other);
+    const auto right = with_defaults ? defaults() : facts_of(context, other);
 
     std::set<std::string> keys;
     for (const auto& [key, value] : left)

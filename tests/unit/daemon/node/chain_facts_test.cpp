@@ -19,9 +19,9 @@ constexpr const char* base_config = R"({"genesis":{
   "jovian_time":1764691201})";
 
 opstack::ChainFacts base_mainnet() {
-    const auto facts = plugin::network_facts("base-mainnet", plugin::network_providers());
-    if (!facts) FAIL(facts.error().text);
-    return *facts;
+    const auto profile = plugin::read_network("base-mainnet", plugin::network_providers());
+    if (!profile) FAIL(profile.error().text);
+    return profile->facts;
 }
 
 std::string described(const std::vector<opstack::Mismatch>& all) {

@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-namespace conductor::conductorctl {
+namespace conductor::plugin {
 
 struct ChildResult {
     std::string written;  ///< at most 4 MiB
@@ -19,4 +19,4 @@ struct ChildResult {
 /// Stops early if the reader closes the pipe.
 void write_all(int fd, const std::string& text);
 
-}  // namespace conductor::conductorctl
+}  // namespace conductor::plugin

@@ -1,4 +1,4 @@
-#include "core/tools/conductorctl/plugins/child.hpp"
+#include "core/plugin/child.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -12,7 +12,7 @@
 #include <array>
 #include <cstdio>
 
-namespace conductor::conductorctl {
+namespace conductor::plugin {
 namespace {
 
 using Clock = std::chrono::steady_clock;
@@ -87,4 +87,4 @@ ChildResult in_child(const std::function<void(int out)>& work, std::chrono::mill
     return end;
 }
 
-}  // namespace conductor::conductorctl
+}  // namespace conductor::plugin
