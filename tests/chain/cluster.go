@@ -54,8 +54,8 @@ func (c *Cluster) leaderOtherThan(old *Host) *Host {
 }
 
 // step runs an action and waits until the cluster has recovered: the leader's node alone sequences, and its
-// blocks reach every node that runs.
-func (c *Cluster) step(what string, do func()) {
+// blocks reach every node that runs. It returns the greatest age that the newest block had meanwhile.
+func (c *Cluster) step(what string, do func()) time.Duration {
 	report("%s", what)
 	const blocks, maxAge = 3, 15 * time.Second
 	var leader *Host
@@ -71,6 +71,7 @@ func (c *Cluster) step(what string, do func()) {
 	if age > maxAge {
 		fail("the chain stood still for too long")
 	}
+	return age
 }
 
 // sequencer waits until exactly one node sequences, and on the leader's host.

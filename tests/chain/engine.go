@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"os/exec"
 	"time"
 )
@@ -32,11 +33,20 @@ func (s *Testbed) startL1() string {
 	return url(rpc)
 }
 
+// peerPortOption returns the option that opens the engine's peer port on loopback. The flag --port opens it on all addresses.
+func (h *Host) peerPortOption() string {
+	path := h.testbed.path("engine-" + h.id + ".toml")
+	if err := os.WriteFile(path, fmt.Appendf(nil, "[Node.P2P]\nListenAddr = %q\n", address(h.engineP2P)), 0o644); err != nil {
+		fail("%v", err)
+	}
+	return "--config=" + path
+}
+
 func (h *Host) startEngine() {
 	h.engine = h.testbed.start("op-geth-"+h.id, h.testbed.program("op-geth"), nil, "--datadir="+h.testbed.path("engine-"+h.id),
 		"--http", fmt.Sprintf("--http.port=%d", h.engineRPC), "--http.api=eth,net,web3,debug,miner,txpool,admin",
 		fmt.Sprintf("--authrpc.port=%d", h.engineAuth), "--authrpc.jwtsecret="+h.testbed.path("jwt"),
-		fmt.Sprintf("--port=%d", h.engineP2P), "--networkid=901", "--nat=none", "--nodiscover", "--ipcdisable", smallCache,
+		h.peerPortOption(), "--networkid=901", "--nat=none", "--nodiscover", "--ipcdisable", smallCache,
 		"--syncmode=full", "--gcmode=archive", "--rollup.disabletxpoolgossip=true")
 	h.testbed.await("op-geth of "+h.id, time.Minute, func() bool { return answers(h.engineURL(), "eth_chainId") })
 }

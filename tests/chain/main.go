@@ -13,21 +13,27 @@ import (
 
 type settings struct {
 	conductord, programs string
-	keep                 bool
+	keep, onlyRestarts   bool
+	restarts             int      // of the leader's conductor, before and after the migration
 	members, become      []string // kinds of conductors, one a host
 }
 
 func parse() settings {
 	var s settings
 	flag.StringVar(&s.conductord, "conductord", "build/release/bin/conductord", "the program")
-	flag.StringVar(&s.programs, "programs", "build/chain", "where op-geth, op-node and op-conductor are")
+	programs := flag.String("programs", "", "the folder with op-node, op-geth and op-conductor; default $"+programsVariable)
+	flag.IntVar(&s.restarts, "restarts", 10, "restarts of the leader's conductor, before and again after the replacement")
+	flag.BoolVar(&s.onlyRestarts, "only-restarts", false, "end after the restarts")
 	flag.BoolVar(&s.keep, "keep", false, "keep logs and data of a run that succeeds")
 	members := flag.String("members", "op-conductor,op-conductor,op-conductor", "the cluster to begin with")
 	become := flag.String("become", "conductord,conductord,conductord", "the conductors that replace them, one after another")
 	flag.Parse()
 	s.members, s.become = kinds("members", *members), kinds("become", *become)
+	if s.restarts < 1 {
+		quit(exitUsage, "--restarts wants 1 or more")
+	}
 	s.conductord, _ = filepath.Abs(s.conductord)
-	s.programs, _ = filepath.Abs(s.programs)
+	s.programs = programsFolder(*programs)
 	return s
 }
 
@@ -35,8 +41,7 @@ func kinds(option, text string) []string {
 	list := strings.Split(text, ",")
 	for _, kind := range list {
 		if len(list) != 3 || kind != conductord && kind != opConductor {
-			fmt.Fprintf(os.Stderr, "chain: --%s wants three of %s and %s, with commas between\n", option, conductord, opConductor)
-			os.Exit(2)
+			quit(exitUsage, "--%s wants three of %s and %s, with commas between", option, conductord, opConductor)
 		}
 	}
 	return list
@@ -46,19 +51,28 @@ func runSteps(testbed *Testbed) {
 	cluster := newChain(testbed)
 	cluster.bootstrap()
 	cluster.load()
-	cluster.upgradeLeader()
+	ages := HeadAges{}
+	cluster.restartLeaders(ages)
 	cluster.migrate(testbed.become)
-	cluster.upgradeLeader()
-	cluster.rotateLeadership()
-	cluster.loseTheLeader()
-	cluster.injectFaults()
-	if cluster.has(opConductor) {
-		report("no disaster beside op-conductor: it does not ask whether another member is overridden")
-	} else {
-		cluster.disaster()
-		cluster.operate()
+	cluster.restartLeaders(ages)
+	ages.report()
+	if !testbed.onlyRestarts {
+		cluster.disturb()
 	}
 	cluster.finalCheck()
+}
+
+// disturb runs the transfers, faults and drills.
+func (c *Cluster) disturb() {
+	c.rotateLeadership()
+	c.loseTheLeader()
+	c.injectFaults()
+	if c.has(opConductor) {
+		report("no disaster beside op-conductor: it does not ask whether another member is overridden")
+		return
+	}
+	c.disaster()
+	c.operate()
 }
 
 func main() {

@@ -60,12 +60,3 @@ func (c *Cluster) rotateLeadership() {
 		})
 	}
 }
-
-// upgradeLeader restarts the leader's conductor with SIGTERM and no other step, as a service manager does.
-func (c *Cluster) upgradeLeader() {
-	h := c.sequencer()
-	c.step(fmt.Sprintf("upgrade: %s of the leader %s is restarted", h.kind, h.id), func() {
-		h.conductor.stop()
-		h.startConductor(false)
-	})
-}

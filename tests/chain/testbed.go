@@ -18,8 +18,12 @@ type Testbed struct {
 }
 
 func (s *Testbed) open() {
-	var err error
-	if s.dir, err = os.MkdirTemp(s.programs, "run-"); err != nil {
+	self, err := os.Executable()
+	if err != nil {
+		fail("%v", err)
+	}
+	// Next to this program, because /tmp may be a memory file system, where a flush costs nothing.
+	if s.dir, err = os.MkdirTemp(filepath.Dir(self), "run-"); err != nil {
 		fail("%v", err)
 	}
 	s.lastPort = 10000 + os.Getpid()*31%20000 // concurrent runs search different ranges

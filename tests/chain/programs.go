@@ -1,0 +1,51 @@
+package main
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+)
+
+const programsVariable = "CONDUCTOR_PROGRAMS"
+
+// Exit codes. Test drivers count 77 as "skipped".
+const (
+	exitUsage   = 2
+	exitSkipped = 77
+)
+
+func quit(code int, format string, arguments ...any) {
+	fmt.Fprintf(os.Stderr, "chain: "+format+"\n", arguments...)
+	os.Exit(code)
+}
+
+// programsFolder returns the absolute path of the folder that the option or else the variable names. It ends the
+// process if neither names one, or if the folder lacks a program.
+func programsFolder(option string) string {
+	origin, folder := "--programs", option
+	if folder == "" {
+		origin, folder = programsVariable, os.Getenv(programsVariable)
+	}
+	if folder == "" {
+		quit(exitSkipped, "skipped: name a folder with op-node, op-geth and op-conductor, with --programs DIR or %s. "+
+			"tests/chain/README.md lists the versions that were tried", programsVariable)
+	}
+	if info, err := os.Stat(folder); err != nil || !info.IsDir() {
+		quit(exitUsage, "%s: %s is not a folder", origin, folder)
+	}
+	var missing []string
+	for _, name := range []string{"op-node", "op-geth", opConductor} {
+		if info, err := os.Stat(filepath.Join(folder, name)); err != nil || !info.Mode().IsRegular() || info.Mode()&0o111 == 0 {
+			missing = append(missing, name)
+		}
+	}
+	if len(missing) > 0 {
+		quit(exitUsage, "%s: %s has no executable %s", origin, folder, strings.Join(missing, ", "))
+	}
+	absolute, err := filepath.Abs(folder)
+	if err != nil {
+		quit(exitUsage, "%s: %v", origin, err)
+	}
+	return absolute
+}
