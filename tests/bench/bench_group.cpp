@@ -5,7 +5,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <cstring>
-#include <filesystem>
 #include <string>
 
 #include "tests/bench/group_cases.hpp"
@@ -84,7 +83,7 @@ int usage() {
         "  --repetitions N      number of failovers, transfers or commits in a round\n"
         "  --scale F            factor for durations, rounds and warm-up\n"
         "  --against PROGRAM    commit, young, throughput, transfer, overhead: another build; repeatable\n"
-        "  --go PROGRAM|none    commit, throughput: op-conductor; default build/chain/op-conductor\n"
+        "  --programs DIR|none  commit, throughput: the folder with op-conductor; default $CONDUCTOR_PROGRAMS\n"
         "  --samples            commit, young: print every latency, in the order of the commits\n"
         "  --back-to-back       commit, young: no pause between commits\n\n",
         stderr);
@@ -96,8 +95,7 @@ int usage() {
 
 int main(int argc, char** argv) {
     CaseOptions options;
-    const auto go = std::filesystem::path{daemon_program()}.parent_path() / "../../chain/op-conductor";
-    if (std::filesystem::exists(go)) options.op_conductor = go.string();
+    std::string programs;
     std::vector<const BenchCase*> wanted;
     for (int i = 1; i < argc; ++i) {
         const std::string argument{argv[i]};
@@ -107,9 +105,8 @@ int main(int argc, char** argv) {
             options.scale = std::atof(argv[++i]);
         } else if (argument == "--against" && i + 1 < argc) {
             options.against.emplace_back(argv[++i]);
-        } else if (argument == "--go" && i + 1 < argc) {
-            options.op_conductor = argv[++i];
-            if (options.op_conductor == "none") options.op_conductor.clear();
+        } else if (argument == "--programs" && i + 1 < argc) {
+            programs = argv[++i];
         } else if (argument == "--samples") {
             options.samples = true;
         } else if (argument == "--back-to-back") {
@@ -121,6 +118,7 @@ int main(int argc, char** argv) {
             wanted.push_back(found);
         }
     }
+    options.op_conductor = op_conductor_program(programs);
     if (wanted.empty())
         for (const auto& one : cases) wanted.push_back(&one);
     Results results;

@@ -1,7 +1,7 @@
 // The flashblocks relay in a cluster of three: 1,000 clients, five messages of 100 KB a second. Rounds without
 // clients alternate with rounds with clients, and blocks of 1.3 MB are committed in both. Builder and clients
-// run in this process, on the same cores. op-conductor is measured too if build/chain/op-conductor exists.
-//   bench_relay [ROUNDS [OP_CONDUCTOR]]     default 5
+// run in this process, on the same cores. op-conductor is measured too if its folder is named.
+//   bench_relay [ROUNDS] [--programs DIR]     defaults: 5, and the variable CONDUCTOR_PROGRAMS
 #include <sys/epoll.h>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -270,17 +270,24 @@ int main(int argc, char** argv) try {
     ::setrlimit(RLIMIT_NOFILE, &files);
     logging::global().set_level(logging::Level::error);
 
-    const int rounds = argc > 1 ? std::max(1, std::atoi(argv[1])) : 5;
+    int rounds = 5;
+    std::string programs;
+    for (int i = 1; i < argc; ++i) {
+        if (std::string_view{argv[i]} == "--programs" && i + 1 < argc) {
+            programs = argv[++i];
+        } else if (rounds = std::atoi(argv[i]); rounds < 1) {
+            fail("usage: bench_relay [ROUNDS] [--programs DIR]");
+        }
+    }
     const std::filesystem::path ours{daemon_program()};
-    const auto theirs =
-        argc > 2 ? std::filesystem::path{argv[2]} : ours.parent_path() / "../../chain/op-conductor";
+    const auto theirs = op_conductor_program(programs);
     const Load none{"no clients", std::nullopt};
     const Load plain{"1000 clients", Mode::discard};
     measure(ours, rounds, {none, plain, {"1000 clients with compression", Mode::discard_compressed}});
-    if (std::filesystem::exists(theirs)) {
+    if (!theirs.empty()) {
         measure(theirs, rounds, {none, plain});
     } else {
-        std::printf("op-conductor is not measured; tests/chain/build builds it\n");
+        std::puts(without_op_conductor);
     }
 } catch (const std::exception& error) {
     fail(error.what());

@@ -64,7 +64,7 @@ struct Contenders {
         if (!plan.program.empty()) go.emplace("op-conductor", plan);
     }
     void warm_up(double scale) {
-        if (!go) std::puts("no rows for op-conductor; ./dev chain builds it");
+        if (!go) std::puts(without_op_conductor);
         ours.warm_up(scale);
         for (auto& other : others) other.warm_up(scale);
     }
@@ -93,6 +93,14 @@ void run_round(std::vector<Route> routes, const RecordedBlock& block, int commit
     for (const auto& route : routes) route.series->add_round(route.round);
 }
 
+// Base's fork of op-conductor takes SSZ at /commit-unsafe-payload; Optimism's does not have that path.
+bool has_binary_commit(Cluster& cluster) {
+    const auto client = cluster.daemon(cluster.leader()).client();
+    const auto answer = client->post("/commit-unsafe-payload", "application/octet-stream", "");
+    if (!answer) fail("op-conductor does not answer");
+    return answer->status != 404;
+}
+
 void print_samples(const Row& row) {
     std::printf("samples of %s:", row.name.c_str());
     for (const auto ms : row.subject.all) std::printf(" %.2f", ms);
@@ -104,6 +112,8 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
     const ClusterFloor floor{3, work.path()};
     HttpClient floor_client{"127.0.0.1", floor.port(), 10s};
     std::this_thread::sleep_for(3s);  // the floor fills its files, and the members finish their spare segments
+    const bool go_takes_binary = all.go && has_binary_commit(*all.go);
+    if (all.go && !go_takes_binary) std::puts("this op-conductor has no binary commit; Base's fork has one");
     std::vector<Row> rows;
     for (const auto& size : sizes) {
         const auto block = block_of(size.ssz);
@@ -113,7 +123,7 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         const auto binary_to = [&block](Cluster& cluster) {
             return [&block, &cluster, at = cluster.leader()] { return cluster.commit_binary(at, block); };
         };
-        Series json, binary, raw, go;
+        Series json, binary, raw, go, go_binary;
         std::vector<Route> routes{{&json, json_to(all.ours)},
                                   {&binary, binary_to(all.ours)},
                                   {&raw, [&] { return floor_commit(floor_client, block); }}};
@@ -127,12 +137,16 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
             for (const auto& route : routes) succeeded(route.commit());
         const int count = options.repetitions > 0 ? options.repetitions : size.commits;
         const bool with_go = all.go && size.ssz <= 2'000'000;  // its default body limit is 5 MB of JSON
+        std::vector<Route> go_routes;
+        if (with_go) go_routes.push_back({&go, json_to(*all.go)});
+        if (go_takes_binary) go_routes.push_back({&go_binary, binary_to(*all.go)});
         for (int round = 0; round < rounds_of(options, 7); ++round) {
             run_round(routes, block, count, options.back_to_back);
-            if (!with_go) continue;
-            // In rounds of its own: its followers and its garbage collector work long after the response.
-            run_round({{&go, json_to(*all.go)}}, block, (count + 1) / 2, options.back_to_back);
-            std::this_thread::sleep_for(500ms);
+            // In rounds of their own: its followers and its garbage collector work long after the response.
+            for (const auto& route : go_routes) {
+                run_round({route}, block, (count + 1) / 2, options.back_to_back);
+                std::this_thread::sleep_for(500ms);
+            }
         }
         const auto report = [&](const std::string& label, const Series& series) {
             rows.push_back({"group commit", label + " " + size.name, series, raw});
@@ -147,6 +161,7 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
             report(build_name(i) + " binary", other_binary[i]);
         }
         if (with_go) report("op-conductor json", go);
+        if (go_takes_binary) report("op-conductor binary", go_binary);
         const auto name = " commit " + (size.name + log);
         results.add({"JSON" + name + ", p50 against floor", "x", json.p50() / raw.p50(), 2.0, 1.4});
         results.add({"JSON" + name + ", p99 against own p50", "x", json.p99() / json.p50(), 2.5, 2});
@@ -157,6 +172,9 @@ void measure_commits(Contenders& all, const std::string& log, const CaseOptions&
         if (with_go)
             results.add(
                 {"JSON" + name + ", faster than op-conductor", "x", go.p50() / json.p50(), 10, 15, true});
+        if (go_takes_binary)
+            results.add({"binary" + name + ", faster than op-conductor", "x", go_binary.p50() / binary.p50(), 4,
+                         6, true});
     }
     print_table(rows);
 }

@@ -1,5 +1,7 @@
 #include "tests/bench/report.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <cstdio>
 #include <cstdlib>
@@ -65,6 +67,18 @@ void fail(const std::string& why) {
 
 std::string daemon_program() {
     return (std::filesystem::canonical("/proc/self/exe").parent_path() / "conductord").string();
+}
+
+std::string op_conductor_program(const std::string& programs) {
+    const char* const variable = std::getenv("CONDUCTOR_PROGRAMS");
+    const std::string folder = programs.empty() && variable != nullptr ? variable : programs;
+    if (folder.empty() || folder == "none") return {};
+    const auto program = std::filesystem::absolute(folder) / "op-conductor";
+    std::error_code ignored;
+    if (!std::filesystem::is_regular_file(program, ignored) || ::access(program.c_str(), X_OK) != 0)
+        fail((programs.empty() ? "CONDUCTOR_PROGRAMS: " : "--programs: ") + folder +
+             " has no executable op-conductor");
+    return program.string();
 }
 
 }  // namespace conductor::bench

@@ -34,6 +34,12 @@ void print_table(const std::vector<Row>& rows);
 /// Where the build put the daemon: beside this program.
 [[nodiscard]] std::string daemon_program();
 
+/// The op-conductor in the folder `programs`, the value of --programs, or else in that of CONDUCTOR_PROGRAMS.
+/// Empty if no folder is named, or `none`. Exits if a named folder lacks the program.
+[[nodiscard]] std::string op_conductor_program(const std::string& programs);
+inline constexpr const char* without_op_conductor =
+    "op-conductor is not measured: name its folder with --programs DIR or CONDUCTOR_PROGRAMS";
+
 [[nodiscard]] std::vector<double> medians(const std::vector<Series>& series);
 
 }  // namespace conductor::bench
