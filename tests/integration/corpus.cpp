@@ -133,7 +133,7 @@ std::string summary(const NormalizedResponse& answer) {
 }
 
 DivergenceTable::DivergenceTable(std::string_view heading) {
-    std::ifstream in{checkout::sources() + "/docs/divergence.md"};
+    std::ifstream in{checkout::test_data() + "/differences.md"};
     REQUIRE(in.good());
     bool inside = false;
     for (std::string line; std::getline(in, line);) {

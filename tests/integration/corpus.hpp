@@ -1,5 +1,5 @@
 // Compares responses of conductord with recordings of op-conductor, ignoring the values that vary between runs:
-// hashes, numbers, ports and ids. docs/divergence.md must list exactly the remaining differences.
+// hashes, numbers, ports and ids. tests/data/differences.md must list exactly the remaining differences.
 #pragma once
 
 #include <iosfwd>
@@ -27,16 +27,17 @@ std::ostream& operator<<(std::ostream& out, const NormalizedResponse& answer);
 /// `version` is the version that the program reports.
 [[nodiscard]] NormalizedResponse comparable(const rpc::test::RawAnswer& answer, const std::string& version);
 [[nodiscard]] NormalizedResponse comparable(const rpc::test::Line& recorded, const std::string& version);
-/// The notation of docs/divergence.md: the status, then code and text of an error or the shape of a result.
+/// The notation of tests/data/differences.md: the status, then code and text of an error or the shape of a
+/// result.
 [[nodiscard]] std::string summary(const NormalizedResponse& answer);
 
 struct RecordedCase {
     std::string flavour, state, name;
 };
 
-/// A table of docs/divergence.md with the columns: case, one per mode of the daemon, reason. A case is `name`,
-/// `flavour/name` or `flavour/state/name`; a final `*` makes it a prefix. The first matching row counts. The
-/// cell `as recorded` allows no difference.
+/// A table of tests/data/differences.md with the columns: case, one per mode of the daemon, reason. A case is
+/// `name`, `flavour/name` or `flavour/state/name`; a final `*` makes it a prefix. The first matching row
+/// counts. The cell `as recorded` allows no difference.
 class DivergenceTable {
 public:
     explicit DivergenceTable(std::string_view heading);

@@ -25,8 +25,8 @@ std::string plain_value(const std::string& key, const std::string& value) {
     return value.substr(0, value.find('\n'));  // Base's fork appends a Go stack trace
 }
 
-/// The difference between a recorded line and the most similar one of the daemon, as docs/divergence.md lists
-/// it.
+/// The difference between a recorded line and the most similar one of the daemon, as tests/data/differences.md
+/// lists it.
 std::string nearest(const LogLine& recorded, const std::vector<LogLine>& actual) {
     std::string best{"absent"};
     for (const auto& line : actual) {

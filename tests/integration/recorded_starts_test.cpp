@@ -66,7 +66,7 @@ private:
     SilentPort taken_;
 };
 
-/// The result in the notation of docs/divergence.md, and the first line of a usage error.
+/// The result in the notation of tests/data/differences.md, and the first line of a usage error.
 struct StartOutcome {
     std::string text;
     std::string usage;

@@ -8,7 +8,6 @@
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/json_scan.hpp"
 #include "tests/support/checkout.hpp"
-#include "tests/support/pattern.hpp"
 #include "tests/unit/config/support.hpp"
 
 using namespace conductor;
@@ -105,18 +104,16 @@ struct Divergence {
     bool restored_by_compat{false};
 };
 
-// Rows of docs/divergence.md, section config, that name starts.
+// The rows of tests/data/differences.md, section config.
 std::map<std::string, Divergence> divergences() {
     std::map<std::string, Divergence> out;
-    std::ifstream in{conductor::checkout::sources() + "/docs/divergence.md"};
+    std::ifstream in{conductor::checkout::test_data() + "/differences.md"};
     bool in_section = false;
     for (std::string line; std::getline(in, line);) {
         if (line.starts_with("## ")) in_section = line == "## config";
-        if (!in_section || !line.starts_with("| ")) continue;
-        const auto starts = conductor::pattern::matches(line, R"(\(starts (.*?)\))");
-        if (starts.empty()) continue;
-        for (const auto& name : conductor::pattern::matches(starts[0].group, R"re("([^"]*)")re"))
-            out[name.group].restored_by_compat = line.ends_with("| `compat=go` |");
+        if (!in_section || !line.starts_with("| `")) continue;
+        const auto name = line.substr(3, line.find('`', 3) - 3);
+        out[name].restored_by_compat = line.find("| `as recorded` |") != std::string::npos;
     }
     return out;
 }
@@ -177,7 +174,7 @@ TEST_CASE("recorded starts end as op-conductor's did", "[config][recordings]") {
             continue;
         }
         used.insert(key);
-        CHECK(differs != "");  // or the line in docs/divergence.md is stale
+        CHECK(differs != "");  // or the line in tests/data/differences.md is stale
         if (known.at(key).restored_by_compat) {
             auto start = as_recorded(recorded);
             start.variable("COMPAT", "go");

@@ -1,5 +1,5 @@
 // Plays the events behind a recorded scrape of a real op-conductor and compares the two scrapes. Any
-// difference that docs/divergence.md does not list fails.
+// difference that tests/data/differences.md does not list fails.
 #include <catch2/catch.hpp>
 #include <cmath>
 #include <fstream>
@@ -49,7 +49,7 @@ const std::set<std::string> methods{"admin_sequencerActive",
 
 // The first column of the last table of the section: families (`go_*`) and labels.
 std::set<std::string> allowed_differences() {
-    std::ifstream page{checkout::sources() + "/docs/divergence.md"};
+    std::ifstream page{checkout::test_data() + "/differences.md"};
     std::set<std::string> rows;
     bool in_section = false;
     bool last_table = false;

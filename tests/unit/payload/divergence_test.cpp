@@ -1,5 +1,5 @@
-// docs/divergence.md must list exactly those recordings that op-conductor accepts and conductord rejects, each
-// under the rule that rejects it.
+// tests/data/differences.md must list exactly those recordings that op-conductor accepts and conductord
+// rejects, each under the rule that rejects it.
 #include <catch2/catch.hpp>
 #include <fstream>
 #include <map>
@@ -33,7 +33,7 @@ struct DivergencePage {
 };
 
 DivergencePage read_page() {
-    std::ifstream in{conductor::checkout::sources() + "/docs/divergence.md"};
+    std::ifstream in{conductor::checkout::test_data() + "/differences.md"};
     REQUIRE(in.is_open());
     DivergencePage page;
     bool in_section = false;

@@ -1,5 +1,6 @@
 // Replays recorded flows of op-conductor with the control policy and the real plugins, and compares the
-// requests to the nodes in order. Each additional or missing request must be listed in docs/divergence.md.
+// requests to the nodes in order. Each additional or missing request must be listed in
+// tests/data/differences.md.
 #include <algorithm>
 #include <map>
 

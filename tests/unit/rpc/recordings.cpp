@@ -178,7 +178,7 @@ bool AdmittedDifference::covers(std::string_view name) const {
 }
 
 std::vector<AdmittedDifference> admitted_differences(std::string_view heading) {
-    std::ifstream in{conductor::checkout::sources() + "/docs/divergence.md"};
+    std::ifstream in{conductor::checkout::test_data() + "/differences.md"};
     REQUIRE(in.good());
     std::vector<AdmittedDifference> out;
     bool inside = false;

@@ -1,4 +1,4 @@
-// Reads recorded exchanges with op-conductor, and the differences that docs/divergence.md lists.
+// Reads recorded exchanges with op-conductor, and the differences that tests/data/differences.md lists.
 #pragma once
 
 #include <optional>
@@ -37,7 +37,7 @@ private:
 /// Builds a body from pieces and their repeat counts.
 [[nodiscard]] std::string joined_parts(const json::RawValue& parts);
 
-/// One row of the table `Recorded answers that differ` of docs/divergence.md.
+/// One row of the table `Recorded answers that differ` of tests/data/differences.md.
 struct AdmittedDifference {
     std::string cases;     ///< the name of a case, or its beginning and a star
     std::string response;  ///< conductord's response: `status` or `status code message`

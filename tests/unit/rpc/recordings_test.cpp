@@ -1,5 +1,5 @@
 // Replays the recorded requests that need only one member, and compares status, header order and body with
-// op-conductor's responses. A difference fails unless docs/divergence.md lists it.
+// op-conductor's responses. A difference fails unless tests/data/differences.md lists it.
 #include <algorithm>
 #include <catch2/catch.hpp>
 #include <map>
@@ -54,7 +54,7 @@ Response from_recording(const Line& response) {
     return got;
 }
 
-// A response in the notation of docs/divergence.md.
+// A response in the notation of tests/data/differences.md.
 std::string summary(const Response& got) {
     auto text = std::to_string(got.status);
     const auto frame = json::first_value(got.body);
