@@ -1,12 +1,12 @@
 // The table of JSON-RPC methods. A method takes typed positional parameters and returns JSON text or an error,
 // directly or as a coroutine. It runs on a network thread. The table must not change once the server listens.
 //
-// To add a method, call MethodTable::add in one of these files, and list the method in
-// docs/design/rpc.md#methods:
+// To add a method, call MethodTable::add, and list the method in docs/design/rpc.md#methods. Call it in
 // - conductor_methods.cpp if it reads state that any thread may read,
 // - status_methods.cpp if it reads state of the core thread,
-// - operator_methods.cpp if it changes state.
-// core/daemon/daemon_rpc.cpp builds the table.
+// - operator_methods.cpp if it changes state,
+// - the module that serves it, if that is outside core/conductor, such as core/tools/diagnostics.
+// core/daemon/daemon_rpc.cpp builds the table, and adds the methods that need several parts of the daemon.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
