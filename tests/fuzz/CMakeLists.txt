@@ -43,4 +43,5 @@ conductor_fuzz(log_entry SOURCES log_entry.cpp LINK conductor_fuzz_bounds conduc
 conductor_fuzz(rpc_frame SOURCES rpc_frame.cpp LINK conductor_fuzz_bounds conductor_wire)
 conductor_fuzz(segment_recovery SOURCES segment_recovery.cpp LINK conductor_fuzz_crash_files)
 conductor_fuzz(ssz_envelope SOURCES ssz_envelope.cpp LINK conductor_payload)
+conductor_fuzz(url SOURCES url.cpp LINK conductor_config conductor_http)
 conductor_fuzz(vote_file SOURCES vote_file.cpp LINK conductor_fuzz_crash_files)

@@ -6,7 +6,10 @@
 #include <cstdint>
 
 #include "core/conductor/config/raw_value.hpp"
+#include "core/lib/base/go_text.hpp"
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
 
 namespace conductor::config {
 namespace {
@@ -24,13 +27,11 @@ bool is_host(std::string_view host) {
     });
 }
 
-// Checks the part of a URL that follows `://`.
-bool has_host_and_port(std::string_view rest) {
-    const auto authority = rest.substr(0, rest.find_first_of("/?#"));
-    const auto place = authority.substr(authority.rfind('@') + 1);  // npos + 1 is 0
-    const auto colon = place.find(':', place.starts_with('[') ? place.find(']') : 0);
-    const auto port = colon == std::string_view::npos ? std::string_view{} : place.substr(colon + 1);
-    return is_host(place.substr(0, colon)) && (port.empty() || text::to_integer<std::uint16_t>(port) > 0);
+// The faults that the form `HOST:PORT` does not explain.
+std::string explanation(UrlFault fault) {
+    const bool hidden =
+        fault == UrlFault::ambiguous || fault == UrlFault::bad_escape || fault == UrlFault::not_ascii;
+    return hidden ? text::concat(": ", conductor::to_text(fault)) : "";
 }
 
 }  // namespace
@@ -38,22 +39,27 @@ bool has_host_and_port(std::string_view rest) {
 std::string url_error(std::string_view url, const std::string& scheme) {
     // Also recognizes a mistyped separator, as in `http:/host` and `http//host`.
     const auto slash = url.find('/');
-    const bool separated = slash != std::string_view::npos && slash > 0 &&
+    const bool separated = slash != std::string_view::npos && slash > 0 && url.find(':') >= slash - 1 &&
                            (url[slash - 1] == ':' || url.substr(slash).starts_with("//"));
     const auto written = separated ? text::lower(url.substr(0, url.find_first_not_of('/', slash))) : "";
     const auto rest = url.substr(written.size());
-    // A password may contain an unescaped `/`, `?` or `#`.
-    const bool valid = (has_host_and_port(rest) || has_host_and_port(rest.substr(rest.rfind('@') + 1))) &&
-                       rest.find_first_of(" \t\r\n") == std::string_view::npos &&
+    // The rest is parsed and masked behind a correct scheme, so that a mistyped one does not expose a password.
+    constexpr std::string_view correct = "http://";
+    const auto corrected = text::concat(correct, rest);
+    const auto parts = parse_url(corrected);
+    const auto masked = masked_url(corrected).substr(correct.size());
+    const auto quoted = go_quote(text::concat(url.substr(0, written.size()), masked));
+    // A second `://` before the query means that a list was given.
+    const bool valid = parts.fault == UrlFault::none && is_host(parts.host) &&
                        rest.substr(0, rest.find('?')).find("://") == std::string_view::npos;
     if (written == "http://" || written == "https://" || written == scheme + "://" ||
         written == scheme + "s://")
-        return valid ? "" : quoted_value(url) + " is not of the form " + written + "HOST:PORT";
+        return valid ? "" : quoted + " is not of the form " + written + "HOST:PORT" + explanation(parts.fault);
     const bool tls = written.starts_with("https") || written.starts_with("wss");
-    const auto meant = scheme + (tls ? "s://" : "://") + std::string{rest};
-    return quoted_value(url) + " must begin with " + scheme + ":// or " + scheme + "s://" +
+    const auto meant = go_quote(scheme + (tls ? "s://" : "://") + masked);
+    return quoted + " must begin with " + scheme + ":// or " + scheme + "s://" +
            (valid && !text::to_integer<int>(rest)
-                ? "; did you mean " + std::string{text::trim(quoted_value(meant), "\"")} + "?"
+                ? text::concat("; did you mean ", text::trim(meant, "\""), "?")
                 : "");
 }
 

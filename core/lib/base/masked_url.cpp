@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
 
 namespace conductor {
 namespace {
@@ -19,36 +20,37 @@ std::string masked_query(std::string_view query) {
     return text::join(pairs, "&");
 }
 
+// The first word of a list or message. A password may contain a delimiter, so a URL extends to the last `@`
+// before the next URL.
+std::string_view first_word(std::string_view text) {
+    constexpr std::string_view delimiters = " ,\"'\t\n";
+    const auto word = text.substr(0, text.find_first_of(delimiters));
+    if (word.find("://") == std::string_view::npos) return word;
+    const auto next = text.find("://", word.size());
+    const auto own =
+        next == std::string_view::npos ? text : text.substr(0, text.find_last_of(delimiters, next));
+    const auto at = own.rfind('@');
+    return at == std::string_view::npos ? word : text.substr(0, text.find_first_of(delimiters, at));
+}
+
 }  // namespace
 
 std::string masked_url(std::string_view url) {
-    const auto scheme = url.find("://");
-    if (scheme == std::string_view::npos) return std::string{url};
-    const auto authority = scheme + 3;
-    auto end = url.find_first_of("/?#", authority);
-    // A password may contain an unescaped `/`, `?` or `#`, so the last `@` ends the credentials.
-    const auto at = url.rfind('@');
-    const bool credentials = at != std::string_view::npos && at >= authority;
-    auto rest = url.substr(authority);
-    std::string out{url.substr(0, authority)};
-    if (credentials && (end == std::string_view::npos || at < end || url.find(':', authority) < end)) {
-        out += mask;
-        out += '@';
-        rest = url.substr(at + 1);
-    }
-    const auto query = rest.find('?');
-    out += rest.substr(0, query);
-    if (query == std::string_view::npos) return out;
-    const auto fragment = std::min(rest.find('#', query), rest.size());
-    return out + '?' + masked_query(rest.substr(query + 1, fragment - query - 1)) +
-           std::string{rest.substr(fragment)};
+    const auto parts = parse_url(url);
+    if (parts.fault == UrlFault::no_scheme) return std::string{url};
+    auto out = text::concat(parts.scheme, "://");
+    if (parts.fault == UrlFault::ambiguous) return text::concat(out, mask);
+    if (parts.user_info) out.append(mask).append("@");
+    out.append(parts.place).append(parts.path);
+    if (parts.query) out.append("?").append(masked_query(*parts.query));
+    out.append(parts.fragment);
+    return out;
 }
 
 std::string masked_urls(std::string_view text) {
-    constexpr std::string_view delimiters = " ,\"'\t\n";
     std::string out;
     while (!text.empty()) {
-        const auto word = text.substr(0, text.find_first_of(delimiters));
+        const auto word = first_word(text);
         const auto scheme = word.find("://");
         // In `id=http://…`, the text before the scheme is a name and is kept.
         const auto start =

@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/lib/base/url.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/connect.hpp"
 #include "core/lib/runtime/deadline.hpp"
@@ -36,14 +38,13 @@ asio::awaitable<void> look_up(const http::Url& url, Result<Endpoints>& found) {
 }  // namespace
 
 Result<http::Endpoint, ErrorText> read_builder_url(const std::string& url, const std::string& ca) {
-    const auto scheme = text::lower(url.substr(0, url.find("://")));
+    const auto parts = parse_url(url);
+    const auto scheme = text::lower(parts.scheme);
     if (scheme != "ws" && scheme != "wss") return http::read_endpoint(url, ca);
-    auto endpoint = http::read_endpoint("http" + url.substr(2), ca);
-    if (endpoint) return endpoint;
-    auto error = endpoint.error();
-    // The error quotes the URL. Show the scheme that the user wrote.
-    if (const auto at = error.text.find("\"http"); at != std::string::npos) error.text.replace(at + 1, 4, "ws");
-    return error;
+    // The error must show the scheme that the user wrote.
+    if (parts.fault != UrlFault::none)
+        return ErrorText{text::concat("URL \"", masked_url(url), "\": ", conductor::to_text(parts.fault))};
+    return http::read_endpoint("http" + url.substr(2), ca);
 }
 
 BuilderLink::BuilderLink(BuilderOptions options, Server& server, IsLeader is_leader, metrics::Metrics& metrics)

@@ -91,6 +91,9 @@ TEST_CASE("credentials in a URL are masked, the rest stays", "[base]") {
     CHECK(masked_url("https://u:p/a?b#c@host/p") == "https://xxxxx@host/p");
     CHECK(masked_url("https://host/p?secret#frag") == "https://host/p?xxxxx#frag");
     CHECK(masked_url("https://host/a@b") == "https://host/a@b");
+    CHECK(masked_url("https://token@host/a@b") == "https://xxxxx@host/a@b");
+    CHECK(masked_url("http://user:123/x@node:8545") == "http://xxxxx");
+    CHECK(masked_urls("a=http://u:p,a's s@h:1,b=http://h:2") == "a=http://xxxxx@h:1,b=http://h:2");
     CHECK(masked_url("seq-1:50050") == "seq-1:50050");
     CHECK(masked_urls("a=http://u:p@h:1,b=http://h:2") == "a=http://xxxxx@h:1,b=http://h:2");
     CHECK(masked_urls("dial \"http://u:p@h:1\": refused") == "dial \"http://xxxxx@h:1\": refused");

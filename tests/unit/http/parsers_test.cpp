@@ -141,7 +141,10 @@ TEST_CASE("user and password of a URL become the Authorization field", "[runtime
         {"http://a@node:1", "Basic YTo="},
         {"http://a:b@c@node:1", "Basic YTpiQGM="},
         {"http://ab:c:d@node:1", "Basic YWI6Yzpk"},
-        {"http://node:1/a@b", ""},
+        {"http://node:1/a%40b", ""},
+        {"http://user:pa/ss@node:1", "Basic dXNlcjpwYS9zcw=="},
+        {"http://user:pa#ss@node:1", "Basic dXNlcjpwYSNzcw=="},
+        {"http://user:p\xc3\xa4ss@node:1", "Basic dXNlcjpww6Rzcw=="},
     }));
     const auto url = read_url(text);
     INFO(text);
@@ -166,6 +169,10 @@ TEST_CASE("an invalid URL is rejected with the reason and without its password",
         {"http://node/a\r\nHost: x", "control character"},
         {"http://user:secret%@node", "invalid %-escape"},
         {"http://user:secret%1g@node", "invalid %-escape"},
+        {"http://user:123/secret@node:8545", "unclear where the host begins"},
+        {"http://user:p@secret/x@node:8545", "unclear where the host begins"},
+        {"http://node:1/?key=a@secret", "unclear where the host begins"},
+        {"http://user:secret@node/\xc3\xa4", "outside ASCII"},
         {"http://user:secret@", "host is missing"},
     }));
     const auto url = read_url(text);
