@@ -19,7 +19,7 @@ bool is_audited(const rpc::CallRecord& record) {
 void log_set_max_da_size(const rpc::CallRecord& record) {
     if (!record.error_code) {
         logging::debug("successfully proxied miner_setMaxDASize call");
-    } else if (record.error.starts_with("Post \"")) {
+    } else if (record.call_lost) {
         logging::warn("proxy miner_setMaxDASize call failed", {{"err", record.error}});
     } else {
         logging::debug("proxy miner_setMaxDASize call returned an RPC error", {{"err", record.error}});

@@ -219,6 +219,7 @@ TEST_CASE("members that all return under new addresses are not ready and name bo
     REQUIRE(ready.has_value());
     CHECK(ready->status == 503);
     CHECK_THAT(ready->body, Contains("listed as " + listed + ", advertises " + first.raft_address()));
+    CHECK(report_of(first).address_moved);
 }
 
 TEST_CASE("a member that is listed under another name for its address is ready", "[operating]") {

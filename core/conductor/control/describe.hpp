@@ -36,12 +36,25 @@ struct LogField {
     }
 };
 
+/// The step of a change of leadership that a log line reports. The history of leadership is built from these.
+enum class Milestone : std::uint8_t {
+    none,
+    health_changed,
+    start_given_up,  ///< a transfer follows
+    transfer_begun,
+    leadership_lost,
+    sequencer_stopped,
+    sequencer_started,
+};
+
 /// One log line. `event` is its stable key (docs/log-events.md), or empty.
 struct Line {
     Level level{Level::info};
     const char* message{""};
     const char* event{""};
     std::vector<LogField> fields;
+    Milestone milestone{Milestone::none};
+    std::string cause{};  ///< for Milestone::start_given_up: why the start failed
 };
 
 enum class Counter : std::uint8_t {

@@ -44,7 +44,11 @@ void HandOverRun::leadership_lost() {
 HandOverStep HandOverRun::begin_transfer() {
     HandOverStep step;
     transfer_ = Part::running;
-    step.lines.push_back({Level::info, "transferring leadership", "lead_transfer", {{"server", self_.text()}}});
+    step.lines.push_back({Level::info,
+                          "transferring leadership",
+                          "lead_transfer",
+                          {{"server", self_.text()}},
+                          Milestone::transfer_begun});
     if (ranked_)
         try_next(step);
     else

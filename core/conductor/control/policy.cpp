@@ -70,6 +70,7 @@ void Policy::leadership_lost() {
     reset_backoff();
     log(Level::info, "Leadership status changed", "leader_lost",
         {{"server", settings_.self.text()}, {"leader", false}, {"term", s_.term.value()}});
+    mark(Milestone::leadership_lost);
     start_.reset();
     start_failure_.reset();
     start_failing_since_.reset();
@@ -125,9 +126,11 @@ void Policy::on(const HealthReported& event) {
     if (!event.health.healthy)
         log(Level::error, "Sequencer is unhealthy", "unhealthy",
             {{"server", settings_.self.text()}, {"err", event.health.text}});
-    if (event.health.healthy != before.healthy)
+    if (event.health.healthy != before.healthy) {
         log(Level::info, "Health state changed", "health_changed",
             {{"old", before.healthy}, {"new", event.health.healthy}});
+        mark(Milestone::health_changed);
+    }
     if (event.health.healthy) {
         s_.transfer_failed = s_.wait_is_over = false;
         s_.waiting_since.reset();

@@ -201,6 +201,8 @@ private:
     void action_succeeded();
     void action_failed(const std::string& error, const char* action, const char* reason);
     void log(Level level, const char* message, const char* event, std::vector<LogField> fields);
+    /// Marks the line that was logged last.
+    void mark(Milestone milestone, std::string cause = {});
     void log_step(const char* message, const char* event);
     void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }

@@ -97,6 +97,11 @@ void Policy::log(Level level, const char* message, const char* event, std::vecto
     out_.lines.push_back({level, message, event, std::move(fields)});
 }
 
+void Policy::mark(Milestone milestone, std::string cause) {
+    out_.lines.back().milestone = milestone;
+    out_.lines.back().cause = std::move(cause);
+}
+
 void Policy::log_step(const char* message, const char* event) {
     const auto loop_state = s_.loop_state();
     log(Level::info, message, event,

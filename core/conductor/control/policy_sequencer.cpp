@@ -46,6 +46,7 @@ std::string Policy::note_stop(const Answer& answer) {
     else
         log(Level::info, "stopped sequencer", "seq_stop_ok",
             {{"latestHead", to_hex(done->head.value_or(BlockHash{}))}});
+    mark(Milestone::sequencer_stopped);
     return {};
 }
 
@@ -71,6 +72,7 @@ void Policy::carry_out(StartStep step) {
     if (!start_failing_since_) start_failing_since_ = now_;
     log(Level::warn, "another voter should lead", "lead_handed_on",
         {{"why", std::string{name_of(hand_over.because.why)}}, {"err", hand_over.because.text}});
+    mark(Milestone::start_given_up, hand_over.because.text);
     begin_hand_over(Cause::policy, hand_over.targets);
 }
 
@@ -88,6 +90,7 @@ void Policy::started(const Started& started) {
     else
         log(Level::info, "started sequencer", "seq_start_ok",
             {{"head", to_hex(started.head)}, {"term", s_.term.value()}});
+    mark(Milestone::sequencer_started);
     action_succeeded();
 }
 
@@ -106,6 +109,7 @@ void Policy::refused(const StartFailure& refusal) {
         return action_failed(refusal.text, "start", name_of(refusal.why));
     log(Level::error, "failed to start sequencer, transferring leadership instead", "seq_start_failed",
         {{"server", settings_.self.text()}, {"err", refusal.text}});
+    mark(Milestone::start_given_up, refusal.text);
     begin_hand_over(Cause::unhealthy);
 }
 

@@ -88,6 +88,7 @@ RpcResponse Dispatcher::respond(CallRecord record, const Result<Answer>& answer,
         error = answer ? answer->error() : timed_out();
         record.error_code = error.code;
         record.error = error.message;
+        record.call_lost = error.call_lost;
         if (!record.notification) response.body = error_text(record.id, error);
     }
     record.took = now() - started;

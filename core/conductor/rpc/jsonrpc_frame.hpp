@@ -17,6 +17,7 @@ struct RpcError {
     int code{0};
     std::string message;
     std::string data;
+    bool call_lost{false};  ///< a proxied call got no response; not sent to the client
     friend bool operator==(const RpcError&, const RpcError&) = default;
 };
 

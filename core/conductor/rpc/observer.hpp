@@ -28,6 +28,7 @@ struct CallRecord {
     std::size_t result_bytes{0};
     std::optional<int> error_code;
     bool notification{false};
+    bool call_lost{false};  ///< see RpcError
 };
 
 enum class CommitVia : std::uint8_t { json, binary };

@@ -26,6 +26,10 @@ std::string Readiness::address_mismatch() const {
     return "listed as " + *address + ", advertises " + advertised_;
 }
 
+bool Readiness::address_moved() const {
+    return cluster_.not_ready().empty() && leader().id != self_ && !address_mismatch().empty();
+}
+
 std::string Readiness::not_ready() const {
     if (auto reason = cluster_.not_ready(); !reason.empty()) return reason;
     if (!listed())

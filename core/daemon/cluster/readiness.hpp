@@ -28,6 +28,8 @@ public:
     [[nodiscard]] std::optional<std::string> listed() const;
     /// `listed as A, advertises B`; empty if both are equal or a leader has reached this member.
     [[nodiscard]] std::string address_mismatch() const;
+    /// The mismatch is the reason that not_ready() gives.
+    [[nodiscard]] bool address_moved() const;
 
     [[nodiscard]] bool holds_lease() const override { return cluster_.holds_lease(); }
     [[nodiscard]] control::LeaderView leader() const override { return cluster_.leader(); }

@@ -48,6 +48,52 @@ std::string start_error_text(const control::StartFailure& failure) {
     return failure.text + " (" + name_of(failure.why) + (members.empty() ? "" : ":" + members) + ")";
 }
 
+cluster_view::StartReason reported_reason(control::StartRefusal why) {
+    using From = control::StartRefusal;
+    using To = cluster_view::StartReason;
+    switch (why) {
+        case From::unconfirmed:
+            return To::unconfirmed;
+        case From::no_first_poll:
+            return To::no_first_poll;
+        case From::peer_overridden:
+            return To::peer_overridden;
+        case From::peer_active:
+            return To::peer_active;
+        case From::peer_ahead:
+            return To::peer_ahead;
+        case From::no_unsafe_head:
+            return To::no_unsafe_head;
+        case From::head_unreadable:
+            return To::head_unreadable;
+        case From::behind:
+            return To::behind;
+        case From::not_inserted:
+            return To::not_inserted;
+        case From::post_failed:
+            return To::post_failed;
+        case From::post_too_large:
+            return To::post_too_large;
+        case From::payload_corrupt:
+            return To::payload_corrupt;
+        case From::fork:
+            return To::fork;
+        case From::payload_unavailable:
+            return To::payload_unavailable;
+        case From::commit_failed:
+            return To::commit_failed;
+        case From::start_failed:
+            return To::start_failed;
+    }
+    return To::unknown;
+}
+
+cluster_view::StartObstacle reported_obstacle(const control::StartFailure& failure) {
+    cluster_view::StartObstacle out{reported_reason(failure.why)};
+    for (const auto& id : failure.blocked_by) out.members.push_back(id.text());
+    return out;
+}
+
 /// `healthy, 3 ms`: the effective status and the duration of the last run.
 std::string state_of(const control::CheckReport& report) {
     std::string out{control::to_text(report.status)};
@@ -168,6 +214,7 @@ cluster_view::Report ControlRuntime::report_with(const peer_status::Status& stat
                                peers_.rpc_url(server.id)});
     out.membership_version = membership.version.value();
     out.not_ready = control_loop_.stopped() ? "stopped" : readiness_.not_ready();
+    out.address_moved = !control_loop_.stopped() && readiness_.address_moved();
 
     out.health = to_text(status.health);
     out.health_reason = failing_gates(control_loop_);
@@ -177,7 +224,10 @@ cluster_view::Report ControlRuntime::report_with(const peer_status::Status& stat
         out.sequencing = situation.sequencing();
     out.publishes_unstored = reminders_.publishes_unstored();
     const auto& failure = control_loop_.policy().start_refusal();
-    if (failure && situation.active != control::Active::yes) out.start_error = start_error_text(*failure);
+    if (failure && situation.active != control::Active::yes) {
+        out.start_obstacle = reported_obstacle(*failure);
+        out.start_error = start_error_text(*failure);
+    }
     out.head = reported_block(status.head);
     out.stored_head = reported_block(stored_head());
 

@@ -79,9 +79,7 @@ public:
     boost::asio::awaitable<void> stop();
 
 private:
-    [[nodiscard]] bool raft_runs() const {
-        return raft_node_ != nullptr && raft_node_->not_ready() != "starting";
-    }
+    [[nodiscard]] bool raft_runs() const { return raft_node_ != nullptr && raft_node_->started(); }
     [[nodiscard]] cluster_view::Event event_stamp() const;
     [[nodiscard]] cluster_view::Report report_with(const peer_status::Status& status) const;
     [[nodiscard]] peer_status::Status status_with(const std::optional<peer_status::Head>& el_head) const;

@@ -1,19 +1,10 @@
 #include "core/daemon/operator/leadership_history.hpp"
 
 #include <algorithm>
-#include <string_view>
 
 namespace conductor::daemon {
 
 namespace {
-
-std::string error_of_line(const control::Line& line) {
-    for (const auto& fact : line.fields) {
-        const auto* value = std::get_if<std::string>(&fact.value);
-        if (value != nullptr && std::string_view{fact.key} == "err") return *value;
-    }
-    return {};
-}
 
 std::string reason_to_give_up(const control::Situation& situation) {
     if (situation.stopping) return "the conductor is shutting down";
@@ -56,20 +47,27 @@ void LeadershipHistory::operator_transfer(const ServerId& target) {
 }
 
 void LeadershipHistory::observe(const control::Line& line, const control::Situation& situation) {
-    const std::string_view event{line.event};
+    using enum control::Milestone;
     const auto& health = situation.health;
-    if (event == "health_changed" && situation.leads && !health.healthy) {
-        add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
-    } else if (event == "lead_handed_on" || event == "seq_start_failed") {
-        start_error_ = error_of_line(line);
-    } else if (event == "lead_transfer") {
-        add("transfer", start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}));
-    } else if (event == "leader_lost") {
-        start_error_.clear();
-    } else if (event == "seq_stop_ok") {
-        add("sequencer_stopped", reason_to_give_up(situation));
-    } else if (event == "seq_start_ok") {
-        add("sequencer_started", {});
+    switch (line.milestone) {
+        case none:
+            return;
+        case health_changed:
+            if (situation.leads && !health.healthy)
+                add("unhealthy", health.detail.empty() ? health.text : health.text + ": " + health.detail);
+            return;
+        case start_given_up:
+            start_error_ = line.cause;
+            return;
+        case transfer_begun:
+            return add("transfer",
+                       start_error_.empty() ? reason_to_give_up(situation) : std::exchange(start_error_, {}));
+        case leadership_lost:
+            return start_error_.clear();
+        case sequencer_stopped:
+            return add("sequencer_stopped", reason_to_give_up(situation));
+        case sequencer_started:
+            return add("sequencer_started", {});
     }
 }
 

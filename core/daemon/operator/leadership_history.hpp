@@ -28,7 +28,7 @@ public:
     void leader_changed(const ServerId& leader, Duration silence = {});
     /// An empty `target` means that Raft chooses.
     void operator_transfer(const ServerId& target);
-    /// Records the log lines of the control loop that belong to a change of leadership.
+    /// Records the milestone of a log line of the control loop, if it has one.
     void observe(const control::Line& line, const control::Situation& situation);
 
     /// Oldest first.

@@ -84,7 +84,7 @@ void StoreOpener::remove_unused_directory() {
     // This process may still hold the lock, through a store that was opened and never used.
     const auto lock = storage::lock_directory(files_, options_.directory);
     if (!lock && lock.error().code == storage::StoreErrc::locked &&
-        !lock.error().text.ends_with("(pid " + std::to_string(files_.owner()) + ")"))
+        !storage::lock_names_this_process(files_, options_.directory))
         return;
     // After the rename such a store cannot create further spares, and a crash cannot leave half a directory.
     const auto discarded = options_.directory + ".discarded";

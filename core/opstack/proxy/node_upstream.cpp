@@ -18,7 +18,7 @@ RpcError error_of(const http::RpcFailure& failure, const http::Endpoint& node) {
         return {std::in_range<int>(failure.code) ? static_cast<int>(failure.code) : code::application,
                 failure.message, failure.data};
     if (failure.kind == Kind::transport)  // the format of Go's url.Error
-        return application_error("Post " + go_quote(node.shown()) + ": " + failure.message);
+        return {code::application, "Post " + go_quote(node.shown()) + ": " + failure.message, {}, true};
     return application_error(failure.message);
 }
 

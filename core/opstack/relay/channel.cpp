@@ -147,7 +147,7 @@ Channel::Step Channel::write_step() {
         unwritten_.remove_prefix(socket_.write_some(asio::buffer(unwritten_), error));
     if (!error) return Step::done;
     if (error == asio::error::would_block) return Step::wants_write;
-    close(write_failed + error.message());
+    close("write: " + error.message(), CloseCause::write_failed);
     return Step::broken;
 }
 
@@ -175,13 +175,14 @@ void Channel::flush() {
     if (lingering_) socket_.shutdown(tcp::socket::shutdown_send, ignored);
 }
 
-void Channel::close_after(Duration limit, const char* why) {
+void Channel::close_after(Duration limit, const char* why, CloseCause cause) {
     awaits_pong_ = false;
     deadline_.expires_after(limit);
-    deadline_.async_wait([weak = weak_from_this(), why](const error_code& error) {
+    deadline_.async_wait([weak = weak_from_this(), why, cause](const error_code& error) {
         const auto self = weak.lock();
         // The deadline may have been moved after this handler was queued.
-        if (self && !error && self->deadline_.expiry() <= std::chrono::steady_clock::now()) self->close(why);
+        if (self && !error && self->deadline_.expiry() <= std::chrono::steady_clock::now())
+            self->close(why, cause);
     });
 }
 
@@ -197,7 +198,8 @@ void Channel::schedule_ping(const KeepAlive& times, bool masked) {
         const auto self = weak.lock();
         if (error || !self || self->ending_) return;
         if (!self->awaits_pong_) {
-            self->close_after(times.pong_timeout, pong_missing);
+            self->close_after(times.pong_timeout, "no response to a ping within websocket.pong-timeout",
+                              CloseCause::pong_missing);
             self->awaits_pong_ = true;
             self->send_control(control_frame(Opcode::ping, {}, masked));
         }
@@ -220,9 +222,10 @@ asio::awaitable<void> Channel::linger() {
     close("connection closed");
 }
 
-void Channel::close(const std::string& why) {
+void Channel::close(const std::string& why, CloseCause cause) {
     if (!socket_.is_open()) return;
     close_reason_ = why;
+    close_cause_ = cause;
     ending_ = true;
     error_code ignored;
     // Reset the connection of a peer that does not read, or the kernel keeps its unsent bytes for minutes.

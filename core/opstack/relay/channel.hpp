@@ -24,9 +24,8 @@ struct Delivery {
     std::size_t bytes{0};
 };
 
-/// Two values of Channel::close_reason() that have log lines of their own. The second is a prefix.
-inline constexpr const char* pong_missing = "no response to a ping within websocket.pong-timeout";
-inline constexpr const char* write_failed = "write: ";
+/// The ends of a channel that have log lines of their own.
+enum class CloseCause : std::uint8_t { other, pong_missing, write_failed };
 
 class Channel : public std::enable_shared_from_this<Channel> {
 public:
@@ -54,17 +53,18 @@ public:
     void discard_waiting();
 
     /// Closes the channel after `limit`, unless keep_alive() is called first.
-    void close_after(Duration limit, const char* why);
+    void close_after(Duration limit, const char* why, CloseCause cause = CloseCause::other);
     /// Sends pings from now on, and closes the channel if the peer stays silent after one.
     void keep_alive(const KeepAlive& times, bool masked);
     /// After send_last(), discards input until the peer closes. Closing a socket with unread input resets the
     /// connection, and the peer would lose the last bytes.
     boost::asio::awaitable<void> linger();
-    void close(const std::string& why);
+    void close(const std::string& why, CloseCause cause = CloseCause::other);
 
     [[nodiscard]] bool ending() const { return ending_; }
     /// The reason that was given to close(); empty while the channel is open.
     [[nodiscard]] const std::string& close_reason() const { return close_reason_; }
+    [[nodiscard]] CloseCause close_cause() const { return close_cause_; }
 
 private:
     using Step = TlsSession::Step;
@@ -91,6 +91,7 @@ private:
     std::size_t waiting_{0};
     std::size_t waiting_bytes_{0};
     std::string close_reason_;
+    CloseCause close_cause_{CloseCause::other};
     bool blocked_{false};  ///< flush() waits for the socket
     bool awaits_pong_{false};
     bool ending_{false};

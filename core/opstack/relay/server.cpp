@@ -172,10 +172,10 @@ asio::awaitable<void> Server::stream_to(Connection& client) {
         const auto size = co_await client.socket.read_some(ignored);
         open = size.has_value();
     }
-    const auto why = client.socket.error();
-    if (client.subscribed && (why == pong_missing || why.starts_with(write_failed)))
-        logging::warn(why == pong_missing ? "Ping error" : "Error writing to client",
-                      {{"remote", remote_text(client.remote)}, {"err", why}});
+    const auto cause = client.socket.channel().close_cause();
+    if (client.subscribed && cause != CloseCause::other)
+        logging::warn(cause == CloseCause::pong_missing ? "Ping error" : "Error writing to client",
+                      {{"remote", remote_text(client.remote)}, {"err", client.socket.error()}});
     release(client);
 }
 

@@ -5,6 +5,14 @@
 
 namespace conductor::cluster_view {
 
+/// Why a member has no report.
+enum class NoReport : std::uint8_t {
+    other,  ///< also if it has one
+    timed_out,
+    no_conductor,  ///< another kind of server responds at its address
+    other_id,      ///< a conductor with another id responds at its address
+};
+
 struct Member {
     std::string id{};
     std::string rpc{};      ///< URL at which it was asked, without credentials; empty: none is known
@@ -13,7 +21,9 @@ struct Member {
     bool voter{false};
     bool conductord{false};          ///< it answers `conductor_status`; op-conductor does not
     std::optional<Report> report{};  ///< empty: no usable response
-    std::string error{};             ///< why there is no report
+    std::string error{};             ///< why there is no report, only for display
+    NoReport cause{NoReport::other};
+    std::string found_id{};  ///< for NoReport::other_id
 };
 
 struct Cluster {

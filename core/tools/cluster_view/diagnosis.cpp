@@ -15,8 +15,13 @@ std::string ids_of(const Members& members) {
 }
 
 bool has_moved(const Report& report) {
-    return report.not_ready.starts_with("listed as ");
+    return report.address_moved;
 }
+
+// The advice for a problem whose cause the reports do not show.
+struct AskDoctor {
+    std::string preface{};
+};
 
 class Diagnosis {
 public:
@@ -52,12 +57,23 @@ private:
     static constexpr bool critical = true;
     static constexpr bool warning = false;
 
-    void add(bool severity, std::string code, const Member* member, const std::string& text,
-             const std::string& fix) {
+    Problem& add_problem(bool severity, std::string code, const Member* member, const std::string& text,
+                         const std::string& fix) {
         const auto place =
             severity == critical ? std::ranges::find(problems_, warning, &Problem::critical) : problems_.end();
-        problems_.insert(place, {severity, std::move(code), member != nullptr ? member->id : "",
-                                 printable(text), printable(fix)});
+        return *problems_.insert(place, {severity, std::move(code), member != nullptr ? member->id : "",
+                                         printable(text), printable(fix)});
+    }
+
+    void add(bool severity, std::string code, const Member* member, const std::string& text,
+             const std::string& fix) {
+        add_problem(severity, std::move(code), member, text, fix);
+    }
+
+    void add(bool severity, std::string code, const Member* member, const std::string& text,
+             const AskDoctor& fix) {
+        add_problem(severity, std::move(code), member, text, fix.preface + "conductorctl doctor").needs_doctor =
+            true;
     }
 
     Members select(bool (*wanted)(const Report&)) const {
@@ -113,7 +129,7 @@ private:
         if (cluster_.responding_voters() >= cluster_.quorum())
             return add(critical, "no_leader", nullptr,
                        "The cluster has no leader, although a majority of its voters responds.",
-                       "An election takes a few seconds. If this lasts: conductorctl doctor");
+                       AskDoctor{"An election takes a few seconds. If this lasts: "});
         const auto* newest = *std::ranges::min_element(responding_, {}, [this](const Member* member) {
             return cluster_.lag(*member).value_or(UINT64_MAX);
         });
@@ -163,16 +179,22 @@ private:
         add(critical, "no_sequencer", leader_,
             "The leader " + id + " does not produce blocks" +
                 (report.start_error.empty() ? "." : ": " + report.start_error),
-            fix_for_start(report.start_error));
+            fix_for_start(report));
     }
 
-    // The first two errors would stop the next leader as well.
-    [[nodiscard]] std::string fix_for_start(const std::string& error) const {
-        if (error.find("no unsafe head") != std::string::npos)
-            return "If no silent voter sequences or has newer blocks: conductorctl waive-peer-check";
+    // An empty log without the voters' consent, or a head that differs from the replicated one, would stop the
+    // next leader as well.
+    [[nodiscard]] std::string fix_for_start(const Report& report) const {
+        using enum StartReason;
+        const auto reason = report.start_obstacle ? report.start_obstacle->reason : unknown;
+        const bool log_empty =
+            reason == no_unsafe_head || reason == peer_active || (reason == peer_ahead && !report.stored_head);
+        const bool mismatch =
+            reason == behind || reason == not_inserted || reason == post_too_large || reason == fork;
+        if (log_empty) return "If no silent voter sequences or has newer blocks: conductorctl waive-peer-check";
         const auto* next = successor();
-        const bool same_head = next == nullptr || next->report->head == leader_->report->head;
-        if (same_head && error.find("unsafe head mismatch") != std::string::npos)
+        const bool same_head = next == nullptr || next->report->head == report.head;
+        if (same_head && mismatch)
             return "Let the node sync. If its branch is the right one after a reorganisation: conductorctl "
                    "reset-head";
         return next != nullptr ? command_for("transfer --to", next->id) : command_for("health", leader_->id);
@@ -202,12 +224,13 @@ private:
             if (cluster_.voters() > 0 && !report.leader)
                 add(warning, "not_a_member", &member, member.id + " is not a member of the cluster.", add_it);
         } else if (!report.not_ready.empty()) {
-            std::string fix = "conductorctl doctor";
-            if (has_moved(report)) fix = leader_ != nullptr ? add_it : "Give it the listed address again.";
-            add(warning, "not_ready", &member, member.id + " is not ready: " + report.not_ready, fix);
+            const auto text = member.id + " is not ready: " + report.not_ready;
+            if (!has_moved(report)) return add(warning, "not_ready", &member, text, AskDoctor{});
+            add(warning, "not_ready", &member, text,
+                leader_ != nullptr ? add_it : "Give it the listed address again.");
         } else if (leader_ != nullptr && &member != leader_ && report.leader_id.empty() && !report.overridden) {
             add(warning, "cut_off", &member, member.id + " has no contact with the leader " + leader_->id + ".",
-                "conductorctl doctor");
+                AskDoctor{});
         }
     }
 

@@ -12,6 +12,7 @@ struct Problem {
     std::string member{};  ///< empty: the whole cluster
     std::string text{};
     std::string fix{};
+    bool needs_doctor{false};  ///< the reports do not show the cause, so `fix` only refers to `doctor`
 };
 
 /// Critical problems first. Empty: the chain runs, and every voter could take over.

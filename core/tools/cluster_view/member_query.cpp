@@ -42,6 +42,14 @@ public:
     }
 
     /// Why the last call gave no usable result.
+    [[nodiscard]] NoReport cause() const {
+        using Kind = http::RpcFailure::Kind;
+        if (!failure_ || method_missing() || failure_->kind == Kind::no_answer) return NoReport::no_conductor;
+        const bool late = failure_->kind == Kind::transport && failure_->cause == http::Errc::timed_out;
+        return late ? NoReport::timed_out : NoReport::other;
+    }
+
+    /// cause() as a sentence.
     [[nodiscard]] std::string error() const {
         using Kind = http::RpcFailure::Kind;
         constexpr std::size_t longest = 200;
@@ -49,7 +57,7 @@ public:
         if (method_missing()) return std::string{no_conductor} + "it has no conductor_ methods";
         if (failure_->kind == Kind::no_answer)
             return std::string{no_conductor} + "its response is not JSON-RPC";
-        if (failure_->kind == Kind::transport && failure_->cause == http::Errc::timed_out) return "timed out";
+        if (cause() == NoReport::timed_out) return "timed out";
         if (failure_->kind == Kind::transport && failure_->cause == http::Errc::refused)
             return "connection refused";
         return printable(failure_->message.substr(0, longest));
@@ -126,8 +134,11 @@ awaitable<void> query_member(http::Client& client, const Contact& contact, Durat
     if (calls.method_missing()) member.report = co_await query_op_conductor(calls, contact);
     if (!member.report) {
         member.error = calls.error();
+        member.cause = calls.cause();
     } else if (!contact.id.empty() && member.report->id != contact.id) {
         member.error = "the conductor at this address has the id " + printable(member.report->id);
+        member.cause = NoReport::other_id;
+        member.found_id = member.report->id;
         member.report.reset();
     }
 }

@@ -2,6 +2,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
+#include "core/lib/base/text.hpp"
 
 namespace conductor::cluster_view {
 
@@ -20,6 +21,36 @@ std::optional<Block> read_block(const json::View& block) {
     const auto number = block["number"].u64();
     if (!number) return std::nullopt;
     return Block{*number, string_at(block, "hash")};
+}
+
+std::string obstacle_json(const std::optional<StartObstacle>& obstacle) {
+    if (!obstacle) return "null";
+    json::Array members;
+    for (const auto& id : obstacle->members) members.add(id);
+    return json::Object{}.add("reason", code_of(obstacle->reason)).add("members", members).text();
+}
+
+std::optional<StartObstacle> read_obstacle(const json::View& obstacle) {
+    const auto code = obstacle["reason"].string();
+    if (!code) return std::nullopt;
+    StartObstacle out{read_start_reason(*code)};
+    for (const auto& id : obstacle["members"].elements()) out.members.push_back(id.string().value_or(""));
+    return out;
+}
+
+// Version 0.1 sends only sentences. This is the one place that reads them. Its `startError` ends with
+// ` (code)` or ` (code: id id)`.
+void read_sentences_of_0_1(Report& report) {
+    report.address_moved = report.not_ready.starts_with("listed as ");
+    const std::string_view error = report.start_error;
+    if (error.empty()) return;
+    auto& obstacle = report.start_obstacle.emplace();
+    const auto open = error.rfind(" (");
+    if (open == std::string_view::npos || !error.ends_with(')')) return;
+    const auto words = text::split(error.substr(open + 2, error.size() - open - 3), ' ');
+    if (words.empty()) return;
+    obstacle.reason = read_start_reason(text::trim(words.front(), ":"));
+    if (obstacle.reason != StartReason::unknown) obstacle.members.assign(words.begin() + 1, words.end());
 }
 
 }  // namespace
@@ -53,6 +84,7 @@ std::string to_json(const Report& report) {
         .add("servers", servers)
         .add("membershipVersion", report.membership_version)
         .add("notReady", report.not_ready)
+        .add("addressMoved", report.address_moved)
         .add("health", report.health)
         .add("healthReason", report.health_reason)
         .add("paused", report.paused)
@@ -60,6 +92,7 @@ std::string to_json(const Report& report) {
         .add("overrideEnded", report.override_ended)
         .add("sequencing", report.sequencing)
         .add("startError", report.start_error)
+        .raw("startObstacle", obstacle_json(report.start_obstacle))
         .add("publishesUnstored", report.publishes_unstored)
         .raw("head", block_json(report.head))
         .raw("storedHead", block_json(report.stored_head))
@@ -96,6 +129,12 @@ std::optional<Report> read_report(std::string_view text) {
     report.override_ended = in["overrideEnded"].boolean().value_or(false);
     report.sequencing = in["sequencing"].boolean();
     report.start_error = string_at(in, "startError");
+    if (const auto moved = in["addressMoved"].boolean()) {
+        report.address_moved = *moved;
+        report.start_obstacle = read_obstacle(in["startObstacle"]);
+    } else {
+        read_sentences_of_0_1(report);
+    }
     report.publishes_unstored = in["publishesUnstored"].boolean().value_or(false);
     report.head = read_block(in["head"]);
     report.stored_head = read_block(in["storedHead"]);

@@ -10,6 +10,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/tools/cluster_view/start_obstacle.hpp"
+
 namespace conductor::cluster_view {
 
 /// One server of the Raft configuration.
@@ -50,7 +52,8 @@ struct Report {
     std::string address{};          ///< the Raft address that it advertises
     std::vector<Server> servers{};  ///< empty: it belongs to no cluster
     std::uint64_t membership_version{0};
-    std::string not_ready{};  ///< the reason that /readyz gives; empty: ready
+    std::string not_ready{};    ///< the reason that /readyz gives; empty: ready
+    bool address_moved{false};  ///< it is not ready because the cluster lists it under another address
 
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
     std::string health_reason{};  ///< the failing checks, each with its reason
@@ -59,7 +62,9 @@ struct Report {
     /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
     bool override_ended{false};
     std::optional<bool> sequencing{};
-    std::string start_error{};           ///< why this leader's last attempt to start its sequencer failed
+    /// Why this leader's last attempt to start its sequencer failed.
+    std::optional<StartObstacle> start_obstacle{};
+    std::string start_error{};           ///< the same as a sentence, only for display
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log

@@ -68,9 +68,9 @@ TEST_CASE("the diagnosis names the cause first, with its fix", "[cluster_view]")
     }
     SECTION("a start error that a transfer would not cure") {
         a.sequencing = false;
-        a.start_error = "no unsafe head";
+        a.start_obstacle = StartObstacle{StartReason::no_unsafe_head};
         CHECK(fix().ends_with("conductorctl waive-peer-check"));
-        a.start_error = "unsafe head mismatch";
+        a.start_obstacle = StartObstacle{StartReason::fork};
         CHECK(fix().ends_with("conductorctl reset-head"));
         b.head->hash = "0x02";
         CHECK(fix() == "conductorctl transfer --to b");
@@ -124,12 +124,32 @@ TEST_CASE("the last failover runs from its cause to the next start, with each ev
 TEST_CASE("a report survives JSON, and other JSON is no report", "[cluster_view]") {
     auto report = *healthy_cluster().members[0].report;
     report.servers = {{"a", "a:1", true, ""}, {"b\"", "b:1", false, "http://b:2"}};
-    report.override_ended = true;
+    report.override_ended = report.address_moved = true;
+    report.start_obstacle = StartObstacle{StartReason::peer_ahead, {"b (new)", "c"}};
     report.settings = {{"raft.lease-timeout", "500ms"}};
     report.events = {{5, 2, "elected", "a", "timeout"}};
     CHECK(read_report(to_json(report)) == report);
     for (const auto* text : {"", "null", "[]", "{}", R"({"id":"a","leader":"yes","paused":false})"})
         CHECK_FALSE(read_report(text));
+}
+
+TEST_CASE("the reasons of a member of version 0.1 are read from its sentences", "[cluster_view]") {
+    const auto read = [](const std::string& fields) {
+        return read_report(R"({"id":"a","leader":true,"paused":false,)" + fields + "}").value();
+    };
+    CHECK(read(R"("notReady":"listed as a:1, advertises a:2")").address_moved);
+    CHECK_FALSE(read(R"("notReady":"vote is held")").address_moved);
+    CHECK_FALSE(read(R"("startError":"")").start_obstacle);
+    CHECK(read(R"x("startError":"unsafe head mismatch (fork)")x").start_obstacle ==
+          StartObstacle{StartReason::fork});
+    CHECK(read(R"x("startError":"a (b): b c (peer_overridden: b c)")x").start_obstacle ==
+          StartObstacle{StartReason::peer_overridden, {"b", "c"}});
+    CHECK(read(R"x("startError":"odd ()")x").start_obstacle == StartObstacle{});
+    // With the codes present, the sentences do not count.
+    const auto later = read(R"x("notReady":"listed as x","addressMoved":false,"startError":"x (fork)",)x"
+                            R"("startObstacle":{"reason":"a_later_code","members":["b"]})");
+    CHECK_FALSE(later.address_moved);
+    CHECK(later.start_obstacle == StartObstacle{StartReason::unknown, {"b"}});
 }
 
 TEST_CASE("the status page escapes every text of a member", "[cluster_view]") {

@@ -61,6 +61,7 @@ TEST_CASE("a proxied miner_setMaxDASize is logged as in op-conductor", "[daemon]
     CHECK(log.contains("lvl=debug msg=\"proxy miner_setMaxDASize call returned an RPC error\""));
     record.error_code = -32000;
     record.error = "Post \"http://127.0.0.1:1\": dial tcp 127.0.0.1:1: connect: connection refused";
+    record.call_lost = true;
     rpc_log.call_answered(record);
     CHECK(log.contains("lvl=warn msg=\"proxy miner_setMaxDASize call failed\""));
 }

@@ -139,6 +139,8 @@ public:
     [[nodiscard]] bool holds_lease() const;
     [[nodiscard]] consensus::Sender leader() const;
     [[nodiscard]] Members members() const;
+    /// The start has ended. The node may still be not ready for another reason.
+    [[nodiscard]] bool started() const { return ready_.load(); }
     /// Empty if the node is ready, otherwise the reason.
     [[nodiscard]] std::string not_ready() const;
 

@@ -97,6 +97,11 @@ Result<std::unique_ptr<File>, StoreError> lock_directory(FileSystem& files, cons
     return std::move(*lock);
 }
 
+bool lock_names_this_process(FileSystem& files, const std::string& directory) {
+    const auto lock = files.open(directory + "/lock", OpenMode::read);
+    return lock && read_pid(**lock) == std::to_string(files.owner());
+}
+
 Result<void, StoreError> write_pid(File& lock, std::uint64_t owner) {
     const auto text = std::to_string(owner) + "\n";
     if (const auto done = lock.truncate(0); !done) return store_error(done.error());

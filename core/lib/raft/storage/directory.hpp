@@ -17,6 +17,8 @@ namespace conductor::storage {
 /// process that holds the lock.
 [[nodiscard]] Result<std::unique_ptr<File>, StoreError> lock_directory(FileSystem& files,
                                                                        const std::string& directory);
+/// True if the lock file names this process as the holder.
+[[nodiscard]] bool lock_names_this_process(FileSystem& files, const std::string& directory);
 
 /// Writes the process id into the lock file, for the error message of a second process.
 [[nodiscard]] Result<void, StoreError> write_pid(File& lock, std::uint64_t owner);

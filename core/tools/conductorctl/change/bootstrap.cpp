@@ -153,7 +153,8 @@ void plan_bootstrap(Change& change) {
 std::string still_starting(const Cluster& cluster) {
     if (cluster.voters() > 1) return {};
     for (const auto& member : cluster.members) {
-        if (member.error.find("conductor") != std::string::npos)
+        if (member.cause == cluster_view::NoReport::no_conductor ||
+            member.cause == cluster_view::NoReport::other_id)
             return {};  // a wrong address: waiting is useless
         if (!member.report) return member.id + " does not respond at " + member.rpc + ": " + member.error;
         if (member.conductord && (!member.report->sequencing || !member.report->head || member.address.empty()))

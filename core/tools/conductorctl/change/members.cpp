@@ -49,10 +49,8 @@ void locate(Change& change, const std::string& id, const std::string& address) {
         const auto found = session.probe(candidate);
         if (!found.report) {
             // Where several members share a host, the guess leads to one of them.
-            const bool stranger = found.error.find("has the id") != std::string::npos &&
-                                  std::ranges::none_of(change.cluster().members, [&](const Member& member) {
-                                      return found.error.ends_with(" " + member.id);
-                                  });
+            const bool stranger = found.cause == cluster_view::NoReport::other_id &&
+                                  change.cluster().find(found.found_id) == nullptr;
             if (given || stranger)
                 change.refuse(id + " does not respond at " + found.rpc + ": " + found.error, member_rpc_fix);
             continue;

@@ -20,7 +20,7 @@ constexpr Duration full_survey_interval = std::chrono::seconds{10};
 std::set<std::string> timed_out_members(const Cluster& cluster) {
     std::set<std::string> out;
     for (const auto& member : cluster.members)
-        if (member.error == "timed out") out.insert(member.id);
+        if (member.cause == cluster_view::NoReport::timed_out) out.insert(member.id);
     return out;
 }
 

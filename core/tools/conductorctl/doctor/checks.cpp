@@ -114,7 +114,7 @@ private:
         for (const auto& problem : cluster_view::diagnose(cluster_)) {
             begin("cluster", problem.member);
             add(problem.critical ? Grade::error : Grade::warning, problem.text,
-                problem.fix.ends_with("conductorctl doctor")
+                problem.needs_doctor
                     ? "Fix the other findings first. If there are none, read the log: journalctl -u conductord"
                     : problem.fix);
         }

@@ -14,8 +14,8 @@ TEST_CASE("the history names the lost leader and the reason for a transfer, and 
     history.leader_changed(ServerId{"a"});
     history.elected();
     for (int attempt = 0; attempt < 3; ++attempt) {
-        history.observe({control::Level::warn, "", "lead_handed_on", {{"err", std::string{"behind"}}}}, {});
-        history.observe({control::Level::info, "", "lead_transfer", {}}, {});
+        history.observe({.fields = {}, .milestone = control::Milestone::start_given_up, .cause = "behind"}, {});
+        history.observe({.fields = {}, .milestone = control::Milestone::transfer_begun}, {});
     }
     const auto& events = history.events();
     REQUIRE(events.size() == 4);
