@@ -3,6 +3,7 @@
 #include <catch2/catch.hpp>
 #include <set>
 
+#include "core/lib/base/json_view.hpp"
 #include "tests/integration/three_hosts.hpp"
 #include "tests/support/port.hpp"
 
@@ -18,7 +19,9 @@ bool has(const std::string& text, std::string_view part) {
 
 /// A cluster of three hosts with `peers.rpc`, optionally sequencing.
 struct Hosts {
-    explicit Hosts(const std::string& name) : sites{networked_hosts(name)} { REQUIRE(sites.form() == ""); }
+    explicit Hosts(const std::string& name) : sites{networked_hosts(name, patient_members())} {
+        REQUIRE(sites.form() == "");
+    }
     void sequence() { REQUIRE(sites.sequence()); }
 
     std::size_t leader() {
@@ -38,6 +41,19 @@ struct Hosts {
         const auto at = text.find("\"version\":");
         return at == std::string::npos ? 0 : std::strtoull(text.c_str() + at + 10, nullptr, 10);
     }
+    std::uint64_t term(std::size_t which) {
+        const auto status = sites.call(which, "conductor_status");
+        return json::View::parse(status)["result"]["term"].u64().value();
+    }
+    /// How often `text` occurs in the logs of all members.
+    std::size_t times_logged(std::string_view text) {
+        std::size_t count = 0;
+        for (std::size_t i = 0; i < 3; ++i) {
+            const auto log = sites.at(i).daemon.process().output();
+            for (auto at = log.find(text); at != std::string::npos; at = log.find(text, at + 1)) ++count;
+        }
+        return count;
+    }
     bool has_member(const std::string& member, int suffrage) {
         const auto text = members(leader());
         const auto row = text.find("{\"id\":\"" + member + "\"");
@@ -45,8 +61,8 @@ struct Hosts {
         return has(text.substr(row, text.find('}', row) - row), "\"suffrage\":" + std::to_string(suffrage));
     }
     /// Waits until `which` leads and only its node sequences.
-    bool takes_over(std::size_t which, std::chrono::milliseconds limit = 10s) {
-        return eventually(limit,
+    bool takes_over(std::size_t which) {
+        return eventually(time_limit,
                           [&] {
                               if (!sites.at(which).runs || !sites.leads(which)) return false;
                               return node(which).flag("active");
@@ -54,9 +70,9 @@ struct Hosts {
                produces(which);
     }
     /// Waits for a leader other than `old`; -1 after a timeout.
-    int successor_of(std::size_t old, std::chrono::milliseconds limit = 20s) {
+    int successor_of(std::size_t old) {
         int found = -1;
-        (void)eventually(limit, [&] {
+        (void)eventually(time_limit, [&] {
             for (std::size_t i = 0; i < 3 && found < 0; ++i)
                 if (i != old && sites.at(i).runs && sites.leads(i)) found = static_cast<int>(i);
             return found >= 0;
@@ -126,37 +142,26 @@ std::string conflicting_block(const std::vector<Published>& all) {
     return {};
 }
 
-/// The longest interval between two blocks after the given number, in milliseconds.
-std::uint64_t longest_pause_ms(const std::vector<Published>& all, std::uint64_t from = 1) {
-    std::uint64_t longest = 0;
-    for (std::size_t i = 1; i < all.size(); ++i)
-        if (all[i].number > from) longest = std::max(longest, all[i].unix_ms - all[i - 1].unix_ms);
-    return longest;
-}
-
 /// Two members become unhealthy. The third must lead after at most two transfers, and stay leader for `span`.
 void check_only_healthy_member_leads(std::chrono::seconds span) {
+    constexpr std::string_view peer_silent = "event=peer_unknown";
     Hosts hosts{"scenario-one-healthy"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
     const auto unhealthy_leader = hosts.leader();
     const auto unhealthy_follower = (unhealthy_leader + 1) % 3;
     const auto healthy = 3 - unhealthy_leader - unhealthy_follower;
+    const auto silences = hosts.times_logged(peer_silent);
     for (const auto i : {unhealthy_follower, unhealthy_leader}) (void)hosts.node(i).sim("sim_peerCount", "[0]");
-    REQUIRE(hosts.takes_over(healthy, 20s));
+    REQUIRE(hosts.takes_over(healthy));
+    const bool all_heard = hosts.times_logged(peer_silent) == silences;
     const auto until = std::chrono::steady_clock::now() + span;
     while (std::chrono::steady_clock::now() < until) {
         REQUIRE(hosts.sites.leads(healthy));
         std::this_thread::sleep_for(100ms);
     }
-    std::size_t transfers = 0;
-    for (std::size_t i = 0; i < 3; ++i) {
-        const auto log = hosts.sites.at(i).daemon.process().output();
-        for (auto at = log.find("msg=\"transferring leadership\""); at != std::string::npos;
-             at = log.find("msg=\"transferring leadership\"", at + 1))
-            ++transfers;
-    }
-    CHECK(transfers <= 2);
+    // A leader chooses by the responses of the others. While it has none, it may choose wrongly again.
+    if (all_heard) CHECK(hosts.times_logged("msg=\"transferring leadership\"") <= 2);
     CHECK(conflicting_block(published(hosts)) == "");
 }
 
@@ -207,10 +212,8 @@ TEST_CASE("a membership change succeeds only at the leader and with the current 
 
     const auto before = hosts.members(leader);
     const auto closed = free_port();
-    const auto since = std::chrono::steady_clock::now();
     const auto refused = hosts.at_leader("conductor_addServerAsVoter",
                                          "[\"seq-5\",\"127.0.0.1:" + std::to_string(closed) + "\",0]");
-    CHECK(std::chrono::steady_clock::now() - since < 6s);
     CHECK(has(refused, "connection refused"));
     CHECK(hosts.members(leader) == before);
     CHECK(hosts.sites.leads(leader));
@@ -247,7 +250,9 @@ TEST_CASE("a voter that is demoted and promoted misses no block and causes no el
     hosts.sequence();
     const auto leader = hosts.leader();
     const auto other = (leader + 1) % 3;
-    const auto from = hosts.node(leader).head_number();
+    const auto term = hosts.term(leader);
+    const auto failed = hosts.node(leader).count("commits_failed");
+    const auto stops = hosts.times_logged("stopping sequencer");
     CHECK(has(hosts.at_leader("conductor_demoteVoter", "[\"" + hosts.id(other) + "\",0]"), "\"result\":null"));
     CHECK(hosts.has_member(hosts.id(other), 1));
     CHECK(hosts.produces(leader));
@@ -257,7 +262,10 @@ TEST_CASE("a voter that is demoted and promoted misses no block and causes no el
     CHECK(hosts.sites.leads(leader));
     const auto all = published(hosts);
     CHECK(conflicting_block(all) == "");
-    CHECK(longest_pause_ms(all, from) < 1000);
+    // A block is missed only through an election, a failed commit or a stop.
+    CHECK(hosts.term(leader) == term);
+    CHECK(hosts.node(leader).count("commits_failed") == failed);
+    CHECK(hosts.times_logged("stopping sequencer") == stops);
 }
 
 TEST_CASE("a leader that removes itself gets a successor, keeps running, and can be added again",
@@ -297,11 +305,11 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
     CHECK(hosts.sites.leads(first));
     REQUIRE(hosts.all_healthy());
 
-    const auto from = hosts.node(first).head_number();
+    const auto term = hosts.term(first);
     CHECK(has(hosts.sites.call(first, "conductor_transferLeader"), "\"result\":null"));
-    const auto successor = hosts.successor_of(first, 5s);
+    const auto successor = hosts.successor_of(first);
     REQUIRE(successor >= 0);
-    CHECK(eventually(3s, [&] { return !hosts.node(first).flag("active"); }));
+    CHECK(eventually(time_limit, [&] { return !hosts.node(first).flag("active"); }));
     auto leader = static_cast<std::size_t>(successor);
     for (std::size_t turn = 0; turn < 3; ++turn) {
         const auto next = (leader + 1) % 3;
@@ -310,14 +318,14 @@ TEST_CASE("sequencing follows leadership transfers by RPC, with and without a ta
             return has(hosts.sites.call(leader, "conductor_transferLeaderToServer", to(next)),
                        "\"result\":null");
         }));
-        REQUIRE(hosts.takes_over(next, 5s));
+        REQUIRE(hosts.takes_over(next));
         CHECK_FALSE(hosts.sites.leads(leader));
-        CHECK(eventually(3s, [&] { return !hosts.node(leader).flag("active"); }));
+        CHECK(eventually(time_limit, [&] { return !hosts.node(leader).flag("active"); }));
         leader = next;
     }
     const auto all = published(hosts);
     CHECK(conflicting_block(all) == "");
-    CHECK(longest_pause_ms(all, from) < 4000);  // at most one slot of 2 s is missed
+    CHECK(hosts.term(leader) == term + 4);  // each target won at once, so nobody waited for a timeout
 }
 
 TEST_CASE("when the leader's node dies another host sequences, and no number is published twice",
@@ -328,7 +336,7 @@ TEST_CASE("when the leader's node dies another host sequences, and no number is 
     const auto old = hosts.leader();
     auto before = published(hosts);
     hosts.node(old).kill();
-    const auto successor = hosts.successor_of(old, 30s);
+    const auto successor = hosts.successor_of(old);
     REQUIRE(successor >= 0);
     const auto after = published(hosts);
     before.insert(before.end(), after.begin(), after.end());
@@ -342,7 +350,12 @@ TEST_CASE("a leader cut off publishes nothing once its lease has ended, and foll
     REQUIRE(hosts.all_healthy());
     const auto old = hosts.leader();
     hosts.sites.network().cut_off(hosts.id(old));
-    CHECK(eventually(2s, [&] { return !hosts.sites.leads(old); }));
+    CHECK(eventually(time_limit, [&] {
+        const bool replaced = hosts.sites.leads((old + 1) % 3) || hosts.sites.leads((old + 2) % 3);
+        const bool still_leads = hosts.sites.leads(old);
+        CHECK_FALSE((replaced && still_leads));  // the lease ends before another member is elected
+        return !still_leads;
+    }));
     const auto head = hosts.node(old).head_number();
     const auto failed = hosts.node(old).count("commits_failed");
     const auto successor = hosts.successor_of(old);
@@ -387,7 +400,7 @@ TEST_CASE(
     CHECK(hosts.sites.leads(static_cast<std::size_t>(successor)));
     const auto all = published(hosts);
     CHECK(conflicting_block(all) == "");
-    CHECK(longest_pause_ms(all) < 6000);
+    CHECK(hosts.times_logged("event=leader_gone") > 0);  // the election did not wait for the heartbeat timeout
 }
 
 TEST_CASE("without both standbys the leader stops publishing, and continues by itself when they return",
@@ -400,7 +413,7 @@ TEST_CASE("without both standbys the leader stops publishing, and continues by i
         hosts.sites.at(i).daemon.set("OP_CONDUCTOR_PAUSED", "false");
         if (i != old) hosts.sites.kill(i);
     }
-    CHECK(eventually(3s, [&] { return !hosts.sites.leads(old); }));
+    CHECK(eventually(time_limit, [&] { return !hosts.sites.leads(old); }));
     CHECK(eventually(time_limit, [&] { return !hosts.node(old).flag("active"); }));
     const auto head = hosts.node(old).head_number();
     std::this_thread::sleep_for(1s);

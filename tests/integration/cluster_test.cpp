@@ -239,7 +239,7 @@ TEST_CASE("a Raft port in use and an unresolvable advertised name fail with op-c
     const auto refusal = [&](std::map<std::string, std::string> environment) {
         ConductorDaemon daemon{{conductord_program(), other.path(), "seq-2", std::move(environment), {}}};
         daemon.start();
-        CHECK(daemon.process().wait(10s) == 1);
+        CHECK(daemon.process().wait(time_limit) == 1);
         return daemon.process().output();
     };
     const auto in_use = refusal({{"OP_CONDUCTOR_CONSENSUS_PORT", address.substr(address.rfind(':') + 1)}});

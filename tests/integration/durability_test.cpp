@@ -48,7 +48,7 @@ void kill_at_random(int kills) {
         while (answer.empty()) answer = account.commit(*client, small_block(++number));
         killer.join();
         CHECK(answer == "no answer");
-        REQUIRE(daemon.process().wait(5s) == 128 + SIGKILL);
+        REQUIRE(daemon.process().wait(time_limit) == 128 + SIGKILL);
         if (kill % 10 == 9) REQUIRE(compare_log(daemon.store(), account).empty());
     }
     CHECK(account.acknowledged.size() > static_cast<std::size_t>(kills));
@@ -145,7 +145,7 @@ TEST_CASE("after SIGTERM during commits the daemon exits with code 0 and loses n
     while (answer.empty()) answer = account.commit(*client, at_height(large, ++number));
     terminator.join();
 
-    CHECK(daemon.process().wait(10s) == 0);
+    CHECK(daemon.process().wait(time_limit) == 0);
     CHECK(daemon.process().output().find("OpConductor stopped") != std::string::npos);
     CHECK(compare_log(daemon.store(), account).empty());
 }
@@ -164,7 +164,7 @@ TEST_CASE("SIGTERM while the disk hangs in the start ends the daemon with code 0
     daemon.start();
     REQUIRE(daemon.serves());
     std::this_thread::sleep_for(500ms);
-    CHECK(daemon.stop(10s) == 0);
+    CHECK(daemon.stop(time_limit) == 0);
     CHECK(daemon.process().output().find("OpConductor stopped") != std::string::npos);
 }
 
@@ -205,15 +205,18 @@ TEST_CASE("an fdatasync that hangs 3 s costs leadership, not the process", "[int
         return response && response->status == 200;
     }));
     REQUIRE(node.account.commit(*node.client, small_block(1'000'001)).empty());
-    node.fault("hang 3");
+    node.fault("hold");
+    const auto heals_at = std::chrono::steady_clock::now() + 3s;
     std::string answer;
     std::thread committer{[&] { answer = node.account.commit(*node.client, small_block(1'000'002)); }};
     const auto lost = node.daemon.process().line_with("storage hangs", time_limit);
-    const auto asking = node.daemon.client(1s);
+    const auto asking = node.daemon.client();
     // The daemon logs the hang before it steps down.
     const bool stepped_down =
-        eventually(1s, [&] { return result_of(rpc_call(*asking, "conductor_leader")) == "false"; });
+        eventually(time_limit, [&] { return result_of(rpc_call(*asking, "conductor_leader")) == "false"; });
     const auto ready = asking->get("/readyz");
+    std::this_thread::sleep_until(heals_at);
+    node.heal();
     committer.join();
 
     CHECK(lost.has_value());

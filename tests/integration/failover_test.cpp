@@ -47,6 +47,11 @@ void lose_a_disk(Sites& sites, CommitAccount& account, std::uint64_t& number) {
     sites.kill(2);
     sites.kill(0);
     std::filesystem::remove_all(sites.at(2).daemon.store());
+    // From now on any member may lead, and leaders_seen() needs short timeouts.
+    for (std::size_t i = 0; i < sites.size(); ++i) {
+        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "1s");
+        sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "500ms");
+    }
 }
 
 /// Counts how often a leader is seen within 4 s, which is four heartbeat timeouts.
@@ -65,7 +70,7 @@ int leaders_seen(Sites& sites, const std::vector<std::size_t>& members) {
 
 TEST_CASE("followers detect a killed leader by refused connections, but not a frozen one",
           "[integration][failover][C-91]") {
-    Sites sites{three_hosts("failover-gone")};
+    Sites sites{three_hosts("failover-gone", patient_members())};
     REQUIRE(sites.form() == "");
     CommitAccount account;
     std::uint64_t number = 1'000'000;
@@ -74,10 +79,9 @@ TEST_CASE("followers detect a killed leader by refused connections, but not a fr
     const auto killed = static_cast<std::size_t>(sites.leader());
     sites.kill(killed);
     REQUIRE(another_leads(sites, killed));
-    for (std::size_t i = 0; i < sites.size(); ++i) {
-        INFO(sites.at(i).id);
-        if (i != killed) CHECK(sites.at(i).daemon.process().line_with(leader_gone, time_limit));
-    }
+    // The other follower may get the request for its vote before it has noticed anything itself.
+    CHECK(
+        sites.at(static_cast<std::size_t>(sites.leader())).daemon.process().line_with(leader_gone, time_limit));
     REQUIRE(sites.start(killed));
     REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
@@ -109,13 +113,14 @@ TEST_CASE("with raft.fast-failover off a killed leader is replaced after the usu
     for (std::size_t i = 0; i < sites.size(); ++i)
         sites.at(i).daemon.set("OP_CONDUCTOR_RAFT_FAST_FAILOVER", "false");
     REQUIRE(sites.form() == "");
-    sites.kill(0);
-    REQUIRE(another_leads(sites, 0));
-    for (const std::size_t i : {1U, 2U}) CHECK(times_logged(sites.at(i), leader_gone) == 0);
+    const auto killed = static_cast<std::size_t>(sites.leader());
+    sites.kill(killed);
+    REQUIRE(another_leads(sites, killed));
+    for (std::size_t i = 0; i < sites.size(); ++i) CHECK(times_logged(sites.at(i), leader_gone) == 0);
 }
 
 TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[integration][failover][S-71]") {
-    Sites sites{three_hosts("failover-wiped")};
+    Sites sites{three_hosts("failover-wiped", patient_members())};
     CommitAccount account;
     std::uint64_t number = 1'000'000;
     lose_a_disk(sites, account, number);
@@ -134,7 +139,7 @@ TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[
     CHECK(sites.at(2).daemon.process().line_with("event=vote_free", time_limit));
     for (int i = 0; i < 5; ++i) REQUIRE(sites.commit(account, small_block(number++)).empty());
     REQUIRE(sites.all_reach(number - 1));
-    CHECK(readiness(sites.at(2)).find("200") == 0);
+    CHECK(eventually(time_limit, [&] { return readiness(sites.at(2)).starts_with("200"); }));
 
     // It votes again: without the leader, the other two continue.
     const auto leader = static_cast<std::size_t>(sites.leader());
@@ -150,7 +155,7 @@ TEST_CASE("a voter that lost its disk does not vote before it has caught up", "[
 }
 
 TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][failover][S-71]") {
-    Sites sites{three_hosts("failover-new")};
+    Sites sites{three_hosts("failover-new", patient_members())};
     CommitAccount account;
     std::uint64_t number = 1'000'000;
     lose_a_disk(sites, account, number);
@@ -162,7 +167,7 @@ TEST_CASE("raft.join=new lets a voter with an empty disk vote", "[integration][f
 
 TEST_CASE("a wiped member with the bootstrap flag rejoins its cluster and creates no second one",
           "[integration][failover]") {
-    Sites sites{three_hosts("failover-bootstrap")};
+    Sites sites{three_hosts("failover-bootstrap", patient_members())};
     sites.configure_peers();
     REQUIRE(sites.form() == "");
     CommitAccount account;

@@ -1,11 +1,10 @@
 // A busy member still answers heartbeats, which have their own connection.
+#include <poll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <atomic>
 #include <catch2/catch.hpp>
-#include <cstdio>
 #include <fstream>
 #include <optional>
 #include <thread>
@@ -14,6 +13,7 @@
 #include "tests/integration/conductord.hpp"
 #include "tests/integration/raft_client.hpp"
 #include "tests/support/daemon_process.hpp"
+#include "tests/support/simnode_process.hpp"
 
 using namespace conductor;
 using namespace conductor::test;
@@ -43,28 +43,24 @@ consensus::AppendRequest entry_of(std::uint64_t index, std::size_t bytes) {
     return append;
 }
 
-/// Sends heartbeats until `over`, and returns the longest wait for a response in milliseconds. Returns nothing
-/// if a heartbeat is refused or gets no response.
-std::optional<double> longest_answer(const std::string& address, const std::atomic<bool>& over) {
+/// Sends heartbeats until `over`, and counts the responses. False if one is refused or gets no response.
+bool send_heartbeats(const std::string& address, const std::atomic<bool>& over, std::atomic<int>& answered) {
     consensus::AppendRequest beat;
     beat.term = Term{2};
     beat.heartbeat = true;
     const auto bytes = bytes_of(fake_leader, beat);
     const int socket = dial(address);
-    double longest = 0;
     bool accepted = true;
     while (accepted && !over.load()) {
-        const auto start = std::chrono::steady_clock::now();
         const auto answer =
-            send_all(socket, bytes) ? answer_on(socket, wire::Rpc::append_entries, 5s) : std::nullopt;
-        const std::chrono::duration<double, std::milli> took = std::chrono::steady_clock::now() - start;
+            send_all(socket, bytes) ? answer_on(socket, wire::Rpc::append_entries, time_limit) : std::nullopt;
         const auto* body = answer ? std::get_if<wire::AppendEntriesReply>(&answer->body) : nullptr;
         accepted = body != nullptr && body->success;
-        longest = std::max(longest, took.count());
+        if (accepted) ++answered;
         std::this_thread::sleep_for(5ms);
     }
     ::close(socket);
-    return accepted ? std::optional{longest} : std::nullopt;
+    return accepted;
 }
 
 }  // namespace
@@ -99,9 +95,9 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
     consensus::Message busy = entry_of(2, 100'000'000);
     auto rpc = wire::Rpc::append_entries;
     SECTION("an append of 100 MB") {}
-    SECTION("a disk that hangs for three seconds") {
+    SECTION("a disk that hangs") {
         busy = entry_of(2, 100);
-        std::ofstream{fault_file} << "hang 3";
+        std::ofstream{fault_file} << "hold";
     }
     SECTION("a snapshot") {
         consensus::SnapshotRequest snapshot;
@@ -114,16 +110,28 @@ TEST_CASE("heartbeats are answered while a large append or a snapshot arrives, a
         rpc = wire::Rpc::install_snapshot;
     }
     std::atomic<bool> over{false};
-    std::optional<double> longest;
-    std::thread beating{[&] { longest = longest_answer(address, over); }};
-    const bool answered = stored(busy, rpc);
+    std::atomic<int> beats{0};
+    bool all_accepted = false;
+    std::thread beating{[&] { all_accepted = send_heartbeats(address, over, beats); }};
+    const auto beats_go_on = [&](int more) {
+        return eventually(time_limit, [&, wanted = beats.load() + more] { return beats.load() >= wanted; });
+    };
+
+    // The test decides when the request and the flush end, so a heartbeat that waited for them would never
+    // return.
+    const auto bytes = bytes_of(fake_leader, busy);
+    CHECK(send_all(bulk, bytes.substr(0, bytes.size() / 2)));
+    CHECK(beats_go_on(5));
+    CHECK(send_all(bulk, bytes.substr(bytes.size() / 2)));
+    if (std::filesystem::exists(fault_file)) {
+        CHECK(beats_go_on(400));  // at least 2 s, which is several leases
+        pollfd response{bulk, POLLIN, 0};
+        CHECK(::poll(&response, 1, 0) == 0);
+        std::filesystem::remove(fault_file);
+    }
+    CHECK(answer_on(bulk, rpc, time_limit).has_value());
     over.store(true);
     beating.join();
     ::close(bulk);
-    CHECK(answered);
-    REQUIRE(longest.has_value());
-    UNSCOPED_INFO("the longest took " << *longest << " ms");
-    std::printf("the longest heartbeat took %.1f ms\n", *longest);
-    CHECK(*longest > 0);
-    CHECK(*longest < 500);  // one lease; the exact time depends on the machine
+    CHECK(all_accepted);
 }

@@ -84,7 +84,7 @@ std::string SequencingHost::sequence_by_hand() {
 
 SequencingHost::Sibling SequencingHost::sibling_of_head() {
     (void)node_.sim("sim_stall", "[true]");
-    std::this_thread::sleep_for(500ms);  // lets a pending commit finish
+    (void)eventually(time_limit, [&] { return !node_.flag("committing"); });  // a pending commit moves the head
     const auto number = std::to_string(node_.head_number());
     Sibling sibling{node_.head_hash(), {}};
     (void)node_.sim("sim_fork", "[1,1]");

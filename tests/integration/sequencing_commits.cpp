@@ -66,7 +66,7 @@ TEST_CASE("a leader whose disk fails stops its node before it exits", "[sequenci
     const FaultyDiskHost bad{"disk-fails"};
     REQUIRE(bad.host.sequence());
     bad.fail();
-    CHECK(bad.host.daemon().process().wait(15s) == 74);
+    CHECK(bad.host.daemon().process().wait(time_limit) == 74);
     CHECK(bad.host.calls("admin_stopSequencer") == 1);
 }
 

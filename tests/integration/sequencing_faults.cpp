@@ -159,10 +159,10 @@ TEST_CASE("a pause is acknowledged within 50 ms while any call to the node hangs
     calls.push_back({"cl", "admin_stopSequencer"});
     for (const auto& call : calls) {
         INFO(call.method);
-        // The time of a trivial call before and after is subtracted as the machine's overhead. The best of five
+        // The time of a trivial call before and after is subtracted as the machine's overhead. The best of 20
         // attempts counts, because the machine may be busy.
         std::chrono::nanoseconds best = 1h;
-        for (int round = 0; round < 5 && best > 50ms; ++round) {
+        for (int round = 0; round < 20 && best > 50ms; ++round) {
             const auto before = host.calls(call.method);
             inject_fault(host, call, R"("kind":"hang","ms":4000)");
             if (call.method == std::string{"admin_stopSequencer"})

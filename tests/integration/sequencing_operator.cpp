@@ -181,9 +181,9 @@ TEST_CASE("a server that does not speak Raft is not added as voter, and the sole
     const auto before = host.ask("conductor_clusterMembership");
     const SilentPort silent;
     const auto sealed = host.node().count("sealed");
-    const auto since = std::chrono::steady_clock::now();
     const auto answer = host.ask("conductor_addServerAsVoter", "[\"seq-9\",\"" + silent.address() + "\",0]");
-    CHECK(std::chrono::steady_clock::now() - since < 7s);
+    CHECK_FALSE(
+        has(answer, "request timed out"));  // the check has ended by itself, not by the limit of the RPC
     INFO(answer);
     CHECK(has(answer, "\"error\""));
     CHECK(host.node().count("sealed") > sealed);

@@ -198,9 +198,11 @@ TEST_CASE("a pause during a start that hangs is acknowledged at once, and nothin
     const auto starts = host.calls(start_call);
     REQUIRE(host.start_daemon());
     REQUIRE(eventually(time_limit, [&] { return host.calls(start_call) == starts + 1; }));
-    const auto asked = Clock::now();
     CHECK(host.ask("conductor_pause") == "null");
-    CHECK(Clock::now() - asked < 1s);  // the target is 50 ms, but the machine may be busy
+    // The response came before the end of the start. sequencing_faults.cpp measures how long it takes.
+    const auto log = host.daemon().process().output();
+    CHECK(log.find("failed to start sequencer") == std::string::npos);
+    CHECK(log.find("event=seq_start_ok") == std::string::npos);
     const auto stops = host.calls(stop_call);
     std::this_thread::sleep_for(some_rounds);
     CHECK(host.calls(start_call) == starts + 1);

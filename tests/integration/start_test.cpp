@@ -12,6 +12,7 @@
 
 #include "tests/integration/conductord.hpp"
 #include "tests/support/port.hpp"
+#include "tests/support/simnode_process.hpp"
 #include "tests/unit/http/peer.hpp"
 
 using namespace conductor;
@@ -30,7 +31,7 @@ ExitResult run_to_exit(const std::filesystem::path& work, const std::map<std::st
                        const std::vector<std::string>& arguments = {}) {
     ConductorDaemon daemon{{conductord_program(), work, "seq-1", environment, arguments}};
     daemon.start();
-    const auto code = daemon.process().wait(10s);
+    const auto code = daemon.process().wait(time_limit);
     return {code, daemon.process().output()};
 }
 
@@ -84,13 +85,12 @@ TEST_CASE("with the runbook's variables the daemon bootstraps, pauses, leads and
     const auto ready = client->get("/readyz");
     REQUIRE(ready.has_value());
     CHECK(ready->body.find("starting") != std::string::npos);  // no node has answered yet
-    CHECK(daemon.process().output().find("Raft cluster bootstrapped, pausing conductor.") != std::string::npos);
+    CHECK(daemon.process().line_with("Raft cluster bootstrapped, pausing conductor.", time_limit));
     CHECK(daemon.stop() == 0);
 
     daemon.start();
     REQUIRE(daemon.leads());
-    CHECK(daemon.process().output().find("Raft cluster already exists, skipping bootstrap") !=
-          std::string::npos);
+    CHECK(daemon.process().line_with("Raft cluster already exists, skipping bootstrap", time_limit));
     CHECK(rpc_call(*daemon.client(), "conductor_paused").find("false") != std::string::npos);
 }
 
@@ -194,6 +194,24 @@ TEST_CASE("--check-config finds the errors of a start and writes nothing", "[int
     CHECK_FALSE(std::filesystem::exists(work.path() / "data"));
 }
 
+TEST_CASE("a URL whose host is unclear is refused without its password", "[integration][config]") {
+    const TempDir work{"conductord-url"};
+    const auto check = [&](const std::string& url) {
+        return run_to_exit(work.path(), {{"OP_CONDUCTOR_NODE_RPC", url}}, {"--check-config"});
+    };
+    const auto unclear = check("http://user:123/s3cret@127.0.0.1:1");
+    CHECK(unclear.code == 1);
+    CHECK(printed(unclear, "OP_CONDUCTOR_NODE_RPC"));
+    CHECK(printed(unclear, "unclear where the host begins"));
+    CHECK_FALSE(printed(unclear, "s3cret"));
+    for (const std::string password : {"pa/s3cret", "pa#s3cret", "s3cret,s3cret"}) {
+        const auto clear = check("http://user:" + password + "@127.0.0.1:1");
+        INFO(clear.output);
+        CHECK(clear.code == 0);
+        CHECK_FALSE(printed(clear, "s3cret"));
+    }
+}
+
 TEST_CASE("every wrong option of a plugin is reported with its position", "[integration][plugin]") {
     const TempDir work{"conductord-options"};
     const auto file = work.path() / "conductord.toml";
@@ -258,7 +276,7 @@ TEST_CASE("the error for a locked directory names the process that holds it", "[
     const bool waits = GENERATE(true, false);
     const std::map<std::string, std::string> same{
         {"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()},
-        {"OP_CONDUCTOR_STORAGE_LOCK_WAIT", waits ? "300ms" : "0"}};
+        {"OP_CONDUCTOR_STORAGE_LOCK_WAIT", waits ? "3s" : "0"}};
     const auto ended = run_to_exit(elsewhere.path(), same);
     CHECK(ended.code == 1);
     CHECK(printed(ended, "held by another process") == waits);  // that line announces a wait
@@ -276,7 +294,8 @@ TEST_CASE("a second process takes the directory over once the first has gone", "
     ConductorDaemon second{{conductord_program(),
                             elsewhere.path(),
                             "seq-1",
-                            {{"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()}},
+                            {{"OP_CONDUCTOR_RAFT_STORAGE_DIR", (work.path() / "data").string()},
+                             {"OP_CONDUCTOR_STORAGE_LOCK_WAIT", "60s"}},
                             {}}};
     second.start();
     REQUIRE(second.process().line_with("held by another process", time_limit).has_value());
@@ -394,10 +413,10 @@ TEST_CASE("a node whose RPC answers can be added to a cluster", "[integration]")
     }
 }
 
-// An op-conductor leader adds any member that it can dial. If a new member asked for the membership only
-// afterwards, it would find itself listed and hold its vote. A leader that was the only voter would then lose
-// leadership permanently.
-TEST_CASE("an empty node asks its peers for the membership before it can be added", "[integration]") {
+namespace {
+
+/// Starts an empty node. True if its Raft port was still closed when its peer got the query.
+bool asks_before_it_listens() {
     const TempDir work{"conductord-asks-first"};
     const auto raft = free_port();
     std::atomic<int> asked{0};
@@ -425,6 +444,17 @@ TEST_CASE("an empty node asks its peers for the membership before it can be adde
     CHECK(accepts_connections(raft));
     CHECK(daemon.process().line_with("no conductor lists this node, its vote is free", time_limit).has_value());
     CHECK(asked > 0);
-    CHECK_FALSE(could_be_added);
     CHECK(accepts_connections(raft));
+    return !could_be_added;
+}
+
+}  // namespace
+
+// An op-conductor leader adds any member that it can dial. If a new member asked for the membership only
+// afterwards, it would find itself listed and hold its vote. A leader that was the only voter would then lose
+// leadership permanently.
+TEST_CASE("an empty node asks its peers for the membership before it can be added", "[integration]") {
+    // The port opens after 100 ms even without a response, so a stall can spoil one start. A daemon that opens
+    // the port first fails every time.
+    CHECK(eventually(time_limit, asks_before_it_listens));
 }

@@ -6,6 +6,13 @@
 
 namespace conductor::test {
 
+/// Timeouts with which a stall of the machine neither deposes the leader nor loses the response of a member.
+[[nodiscard]] inline std::map<std::string, std::string> patient_members() {
+    return {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "4s"},
+            {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "2s"},
+            {"OP_CONDUCTOR_PEERS_POLL_TIMEOUT", "5s"}};
+}
+
 [[nodiscard]] inline SitesSetup three_hosts(const std::string& name,
                                             std::map<std::string, std::string> more = {}) {
     return {conductord_program(), conductord_program().parent_path() / "simnode", name, std::move(more)};

@@ -44,6 +44,7 @@ std::string status(const ControlTargets& all) {
     JsonObject out;
     out.raw("head", block_ref(node.chain().head()));
     out.flag("active", node.active());
+    out.flag("committing", node.committing());
     out.flag("overridden", node.conductor.overridden());
     out.flag("lagging", node.misbehaviour.lagging);
     out.flag("stalled", node.misbehaviour.stalled);

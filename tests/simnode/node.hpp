@@ -59,6 +59,7 @@ public:
     [[nodiscard]] const Chain& chain() const noexcept { return chain_; }
     [[nodiscard]] const NodeSettings& settings() const noexcept { return settings_; }
     [[nodiscard]] bool active() const noexcept { return active_; }
+    [[nodiscard]] bool committing() const { return committing_; }
     [[nodiscard]] std::uint64_t peer_count() const { return misbehaviour.peers.value_or(gossip.peer_count()); }
     [[nodiscard]] const std::deque<Produced>& produced() const noexcept { return produced_; }
 

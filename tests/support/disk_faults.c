@@ -1,7 +1,8 @@
 /* Preloaded into a real process: a disk that fails, hangs, is slow or full. While the file named by
  * CONDUCTOR_DISK_FAULTS says "fail", every fdatasync fails with EIO; "slow MS" makes each take that much
  * longer; "hang SECONDS" holds all of them until that long after the first, then the disk works again, as
- * after a controller's reset. While it says "full", every pwritev and fallocate fails with ENOSPC. */
+ * after a controller's reset. While it says "hold", none returns. While it says "full", every pwritev and
+ * fallocate fails with ENOSPC. */
 #define _GNU_SOURCE
 #include <dlfcn.h>
 #include <errno.h>
@@ -35,11 +36,15 @@ static int read_fault(char text[64]) {
     return 1;
 }
 
-/* Applies "slow" and "hang". Returns 1 if the flush must fail. */
+/* Applies "hold", "slow" and "hang". Returns 1 if the flush must fail. */
 static int delay_or_fail(void) {
     char text[64];
     long amount = 0;
     if (!read_fault(text)) return 0;
+    while (strncmp(text, "hold", 4) == 0) {
+        usleep(20000);
+        if (!read_fault(text)) return 0;
+    }
     if (strncmp(text, "fail", 4) == 0) return 1;
     if (sscanf(text, "slow %ld", &amount) == 1) usleep((useconds_t)amount * 1000);
     if (sscanf(text, "hang %ld", &amount) != 1) return 0;

@@ -23,8 +23,8 @@ TEST_CASE("after a transfer with or without a target, either implementation lead
         const auto term = cluster.go(1).term();
         REQUIRE((turn < 3 ? cluster.at(from).transfer_to(cluster.at(to).server_address())
                           : cluster.at(from).transfer()) == "");
-        CHECK(eventually(900ms, [&] { return cluster.at(to).leads(); }));  // faster than an election timeout
-        CHECK(eventually(2s, [&] { return cluster.at(to).term() == term + 1; }));
+        CHECK(eventually(time_limit, [&] { return cluster.at(to).leads(); }));
+        CHECK(eventually(time_limit, [&] { return cluster.at(to).term() == term + 1; }));
         CHECK(cluster.go(1).term() == term + 1);
         REQUIRE(cluster.commit() == "");
     }
@@ -71,10 +71,8 @@ TEST_CASE("a transfer to a frozen hashicorp/raft member fails, and commits conti
     REQUIRE(cluster.form() == "");
     REQUIRE(cluster.commit_many(3) == "");
     cluster.at(2).signal(SIGSTOP);
-    const auto began = std::chrono::steady_clock::now();
     const auto error = cluster.at(0).transfer_to(cluster.at(2).server_address());
-    CHECK(std::chrono::steady_clock::now() - began < 7s);
-    CHECK(error != "");
+    CHECK_THAT(error, Catch::Contains("leadership transfer timeout"));
     CHECK(cluster.at(0).leads());
     CHECK(cluster.commit_many(3) == "");
     cluster.at(2).signal(SIGCONT);

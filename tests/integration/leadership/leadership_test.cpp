@@ -20,7 +20,7 @@ TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raf
           "[leadership]") {
     const bool fast = GENERATE(true, false);
     CommittingCluster cluster{
-        three_hosts("frozen-leader", {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", "5s"},
+        three_hosts("frozen-leader", {{"OP_CONDUCTOR_RAFT_HEARTBEAT_TIMEOUT", fast ? "60s" : "5s"},
                                       {"OP_CONDUCTOR_RAFT_LEASE_TIMEOUT", "1500ms"},
                                       {"OP_CONDUCTOR_RAFT_FAST_FAILOVER", fast ? "true" : "false"}})};
     auto& sites = cluster.sites;
@@ -31,8 +31,11 @@ TEST_CASE("a frozen leader is replaced before raft.heartbeat-timeout, unless raf
         REQUIRE(eventually(time_limit,
                            [&] { return sites.at(i).node.head_number() >= 25; }));  // two polls of the peers
     REQUIRE(sites.leads(0));
+    const auto frozen_at = std::chrono::steady_clock::now();
     sites.at(0).daemon.process().signal(SIGSTOP);
-    CHECK(eventually(3500ms, [&] { return sites.leads(1) || sites.leads(2); }) == fast);
+    // With fast failover the heartbeat timeout is longer than this wait, so it cannot cause the election.
+    CHECK(eventually(time_limit, [&] { return sites.leads(1) || sites.leads(2); }));
+    if (!fast) CHECK(std::chrono::steady_clock::now() - frozen_at > 3500ms);
     sites.at(0).daemon.process().signal(SIGCONT);
     CHECK_FALSE(sites.leads(0));
 }
