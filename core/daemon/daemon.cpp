@@ -19,8 +19,8 @@ constexpr unsigned net_threads = 2;
 constexpr unsigned worker_threads = 1;
 constexpr auto gauge_interval = 1s;
 
-boost::asio::awaitable<void> stop_then_clear(NodeAdmin admin, std::function<void()> clear) {
-    auto stopping = stop_overridden_sequencer(admin);
+boost::asio::awaitable<void> stop_then_clear(opstack::NodeAdmin admin, std::function<void()> clear) {
+    auto stopping = opstack::stop_overridden_sequencer(admin);
     co_await std::move(stopping);
     clear();
 }
@@ -71,12 +71,12 @@ int Daemon::run() {
     return exit_code_;
 }
 
-NodeAdmin Daemon::node_admin() {
-    return {*upstream_, raft_gate_, control_->control_loop(), settings_.values.flag("rpc.enable-admin")};
+opstack::NodeAdmin Daemon::node_admin() {
+    return {control_->node_calls(), raft_gate_, control_->control_loop(),
+            settings_.values.flag("rpc.enable-admin")};
 }
 
 void Daemon::override_expires(const std::function<void()>& clear) {
-    if (!upstream_) return clear();
     if (stopping_) return;  // the next process finds the expired file
     if (raft_node_) {
         expiry_tasks_.spawn(core_.get_executor(), stop_then_clear(node_admin(), clear));

@@ -23,7 +23,6 @@
 #include "core/daemon/cluster/raft_port.hpp"
 #include "core/daemon/cluster/rejoin_check.hpp"
 #include "core/daemon/control/control_runtime.hpp"
-#include "core/daemon/operator/node_admin.hpp"
 #include "core/daemon/operator/persistent_overrides.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
 #include "core/daemon/plugins/reloader.hpp"
@@ -34,6 +33,7 @@
 #include "core/lib/raft/storage/posix_files.hpp"
 #include "core/lib/runtime/io_threads.hpp"
 #include "core/opstack/bindings/flashblocks.hpp"
+#include "core/opstack/bindings/node_admin.hpp"
 #include "core/opstack/proxy/node_upstream.hpp"
 #include "core/tools/cluster_view/live_page.hpp"
 
@@ -93,7 +93,7 @@ private:
     [[nodiscard]] control::Committer& committer();
     void bootstrap_cluster(const control::OperatorDone& done);
     void bootstrap_on_request(const control::OperatorDone& done);
-    [[nodiscard]] NodeAdmin node_admin();
+    [[nodiscard]] opstack::NodeAdmin node_admin();
     void override_expires(const std::function<void()>& clear);
     void update_gauges();
     [[nodiscard]] std::string status() const;
@@ -102,7 +102,6 @@ private:
     // daemon_rpc.cpp
     [[nodiscard]] Started start_rpc();
     void add_conductorctl_methods();
-    void log_namespaces();
     [[nodiscard]] Started add_proxy();
     void admit_clients_after(Duration limit);
     void admit_clients();

@@ -1,5 +1,4 @@
 // The daemon registers its RPC methods, opens the RPC port, and decides when clients are admitted.
-#include <algorithm>
 #include <boost/asio/post.hpp>
 #include <filesystem>
 #include <utility>
@@ -11,6 +10,7 @@
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/opstack/bindings/node_endpoints.hpp"
+#include "core/opstack/bindings/proxy_log.hpp"
 
 namespace conductor::daemon {
 
@@ -54,7 +54,7 @@ Daemon::Started Daemon::start_rpc() {
     if (auto added = add_proxy(); !added) return added;
     rpc::add_server_methods(methods_, version_);
     rpc_observer_.create_series(methods_.names());
-    log_namespaces();
+    opstack::log_namespaces(methods_.names());
 
     auto options = route_options(settings_, version_);
     if (settings_.values.flag("rpc.status-page")) options.status_page = [this] { return page_->html(); };
@@ -76,6 +76,7 @@ Daemon::Started Daemon::start_rpc() {
 // `conductor_status` returns everything that conductorctl shows about one member. `conductor_bootstrap` creates
 // a cluster without a restart.
 void Daemon::add_conductorctl_methods() {
+    opstack::add_node_admin_method(methods_, node_admin());
     const auto report = [this](const auto& done) {
         control_->report([this, done](cluster_view::Report state) {
             state.override_ended = overrides_->override_ended();
@@ -107,21 +108,9 @@ void Daemon::admit_clients() {
     server_->admit();
 }
 
-void Daemon::log_namespaces() {
-    const auto names = methods_.names();
-    for (const std::string space : {"conductor", "eth", "miner", "optimism", "admin"}) {
-        const auto serves = [&](const std::string& name) { return name.starts_with(space + "_"); };
-        if (std::ranges::any_of(names, serves))
-            logging::info("registered API", {{"route", ""}, {"namespace", space}});
-    }
-}
-
 Daemon::Started Daemon::add_proxy() {
     const auto nodes = opstack::proxied_nodes(settings_);
-    if (nodes) {
-        upstream_.emplace(net_.next(), *nodes);
-        add_node_admin_method(methods_, node_admin());
-    }
+    if (nodes) upstream_.emplace(net_.next(), *nodes);
     if (!settings_.values.flag("rpc.enable-proxy")) return {};
     const auto leads = [this] { return acts_as_leader(); };
     const auto added =

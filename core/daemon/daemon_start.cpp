@@ -103,7 +103,10 @@ Daemon::Started Daemon::create_control() {
     auto peers = address_book(settings_);
     if (!peers) return peers.error();
     const auto chain = facts_for(settings_.network, settings_.network.facts);
-    diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain});
+    const auto read_chain = [this](Duration limit, std::function<void(opstack::ChainReport)> done) {
+        control_->node_calls().read_chain(limit, std::move(done));
+    };
+    diagnostics::add_diagnostics_method(methods_, raft_gate_, {settings_, *peers, chain, read_chain});
     const auto worker = [this](std::function<void()> work) { asio::post(workers_.next(), std::move(work)); };
     rejoin_check_.emplace(core_, settings_, *peers);
     control_.emplace(settings_, ControlRuntime::Dependencies{

@@ -1,6 +1,7 @@
 #include "core/daemon/rpc_log.hpp"
 
 #include "core/lib/runtime/logging.hpp"
+#include "core/opstack/bindings/proxy_log.hpp"
 
 namespace conductor::daemon {
 
@@ -15,17 +16,6 @@ bool is_audited(const rpc::CallRecord& record) {
            record.method != "conductor_commitUnsafePayload";
 }
 
-// The same lines as in op-conductor. Batchers call this method constantly, so only a lost call is a warning.
-void log_set_max_da_size(const rpc::CallRecord& record) {
-    if (!record.error_code) {
-        logging::debug("successfully proxied miner_setMaxDASize call");
-    } else if (record.call_lost) {
-        logging::warn("proxy miner_setMaxDASize call failed", {{"err", record.error}});
-    } else {
-        logging::debug("proxy miner_setMaxDASize call returned an RPC error", {{"err", record.error}});
-    }
-}
-
 }  // namespace
 
 void RpcLog::call_answered(const rpc::CallRecord& record) {
@@ -37,7 +27,7 @@ void RpcLog::call_answered(const rpc::CallRecord& record) {
                                           {"outcome", failed ? record.error : std::string_view{"done"}},
                                           {"event", "audit"}});
 
-    if (record.method == "miner_setMaxDASize") log_set_max_da_size(record);
+    opstack::log_proxied_call(record);
     const auto level = failed ? logging::Level::warn : logging::Level::debug;
     if (!logging::enabled(level)) return;
     const auto id = record.id.substr(0, longest_name);

@@ -80,6 +80,9 @@ conductor_status create_and_start(Instance::State& state, const conductor_call& 
         return started;
     }
     state.table = table;
+    state.concurrent_queries =
+        descriptor.kind == CONDUCTOR_SEQUENCER_DRIVER &&
+        (static_cast<const conductor_sequencer_driver*>(table)->flags & CONDUCTOR_CONCURRENT_QUERIES) != 0;
     return CONDUCTOR_OK;
 }
 
@@ -127,11 +130,13 @@ Instance::State::~State() {
 Instance::Instance(InstanceSpec spec, Ports ports, std::shared_ptr<TimerThread> timer, Post post,
                    WorkerLimits limits)
     : state_{std::make_shared<State>()},
-      worker_{
-          std::make_unique<PluginWorker>(std::move(timer), std::move(post),
-                                         CrashLabel{spec.name, spec.plugin.descriptor->id,
-                                                    spec.plugin.library->path.string(), spec.plugin.bundled},
-                                         limits)} {
+      make_worker_{[timer = std::move(timer), post = std::move(post), limits, name = spec.name,
+                    plugin = spec.plugin] {
+          return std::make_unique<PluginWorker>(
+              timer, post,
+              CrashLabel{name, plugin.descriptor->id, plugin.library->path.string(), plugin.bundled}, limits);
+      }},
+      worker_{make_worker_()} {
     state_->services = std::make_unique<HostServices>(std::move(spec.name), *spec.plugin.descriptor,
                                                       std::move(spec.options), std::move(ports));
     state_->plugin = spec.plugin;
@@ -147,7 +152,11 @@ void Instance::open(Limit limit, std::function<void(Result<void, CallError>)> do
 
 void Instance::close(Limit limit, std::function<void(bool)> done) {
     state_->services->begin_stop();
+    closing_ = true;
+    for (const auto& worker : query_workers_)
+        if (worker) worker->cancel();
     auto stop = [](State& state, const conductor_call& call) -> conductor_status {
+        const std::scoped_lock lock{state.in_use};
         if (state.instance == nullptr) return CONDUCTOR_OK;
         state.instance->stop(state.instance->self, &call);
         destroy(state);
@@ -162,7 +171,18 @@ void Instance::close(Limit limit, std::function<void(bool)> done) {
 void Instance::swap(Instance& other) noexcept {
     CONDUCTOR_CHECK(name() == other.name());
     std::swap(state_, other.state_);
+    std::swap(make_worker_, other.make_worker_);
     std::swap(worker_, other.worker_);
+    std::swap(query_workers_, other.query_workers_);
+    std::swap(closing_, other.closing_);
+}
+
+void Instance::submit(std::shared_ptr<Job> job, QueryLane lane) {
+    job->counts_in_row = !lane;
+    if (!lane || !concurrent_queries()) return worker_->submit(std::move(job));
+    auto& worker = query_workers_.at(*lane);
+    if (!worker) worker = make_worker_();
+    worker->submit(std::move(job));
 }
 
 }  // namespace conductor::plugin

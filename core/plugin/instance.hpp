@@ -5,9 +5,13 @@
 
 #include <conductor/services.h>
 
+#include <array>
+#include <atomic>
 #include <chrono>
 #include <functional>
 #include <memory>
+#include <optional>
+#include <shared_mutex>
 #include <string>
 
 #include "core/lib/base/result.hpp"
@@ -35,6 +39,11 @@ struct InstanceSpec {
     LoadedPlugin plugin;
     OptionValues options;
 };
+
+/// Which thread runs a status query of a driver with CONDUCTOR_CONCURRENT_QUERIES: a number below
+/// `query_lanes`. Empty for any other call.
+using QueryLane = std::optional<std::size_t>;
+inline constexpr std::size_t query_lanes = 3;
 
 class Instance {
 public:
@@ -67,6 +76,8 @@ public:
     [[nodiscard]] const std::vector<std::string>& secrets() const noexcept {
         return state_->services->secrets();
     }
+    /// True while the plugin is open and accepts queries next to its other calls.
+    [[nodiscard]] bool concurrent_queries() const { return state_->concurrent_queries && !closing_; }
     [[nodiscard]] bool busy() const { return worker_->busy(); }
     [[nodiscard]] bool out_of_service() const { return worker_->out_of_service(); }
     [[nodiscard]] std::uint64_t abandoned() const { return worker_->abandoned(); }
@@ -75,8 +86,10 @@ public:
     struct State {
         std::unique_ptr<HostServices> services;
         LoadedPlugin plugin;
-        const conductor_plugin* instance{nullptr};  ///< null before create and after destroy
-        const void* table{nullptr};                 ///< function table of the plugin's kind
+        const conductor_plugin* instance{nullptr};    ///< null before create and after destroy
+        const void* table{nullptr};                   ///< function table of the plugin's kind
+        std::atomic<bool> concurrent_queries{false};  ///< set after `table`
+        std::shared_mutex in_use;  ///< shared by the calls, so that the plugin is not destroyed under a query
         ~State();
     };
 
@@ -84,9 +97,10 @@ public:
     /// `read(*value, status)`, otherwise a CallError. `read` and `done` run on the core thread.
     template <class Table, class Value, class Work, class Read, class Done>
     void call(const char* call_name, Limit limit, const std::shared_ptr<Value>& value, Work work, Read read,
-              Done done) {
+              Done done, QueryLane lane = {}) {
         auto run = [value, work = std::move(work)](State& state,
                                                    const conductor_call& frame) -> conductor_status {
+            const std::shared_lock lock{state.in_use};
             if (state.table == nullptr) return CONDUCTOR_INTERNAL;
             return work(*static_cast<const Table*>(state.table), state.instance->self, frame, *value);
         };
@@ -94,7 +108,7 @@ public:
             if (error != nullptr) return done(*error);
             done(read(*value, status));
         };
-        worker_->submit(job(call_name, limit, std::move(run), std::move(deliver)));
+        submit(job(call_name, limit, std::move(run), std::move(deliver)), lane);
     }
 
 private:
@@ -106,8 +120,13 @@ private:
                                                      std::move(done));
     }
 
+    void submit(std::shared_ptr<Job> job, QueryLane lane);
+
     std::shared_ptr<State> state_;
+    std::function<std::unique_ptr<PluginWorker>()> make_worker_;
     std::unique_ptr<PluginWorker> worker_;
+    std::array<std::unique_ptr<PluginWorker>, query_lanes> query_workers_;  ///< each made at its first query
+    bool closing_{false};
 };
 
 template <class Work, class Done>

@@ -41,6 +41,18 @@ bool is_true(std::int32_t value, conductor_status) {
     return value != 0;
 }
 
+constexpr std::size_t report_bound = std::size_t{1024} * 1024;
+
+conductor_status not_offered(const conductor_call& call, const std::string& function) {
+    write_to(call.error, "the driver has no function " + function + " (ABI 0.2)");
+    return CONDUCTOR_UNSUPPORTED;
+}
+
+Result<std::string, CallError> whole_report(BoundedText& out, conductor_status) {
+    if (!out.cut()) return out.take();
+    return CallError{CallOutcome::finished, CONDUCTOR_TRUNCATED, "the driver's report is above 1 MiB"};
+}
+
 }  // namespace
 
 void SequencerDriver::start(std::optional<BlockHash> head, Limit limit, Done<control::Done> done) {
@@ -67,7 +79,7 @@ void SequencerDriver::stop(Limit limit, Done<control::Done> done) {
 
 void SequencerDriver::active(Limit limit, Done<bool> done) {
     instance_.call<DriverTable>("active", limit, std::make_shared<std::int32_t>(), query(&DriverTable::active),
-                                &is_true, std::move(done));
+                                &is_true, std::move(done), lane_);
 }
 
 void SequencerDriver::conductor_enabled(Limit limit, Done<bool> done) {
@@ -78,7 +90,7 @@ void SequencerDriver::conductor_enabled(Limit limit, Done<bool> done) {
 void SequencerDriver::unsafe_head(Limit limit, Done<Block> done) {
     instance_.call<DriverTable>(
         "unsafe_head", limit, std::make_shared<conductor_block>(), query(&DriverTable::unsafe_head),
-        [](const conductor_block& out, conductor_status) { return to_block(out); }, std::move(done));
+        [](const conductor_block& out, conductor_status) { return to_block(out); }, std::move(done), lane_);
 }
 
 void SequencerDriver::block_at(BlockNumber number, Limit limit, Done<Block> done) {
@@ -92,7 +104,7 @@ void SequencerDriver::block_at(BlockNumber number, Limit limit, Done<Block> done
             return malformed("block " + std::to_string(out.number) + " instead of block " +
                              std::to_string(number.value()));
         },
-        std::move(done));
+        std::move(done), lane_);
 }
 
 void SequencerDriver::post_payload(std::string json_envelope, Limit limit, Done<control::Done> done) {
@@ -118,6 +130,39 @@ void SequencerDriver::payload_at(BlockNumber number, Limit limit, Done<std::stri
             return CallError{CallOutcome::finished, CONDUCTOR_TRUNCATED, "the payload is above 32 MiB"};
         },
         std::move(done));
+}
+
+void SequencerDriver::override_conductor(Limit limit, Done<control::Done> done) {
+    instance_.call<DriverTable>(
+        "override_conductor", limit, std::make_shared<bool>(),
+        [](const DriverTable& table, void* self, const conductor_call& call, bool) {
+            if (!CONDUCTOR_HAS(DriverTable, &table, override_conductor) || table.override_conductor == nullptr)
+                return not_offered(call, "override_conductor");
+            return table.override_conductor(self, &call);
+        },
+        [](bool, conductor_status status) { return done_of(status); }, std::move(done));
+}
+
+void SequencerDriver::chain_facts(Limit limit, Done<std::string> done) {
+    instance_.call<DriverTable>(
+        "chain_facts", limit, std::make_shared<BoundedText>(report_bound),
+        [](const DriverTable& table, void* self, const conductor_call& call, BoundedText& out) {
+            if (!CONDUCTOR_HAS(DriverTable, &table, chain_facts) || table.chain_facts == nullptr)
+                return not_offered(call, "chain_facts");
+            return table.chain_facts(self, &call, out.sink());
+        },
+        &whole_report, std::move(done), lane_);
+}
+
+void SequencerDriver::node_status(Limit limit, Done<std::string> done) {
+    instance_.call<DriverTable>(
+        "node_status", limit, std::make_shared<BoundedText>(report_bound),
+        [](const DriverTable& table, void* self, const conductor_call& call, BoundedText& out) {
+            if (!CONDUCTOR_HAS(DriverTable, &table, node_status) || table.node_status == nullptr)
+                return not_offered(call, "node_status");
+            return table.node_status(self, &call, out.sink());
+        },
+        &whole_report, std::move(done), lane_);
 }
 
 }  // namespace conductor::plugin

@@ -27,7 +27,8 @@ public:
     template <class T>
     using Done = std::function<void(Result<T, CallError>)>;
 
-    explicit SequencerDriver(Instance& instance) : instance_{instance} {}
+    /// With `lane`, call only active(), unsafe_head(), block_at(), chain_facts() and node_status().
+    explicit SequencerDriver(Instance& instance, QueryLane lane = {}) : instance_{instance}, lane_{lane} {}
 
     /// Without `head` the sequencer starts on the node's own head. Only an operator may request that.
     void start(std::optional<BlockHash> head, Limit limit, Done<control::Done> done);
@@ -39,9 +40,37 @@ public:
     void post_payload(std::string json_envelope, Limit limit, Done<control::Done> done);
     /// Returns the JSON envelope. The caller must verify its block hash.
     void payload_at(BlockNumber number, Limit limit, Done<std::string> done);
+    /// These three fail with the status UNSUPPORTED if the driver lacks them, as one of ABI 0.1 does.
+    void override_conductor(Limit limit, Done<control::Done> done);
+    void chain_facts(Limit limit, Done<std::string> done);
+    void node_status(Limit limit, Done<std::string> done);
 
 private:
     Instance& instance_;
+    QueryLane lane_;
+};
+
+/// What a call from outside the control loop does. The first three are status queries, each with its own
+/// QueryLane, so that a report that hangs does not hide the head.
+enum class DriverUse : std::uint8_t { head, state, report, command, stop };
+static_assert(static_cast<std::size_t>(DriverUse::command) == query_lanes);
+
+/// One such call.
+struct DriverTurn {
+    /// Call it with the outcome. If it returns false, drop the result: the call was interrupted, and `begin`
+    /// runs again.
+    using Ended = std::function<bool(bool succeeded)>;
+    DriverUse use{DriverUse::command};
+    Duration limit{};  ///< a call that has not begun by then is dropped
+    std::function<void(SequencerDriver&, Duration left, const Ended&)> begin;
+};
+
+/// Shares the driver between the control loop and other callers.
+class DriverTurns {
+public:
+    virtual ~DriverTurns() = default;
+    /// False if too many calls wait.
+    [[nodiscard]] virtual bool take_turn(DriverTurn turn) = 0;
 };
 
 }  // namespace conductor::plugin

@@ -101,7 +101,7 @@ struct WorkerState {
         if (now < deadline + limits.grace) return deadline + limits.grace;
         if (!std::exchange(job->abandoned_, true)) {
             ++abandoned;
-            if (++abandoned_in_row >= limits.abandoned_in_row) out_of_service = true;
+            if (job->counts_in_row && ++abandoned_in_row >= limits.abandoned_in_row) out_of_service = true;
         }
         if (now < deadline + limits.stuck) return deadline + limits.stuck;
         out_of_service = true;
@@ -129,7 +129,7 @@ struct WorkerState {
             if (!pending)
                 for (auto& free : std::exchange(waiters, {})) post(std::move(free));
             // `running` is cleared first, so that the callback can submit the next call.
-            if (settle(job, CallOutcome::finished)) abandoned_in_row = 0;
+            if (settle(job, CallOutcome::finished) && job->counts_in_row) abandoned_in_row = 0;
             changed.notify_all();
             lock.unlock();
             if (wanted) restore_handlers(label, job->call_name);  // does not delay the result

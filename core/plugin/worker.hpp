@@ -67,6 +67,8 @@ public:
 
     CallFrame frame;
     const char* call_name;  ///< name of the call, a constant
+    /// False for a status query. Its limit is short, and missing it must not cost the ability to stop the node.
+    bool counts_in_row{true};
 
 private:
     friend struct WorkerState;

@@ -141,6 +141,17 @@ std::string Driver::payload_at(const conductor_call& call, std::uint64_t number)
     return envelope_of(found, fetch_transactions(host_, call, endpoints, found));
 }
 
+void Driver::override_conductor(const conductor_call& call) {
+    const auto answer = ask(call, "admin_overrideLeader");
+    if (!answer.ok()) fail(answer, "admin_overrideLeader");
+}
+
+std::string Driver::node_status(const conductor_call& call) {
+    const auto answer = ask(call, "optimism_syncStatus");
+    if (!answer.ok()) fail(answer, "optimism_syncStatus");
+    return answer.raw();
+}
+
 Outcome Driver::start_without_hash(const conductor_call& call, const Hash& head) {
     if (active(call)) return Outcome::already;
     const auto own = unsafe_head(call);

@@ -33,6 +33,8 @@ inline constexpr std::array options{
 
 class Driver : public conductor::SequencerDriver {
 public:
+    static constexpr std::uint32_t driver_flags = CONDUCTOR_CONCURRENT_QUERIES;  // they change no member
+
     explicit Driver(conductor::Host host)
         : host_{host}, node_{host.string("node")}, execution_{host.string("execution")} {}
 
@@ -42,6 +44,9 @@ public:
     conductor_block block_at(const conductor_call& call, std::uint64_t number) override;
     conductor::Outcome post_payload(const conductor_call& call, std::string_view envelope) override;
     std::string payload_at(const conductor_call& call, std::uint64_t number) override;
+    void override_conductor(const conductor_call& call) override;
+    conductor::ChainFacts chain_facts(const conductor_call& call) override;
+    std::string node_status(const conductor_call& call) override;
 
 protected:
     [[nodiscard]] conductor::Answer ask(const conductor_call& call, const char* method,

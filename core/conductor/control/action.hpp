@@ -90,11 +90,12 @@ enum class FailureKind : std::uint8_t {
     not_leader,
     transfer_in_progress,
     other,
+    corrupt,  ///< the node refused a payload whose content does not have its block hash
 };
 [[nodiscard]] constexpr const char* name_of(FailureKind kind) noexcept {
     constexpr const char* names[] = {
         "timed_out", "unreachable", "remote_error",         "refused", "bad_config", "unsupported",
-        "not_found", "not_leader",  "transfer_in_progress", "other"};
+        "not_found", "not_leader",  "transfer_in_progress", "other",   "corrupt"};
     return names[static_cast<std::size_t>(kind)];
 }
 

@@ -64,13 +64,11 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
     if (s.stopping) return lines;
 
     if (publishes_unstored_)
-        remind(
-            {},
-            {Level::error,
-             "the node publishes blocks without committing them, a failover can lose them",
-             "publishes_unstored",
-             {node, stored,
-              fix_field("restart op-node to end admin_overrideLeader, then run conductorctl override off")}});
+        remind({}, {Level::error,
+                    "the node publishes blocks without committing them, a failover can lose them",
+                    "publishes_unstored",
+                    {node, stored,
+                     fix_field("restart op-node to end its override, then run conductorctl override off")}});
     if (s.leads && s.paused && !s.sequencing())
         remind(settling_time, {Level::warn,
                                "the leader is paused and its node does not sequence, no blocks are committed",

@@ -257,10 +257,10 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
                           "failed to post unsafe head payload envelope to op-node",
                           "post_failed",
                           {{"err", failed->text}}});
+        if (failed->kind == FailureKind::corrupt)
+            return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         if (failed->kind != FailureKind::refused)
             return refuse({.why = StartRefusal::post_failed, .text = failed->text});
-        if (failed->text.find("bad block hash") != std::string::npos)
-            return refuse({.why = StartRefusal::payload_corrupt, .text = failed->text, .alarm = true});
         too_large_ = posting_;
         return repair_gap(now, inputs);
     }

@@ -7,7 +7,6 @@
 #include "core/daemon/control/control_settings.hpp"
 #include "core/daemon/startup/part_options.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/opstack/bindings/node_endpoints.hpp"
 
 namespace conductor::daemon {
 
@@ -50,8 +49,8 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  control_loop_.peers_seen(std::move(view));
              }},
       // Half of the time that a polling member waits, which leaves the other half for the network.
-      execution_head_{deps_.core, opstack::execution_node(settings), settings.peers.poll_timeout / 2},
-      chain_{deps_.core, settings, std::move(deps_.chain)} {
+      execution_head_{node_calls_, settings.peers.poll_timeout / 2},
+      chain_{node_calls_, settings, std::move(deps_.chain)} {
     control_loop_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
     log_.on_line(
@@ -164,6 +163,7 @@ void ControlRuntime::check_reminders() {
 }
 
 void ControlRuntime::probe_node(std::function<void(std::string)> done) {
+    node_.driver_opened();
     probe_.emplace(
         probe_loop_, settings_.node.timeout,
         [this](Duration limit, std::function<void(control::Answer)> answered) {
@@ -244,6 +244,7 @@ boost::asio::awaitable<void> ControlRuntime::stop() {
     co_await cluster_admin_.stop();
     co_await peers_.stop();
     co_await execution_head_.stop();
+    co_await node_calls_.stop();
     if (probe_succeeded_) logging::info("health monitor stopped");
 }
 

@@ -52,6 +52,7 @@ public:
     [[nodiscard]] control::ControlLoop& control_loop() { return control_loop_; }
     [[nodiscard]] const control::ControlLoop& control_loop() const { return control_loop_; }
     [[nodiscard]] ClusterAdmin& cluster_admin() { return cluster_admin_; }
+    [[nodiscard]] opstack::NodeCalls& node_calls() { return node_calls_; }
     [[nodiscard]] Readiness& readiness() { return readiness_; }
     [[nodiscard]] const Readiness& readiness() const { return readiness_; }
     [[nodiscard]] const peer_status::AddressBook& peer_addresses() const { return peers_.book(); }
@@ -110,6 +111,7 @@ private:
     ControlLog log_;
     FetchedPayload fetched_payload_;
     NodePort node_;
+    opstack::NodeCalls node_calls_{deps_.core.get_executor(), node_, settings_};
     ClusterPort cluster_port_;
     ClusterAdmin cluster_admin_;
     control::ControlLoop control_loop_;

@@ -1,12 +1,13 @@
 #include "core/daemon/node/chain_check.hpp"
 
 #include <ranges>
+#include <set>
 #include <utility>
+#include <vector>
 
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/deadline.hpp"
 #include "core/lib/runtime/logging.hpp"
-#include "core/opstack/bindings/node_endpoints.hpp"
 
 namespace conductor::daemon {
 
@@ -27,48 +28,43 @@ opstack::ChainFacts facts_for(const config::NetworkSettings& network, opstack::C
     return facts;
 }
 
-ChainCheck::ChainCheck(asio::io_context& core, const config::Settings& settings, opstack::ChainFacts facts)
-    : core_{core}, settings_{settings}, facts_{std::move(facts)} {
-    if (facts_.empty() && !settings.network.unknown) return;
-    if (auto node = opstack::execution_node(settings); node && !facts_.empty())
-        pending_.push_back({std::move(*node), "eth_chainId", &opstack::facts_in_chain_id});
-    if (auto node = opstack::consensus_node(settings))
-        pending_.push_back({std::move(*node), "optimism_rollupConfig", &opstack::facts_in_rollup_config});
-}
+ChainCheck::ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts)
+    : node_{node}, settings_{settings}, facts_{std::move(facts)} {}
 
 void ChainCheck::begin() {
-    tasks_.spawn(core_.get_executor(), run());
+    if (!facts_.empty() || settings_.network.unknown) tasks_.spawn(node_.executor(), run());
 }
 
 asio::awaitable<void> ChainCheck::run() {
+    std::set<std::string> pending;
+    pending.insert("node");
+    if (!facts_.empty()) pending.insert("execution");
     for (int i = 0; i < attempts; ++i) {
-        const auto queries = std::exchange(pending_, {});
+        const auto report = co_await node_.chain(settings_.node.timeout);
         Responses responses;
-        for (const auto& query : queries) {
-            http::RpcCall call{query.node, query.method};
-            call.limit = settings_.node.timeout;
-            call.repeat = http::Repeat::once;
-            const auto answer = co_await rpc_.call(std::move(call));
-            if (answer) {
-                responses[query.method] = query.read(*answer);
-            } else if (answer.error().kind == http::RpcFailure::Kind::remote) {
-                log_rejection(query.method, answer.error().message);
-            } else {
-                pending_.push_back(query);
-            }
+        const auto take = [&](const std::string& name, const opstack::ChainPart& part) {
+            if (part.unreachable || pending.erase(name) == 0) return;
+            if (!part.error.empty()) return log_rejection(name, part.error);
+            responses[name] = part.facts;
+        };
+        take("node", report.node);
+        if (report.execution) {
+            take("execution", *report.execution);
+        } else if (!report.node.unreachable) {
+            pending.erase("execution");
         }
         compare(responses);
-        if (pending_.empty()) break;
+        if (pending.empty()) break;
         co_await pause_for(retry_interval);
     }
 }
 
-void ChainCheck::log_rejection(const std::string& method, const std::string& error) const {
+void ChainCheck::log_rejection(const std::string& part, const std::string& error) const {
     if (!facts_.empty())
-        return logging::info("node does not report its chain", {{"method", method}, {"err", error}});
+        return logging::info("node does not report its chain", {{"part", part}, {"err", error}});
     logging::error("network is unknown and the node does not report its chain: check network and node.rpc",
                    {{"network", settings_.network.profile},
-                    {"method", method},
+                    {"part", part},
                     {"err", error},
                     {"event", "network_unidentified"}});
 }
@@ -81,14 +77,14 @@ void ChainCheck::compare(const Responses& responses) const {
     const auto& source =
         network.profile.empty() || network.unknown ? network.rollup_config_path : network.profile;
     std::map<std::string, opstack::Mismatch> differences;
-    std::vector<std::string> methods;
-    for (const auto& [method, reported] : responses) {
+    std::vector<std::string> parts;
+    for (const auto& [part, reported] : responses) {
         const auto found = opstack::mismatches(facts_, reported);
         for (const auto& mismatch : found) differences.emplace(mismatch.fact, mismatch);
         if (found.empty())
-            logging::info("node matches the configured network", {{"network", source}, {"method", method}});
+            logging::info("node matches the configured network", {{"network", source}, {"part", part}});
         else
-            methods.push_back(method);
+            parts.push_back(part);
     }
     if (differences.empty()) return;
     const auto& shown =
@@ -98,7 +94,7 @@ void ChainCheck::compare(const Responses& responses) const {
                    {"fact", shown.fact},
                    {"configured", shown.configured},
                    {"node", shown.node},
-                   {"method", text::join(methods, ",")},
+                   {"part", text::join(parts, ",")},
                    {"differences", text::join(std::views::keys(differences), ",")},
                    {"event", "network_mismatch"}});
 }

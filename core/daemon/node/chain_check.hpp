@@ -3,15 +3,13 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/io_context.hpp>
+#include <map>
 #include <string>
-#include <string_view>
-#include <vector>
 
 #include "core/conductor/config/settings.hpp"
-#include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
 #include "core/opstack/bindings/chain_facts.hpp"
+#include "core/opstack/bindings/node_calls.hpp"
 
 namespace conductor::daemon {
 
@@ -20,31 +18,24 @@ namespace conductor::daemon {
 
 class ChainCheck {
 public:
-    /// `facts` comes from facts_for(). Reads the CA files of https endpoints.
-    ChainCheck(boost::asio::io_context& core, const config::Settings& settings, opstack::ChainFacts facts);
+    /// `facts` comes from facts_for().
+    ChainCheck(opstack::NodeCalls& node, const config::Settings& settings, opstack::ChainFacts facts);
 
-    /// Queries each node until it responds, at most 20 times. Does nothing if no network is configured.
+    /// Asks the driver until each part of the node has responded, at most 20 times. Does nothing if no network
+    /// is configured.
     void begin();
     /// Must complete before this object is destroyed.
     boost::asio::awaitable<void> stop() { return tasks_.stop(); }
 
 private:
-    using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by method
-    struct Query {
-        http::Endpoint node;
-        std::string method;
-        opstack::ChainFacts (*read)(std::string_view);
-    };
+    using Responses = std::map<std::string, opstack::ChainFacts>;  ///< by part: `node` or `execution`
     boost::asio::awaitable<void> run();
-    void log_rejection(const std::string& method, const std::string& error) const;
+    void log_rejection(const std::string& part, const std::string& error) const;
     void compare(const Responses& responses) const;
 
-    boost::asio::io_context& core_;
+    opstack::NodeCalls& node_;
     const config::Settings& settings_;
     opstack::ChainFacts facts_;
-    std::vector<Query> pending_;  ///< not answered yet
-    http::Client http_;
-    http::JsonRpcClient rpc_{http_};
     TaskGroup tasks_;
 };
 

@@ -1,18 +1,15 @@
-// Queries the latest block of the local execution client for status responses. The query is asynchronous, and
-// after an error or timeout the head is unknown. Core thread.
+// Asks the driver for the node's latest block, for status responses. After an error or timeout the head is
+// unknown. Core thread.
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
-#include <boost/asio/io_context.hpp>
 #include <functional>
 #include <optional>
-#include <string_view>
-#include <utility>
 #include <vector>
 
 #include "core/conductor/peer_status/table.hpp"
-#include "core/lib/http/jsonrpc_client.hpp"
 #include "core/lib/runtime/task_group.hpp"
+#include "core/opstack/bindings/node_calls.hpp"
 
 namespace conductor::daemon {
 
@@ -20,9 +17,8 @@ class ExecutionHead {
 public:
     using Done = std::function<void(std::optional<peer_status::Head>)>;
 
-    /// If `node` is an error, the head is always unknown. `limit` is the timeout of each query.
-    ExecutionHead(boost::asio::io_context& core, Result<http::Endpoint, ErrorText> node, Duration limit)
-        : core_{core}, node_{std::move(node)}, limit_{limit} {}
+    /// `limit` is the timeout of each query.
+    ExecutionHead(opstack::NodeCalls& node, Duration limit) : node_{node}, limit_{limit} {}
 
     /// Concurrent callers share one query.
     void ask(Done done);
@@ -32,16 +28,10 @@ public:
 private:
     boost::asio::awaitable<void> query();
 
-    boost::asio::io_context& core_;
-    Result<http::Endpoint, ErrorText> node_;
+    opstack::NodeCalls& node_;
     Duration limit_;
-    http::Client http_;
-    http::JsonRpcClient rpc_{http_};
     std::vector<Done> waiting_;
     TaskGroup tasks_;
 };
-
-/// Parses a result of `eth_getBlockByNumber`. Empty if it has no valid number and hash.
-[[nodiscard]] std::optional<peer_status::Head> head_in(std::string_view block);
 
 }  // namespace conductor::daemon

@@ -56,6 +56,15 @@ Result<payload::Envelope, ErrorText> checked_payload(const std::string& json, co
     return *envelope;
 }
 
+bool is_query(plugin::DriverUse use) {
+    return static_cast<std::size_t>(use) < plugin::query_lanes;
+}
+
+bool has_its_hash(const std::string& json) {
+    const auto envelope = payload::envelope_from_json(json, {});
+    return envelope && payload::check_block_hash(*envelope);
+}
+
 }  // namespace
 
 control::Failed failure_of(const plugin::CallError& error) {
@@ -91,13 +100,16 @@ auto NodePort::end_with(Convert convert) {
 }
 
 void NodePort::make(const control::Action& action, Done done) {
+    const bool reads = std::holds_alternative<control::AskActive>(action.task) ||
+                       std::holds_alternative<control::AskHead>(action.task) ||
+                       std::holds_alternative<control::AskBlock>(action.task);
     enqueue({Kind::call, action.call, [this, task = action.task] { perform(task); },
-             deps_.core.now() + action.limit, std::move(done)});
+             deps_.core.now() + action.limit, std::move(done), reads});
 }
 
 void NodePort::probe(Duration limit, Done done) {
     const auto begin = [this] { driver_.conductor_enabled(time_left(), end_with(&active_of)); };
-    enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done)});
+    enqueue({Kind::probe, control::Call{}, begin, deps_.core.now() + limit, std::move(done), true});
 }
 
 void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) {
@@ -112,17 +124,112 @@ void NodePort::newest_payload(BlockHash hash, Duration limit, PayloadDone done) 
     enqueue({Kind::newest, control::Call{}, begin, deps_.core.now() + limit, answered});
 }
 
+bool NodePort::take_turn(plugin::DriverTurn turn) {
+    const auto until = deps_.core.now() + turn.limit;
+    return place({std::move(turn), until});
+}
+
+void NodePort::driver_opened() {
+    opened_ = true;
+    for (auto& turn : std::exchange(early_, {}))
+        (void)place(std::move(turn));  // the same limits have admitted it
+}
+
+// A stop is admitted even if many other calls wait.
+bool NodePort::place(Turn turn) {
+    const auto use = turn.call.use;
+    const auto now = deps_.core.now();
+    const auto limit = use == plugin::DriverUse::stop ? 2 * waiting_limit : waiting_limit;
+    const auto lane = static_cast<std::size_t>(use);
+    if (!opened_ || (is_query(use) && deps_.driver.concurrent_queries())) {
+        auto& queue = opened_ ? lanes_.at(lane).waiting : early_;
+        std::erase_if(queue, [now](const Turn& other) { return other.until <= now; });
+        if (queue.size() >= limit) return false;
+        queue.push_back(std::move(turn));
+        if (opened_) begin_in_lane(lane);
+        return true;
+    }
+    drop_expired_turns();
+    const auto kind = is_query(use) ? Kind::query : Kind::command;
+    if (std::cmp_greater_equal(std::ranges::count(waiting_, kind, &QueuedCall::kind), limit)) return false;
+    queue_turn(turn);
+    return true;
+}
+
+void NodePort::begin_in_lane(std::size_t lane) {
+    auto& [waiting, running] = lanes_.at(lane);
+    while (!running && !waiting.empty()) {
+        const auto turn = std::move(waiting.front());
+        waiting.pop_front();
+        const auto left = turn.until - deps_.core.now();
+        if (left <= Duration::zero()) continue;
+        running = true;
+        plugin::SequencerDriver driver{deps_.driver, lane};
+        turn.call.begin(driver, left, [this, lane, alive = std::weak_ptr{alive_}](bool) {
+            if (alive.expired()) return false;
+            lanes_.at(lane).running = false;
+            begin_in_lane(lane);
+            return true;
+        });
+    }
+}
+
+void NodePort::queue_turn(const Turn& turn) {
+    const bool query = is_query(turn.call.use);
+    const auto begin = [this, turn, query] {
+        plugin::QueryLane lane;
+        if (query) lane = static_cast<std::size_t>(turn.call.use);
+        plugin::SequencerDriver driver{deps_.driver, lane};
+        turn.call.begin(driver, time_left(), [this, turn, alive = std::weak_ptr{alive_}](bool succeeded) {
+            if (alive.expired()) return false;
+            const bool repeat = interrupted_ && !succeeded;
+            ended(control::Done{});
+            if (repeat) queue_turn(turn);
+            return !repeat;
+        });
+    };
+    waiting_.push_back({query ? Kind::query : Kind::command, control::Call{}, begin, turn.until, {}, query});
+    if (turn.call.use == plugin::DriverUse::stop) {
+        go_before([](const QueuedCall& other) { return other.reads; });
+    } else if (!query) {
+        go_before_queries();
+    }
+    begin_next();
+}
+
 void NodePort::enqueue(QueuedCall queued) {
     const auto same_kind = [&](const QueuedCall& other) {
         return !other.abandoned && other.kind == queued.kind;
     };
     CONDUCTOR_CHECK(!(current_ && same_kind(*current_)) && std::ranges::none_of(waiting_, same_kind));
     waiting_.push_back(std::move(queued));
+    go_before_queries();
     begin_next();
 }
 
+// Calls that change the node keep their order, so that a stop never overtakes the start that it must undo.
+void NodePort::go_before(bool (*yields)(const QueuedCall&)) {
+    std::ranges::stable_partition(waiting_, std::not_fn(yields));
+    if (!current_ || !yields(*current_)) return;
+    interrupted_ = true;
+    deps_.driver.cancel();
+}
+
+void NodePort::go_before_queries() {
+    go_before([](const QueuedCall& other) { return other.kind == Kind::query; });
+}
+
+// Their callers have given up. A start must not happen after its caller was told that it timed out.
+void NodePort::drop_expired_turns() {
+    std::erase_if(waiting_, [now = deps_.core.now()](const QueuedCall& queued) {
+        return (queued.kind == Kind::query || queued.kind == Kind::command) && queued.until <= now;
+    });
+}
+
 void NodePort::begin_next() {
-    if (current_ || waiting_.empty()) return;
+    if (current_) return;
+    drop_expired_turns();
+    if (waiting_.empty()) return;
     current_ = std::move(waiting_.front());
     waiting_.pop_front();
     const auto begin = std::move(current_->begin);  // the call may end at once, which resets `current_`
@@ -130,10 +237,13 @@ void NodePort::begin_next() {
 }
 
 void NodePort::abandon(control::Call call) {
-    std::erase_if(waiting_, [&](const QueuedCall& queued) { return queued.call == call; });
-    if (!current_ || current_->call != call) return;
+    const auto is_it = [&](const QueuedCall& queued) {
+        return queued.kind == Kind::call && queued.call == call;
+    };
+    std::erase_if(waiting_, is_it);
+    if (!current_ || !is_it(*current_)) return;
     current_->abandoned = true;
-    // The log read may hang indefinitely. The driver was not called yet, so the next call can start now.
+    // The log read may hang indefinitely. The driver is not in use, so the next call can start now.
     if (reading_) return ended(control::Failed{});
     deps_.driver.cancel();
 }
@@ -193,18 +303,37 @@ void NodePort::post_payload(BlockNumber number) {
         if (!reading_ || reads_ != read) return;
         reading_ = false;
         if (!json) return ended(control::Failed{FailureKind::other, json.error().text});
-        driver_.post_payload(*json, time_left(), end_with(std::identity{}));
+        const auto kept = std::make_shared<const std::string>(*json);
+        driver_.post_payload(*kept, time_left(),
+                             while_alive([this, kept](const auto& result) { posted(result, kept); }));
     };
     deps_.stored_payload(number, while_alive(post));
+}
+
+// A node refuses a payload that is too large or damaged. Only its hash tells which, whatever the node's text
+// is.
+void NodePort::posted(const Result<control::Done, plugin::CallError>& result,
+                      std::shared_ptr<const std::string> json) {
+    if (result) return ended(*result);
+    const auto failed = failure_of(result.error());
+    if (failed.kind != FailureKind::refused || current_->abandoned) return ended(failed);
+    reading_ = true;
+    const auto judged = while_alive([this, failed, read = ++reads_](bool intact) {
+        if (reading_ && reads_ == read)
+            ended(control::Failed{intact ? FailureKind::refused : FailureKind::corrupt, failed.text});
+    });
+    deps_.worker([&core = deps_.core, judged, json = std::move(json)] {
+        core.post([judged, intact = has_its_hash(*json)] { judged(intact); });
+    });
 }
 
 void NodePort::ended(Answer answer) {
     CONDUCTOR_CHECK(current_.has_value());
     const auto finished = std::move(*current_);
     current_.reset();
-    reading_ = false;
+    reading_ = interrupted_ = false;
     begin_next();
-    if (!finished.abandoned) finished.done(std::move(answer));
+    if (!finished.abandoned && finished.done) finished.done(std::move(answer));
 }
 
 }  // namespace conductor::daemon

@@ -1,8 +1,12 @@
 // Makes the calls to the sequencer's node through the driver plugin, one at a time. An abandoned call is
 // cancelled, but occupies the driver until it returns. The next call waits here within its own time limit, so
-// that a stop does not fail only because a query is still running. Core thread.
+// that a stop does not fail only because a query is still running.
+//
+// A status query never delays another call. It runs on a thread of its own if the driver allows that. Otherwise
+// it is cancelled when another call comes, and repeated afterwards. Core thread.
 #pragma once
 
+#include <array>
 #include <deque>
 #include <functional>
 #include <memory>
@@ -18,7 +22,7 @@ namespace conductor::daemon {
 /// Converts a plugin's error for the control loop.
 [[nodiscard]] control::Failed failure_of(const plugin::CallError& error);
 
-class NodePort final : public control::CallPort {
+class NodePort final : public control::CallPort, public plugin::DriverTurns {
 public:
     using JsonDone = std::function<void(Result<std::string, ErrorText>)>;
     using PayloadDone = std::function<void(Result<payload::Envelope, ErrorText>)>;
@@ -36,6 +40,10 @@ public:
     void make(const control::Action& action, std::function<void(control::Answer)> done) override;
     void abandon(control::Call call) override;
 
+    /// For opstack::NodeCalls. Such calls wait until driver_opened().
+    [[nodiscard]] bool take_turn(plugin::DriverTurn turn) override;
+    void driver_opened();
+
     /// Asks whether the node has its conductor enabled. `done` gets ActiveIs, or Failed, with the kind
     /// `unsupported` if the node lacks the method. Queued like other calls; at most one probe at a time.
     void probe(Duration limit, std::function<void(control::Answer)> done);
@@ -45,15 +53,26 @@ public:
 
 private:
     using Done = std::function<void(control::Answer)>;
-    enum class Kind : std::uint8_t { call, probe, newest };
+    enum class Kind : std::uint8_t { call, probe, newest, command, query };
     struct QueuedCall {
         Kind kind{Kind::call};
         control::Call call;  ///< only for Kind::call
         std::function<void()> begin;
         Instant until;
         Done done;
+        bool reads{false};  ///< it changes nothing, so an operator's stop may interrupt it
         bool abandoned{false};
     };
+    struct Turn {
+        plugin::DriverTurn call;
+        Instant until;
+    };
+    /// The queries of one thread of a driver with concurrent queries.
+    struct Lane {
+        std::deque<Turn> waiting;
+        bool running{false};
+    };
+    static constexpr std::size_t waiting_limit = 64;  ///< for each lane, and for each kind in `waiting_`
 
     /// Wraps `callback` so that it does nothing after this object has been destroyed.
     template <class Callback>
@@ -61,12 +80,21 @@ private:
     /// A callback for the driver that ends the current call with the converted result, or with the error.
     template <class Convert>
     auto end_with(Convert convert);
+    [[nodiscard]] bool place(Turn turn);
+    void begin_in_lane(std::size_t lane);
+    void queue_turn(const Turn& turn);
     void enqueue(QueuedCall queued);
+    /// Moves the waiting calls that yield to the end, and cancels the current one if it yields.
+    void go_before(bool (*yields)(const QueuedCall&));
+    void go_before_queries();
+    void drop_expired_turns();
     void begin_next();
     void perform(const control::Task& task);
     void ended(control::Answer answer);
     [[nodiscard]] Duration time_left() const;
     void post_payload(BlockNumber number);
+    void posted(const Result<control::Done, plugin::CallError>& result,
+                std::shared_ptr<const std::string> json);
     void fetch_newest(const Result<plugin::Block, plugin::CallError>& newest, const BlockHash& hash);
     void fetch(const peer_status::Head& block);
     void fetched(Result<std::string, plugin::CallError> json, peer_status::Head block);
@@ -74,10 +102,14 @@ private:
     Dependencies deps_;
     plugin::SequencerDriver driver_;
     std::optional<QueuedCall> current_;  ///< running, possibly abandoned
-    std::deque<QueuedCall> waiting_;     ///< at most one of each kind
-    std::uint64_t reads_{0};             ///< counts log reads, to recognise an outdated result
-    bool reading_{false};                ///< the current call waits for the log, not for the node
-    payload::Envelope newest_payload_;   ///< result of newest_payload()
+    std::deque<QueuedCall> waiting_;     ///< at most one of each kind, apart from commands and queries
+    std::array<Lane, plugin::query_lanes> lanes_;
+    std::deque<Turn> early_;  ///< wait for driver_opened()
+    bool opened_{false};
+    bool interrupted_{false};           ///< the current call was cancelled in favour of another
+    std::uint64_t reads_{0};            ///< counts log reads, to recognise an outdated result
+    bool reading_{false};               ///< the current call waits for the log or a hash, not for the node
+    payload::Envelope newest_payload_;  ///< result of newest_payload()
     std::shared_ptr<void> alive_ = std::make_shared<char>();
 };
 

@@ -50,7 +50,7 @@ void NodeProbe::answered(const control::Answer& answer) {
         return done_({false, "failed to connect to sequencer: operation failed permanently after " +
                                  std::to_string(max_attempts) + " attempts: " + failed->text});
     if (attempts_ % attempts_per_minute == 1)
-        logging::warn("waiting for the node to respond to admin_conductorEnabled",
+        logging::warn("waiting for the node to say whether it uses a conductor",
                       {{"attempt", attempts_},
                        {"attempts", max_attempts},
                        {"err", failed->text},

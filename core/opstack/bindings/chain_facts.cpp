@@ -7,6 +7,7 @@
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/plugin/text.hpp"
 
 namespace conductor::opstack {
 
@@ -51,6 +52,33 @@ ChainFacts facts_in_chain_id(std::string_view json) {
     const auto id = quantity.u64();
     if (!id || !quantity.string()) return {};
     return {{"chain_id", std::to_string(*id)}};
+}
+
+ChainReport chain_in_lines(std::string_view lines) {
+    constexpr std::string_view execution_prefix = "execution.";
+    ChainReport out;
+    for (const auto line : text::split(lines, '\n')) {
+        const auto equals = line.find('=');
+        if (equals == std::string_view::npos) continue;
+        auto key = line.substr(0, equals);
+        auto value = plugin::sanitize_text(line.substr(equals + 1));
+        auto* part = &out.node;
+        if (key.starts_with(execution_prefix)) {
+            key.remove_prefix(execution_prefix.size());
+            part = out.execution ? &*out.execution : &out.execution.emplace();
+        }
+        if (key == "error" || key == "unreachable") {
+            part->error = std::move(value);
+            part->unreachable = key == "unreachable";
+        } else if (part != &out.node && key == "genesis_l2_hash") {
+            out.execution_genesis = std::move(value);
+        } else if (key.starts_with(fork_prefix)) {
+            part->facts[normalized(plugin::sanitize_text(key))] = normalized(value);
+        } else {
+            part->facts[plugin::sanitize_text(key)] = normalized(value);
+        }
+    }
+    return out;
 }
 
 std::vector<Mismatch> mismatches(const ChainFacts& configured, const ChainFacts& node) {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +17,20 @@ using ChainFacts = std::map<std::string, std::string, std::less<>>;
 [[nodiscard]] ChainFacts facts_in_rollup_config(std::string_view json);
 /// From a result of `eth_chainId`.
 [[nodiscard]] ChainFacts facts_in_chain_id(std::string_view json);
+
+/// What one process of the node says of its chain.
+struct ChainPart {
+    ChainFacts facts;
+    std::string error;        ///< empty if it responded with a result
+    bool unreachable{false};  ///< the error is no rejection, so a later attempt may succeed
+};
+struct ChainReport {
+    ChainPart node;
+    std::optional<ChainPart> execution;            ///< empty if the node has no separate execution client
+    std::optional<std::string> execution_genesis;  ///< hash of its block at the node's `genesis_l2_number`
+};
+/// From the result of a driver's `chain_facts` (docs/design/plugin-contract.md#drivers).
+[[nodiscard]] ChainReport chain_in_lines(std::string_view lines);
 
 struct Mismatch {
     std::string fact;

@@ -1,7 +1,7 @@
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/redirect_error.hpp>
-#include <sstream>
+#include <future>
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
@@ -34,22 +34,26 @@ public:
         const auto contacts = servers.empty() ? targets_.peers.listed() : targets_.peers.contacts(servers);
         for (const auto& contact : contacts) start(call_conductor(contact));
         start_certificate_checks(contacts);
-        start(ask_node());
-        start(ask_engine());
+        const auto until = std::chrono::steady_clock::now() + chain_limit + 1s;
+        auto asked = ask_for_chain();
         io_.run();
+        const auto chain = wait_for_chain(std::move(asked), until);
+        auto engine = facts_json(chain.execution ? &*chain.execution : nullptr);
+        if (chain.execution_genesis) engine.add("genesisHash", chain.execution_genesis);
 
         const auto& network = settings_.network;
         json::Object out;
         out.add("links", links_).add("certificates", certificates_);
         if (!targets_.chain.empty())
             out.add("network", network.profile.empty() ? "rollup.config" : network.profile);
-        return out.add("node", node_json_).add("engine", engine_json_).text();
+        return out.add("node", facts_json(&chain.node)).add("engine", engine).text();
     }
 
 private:
     using Target = Result<http::Endpoint, ErrorText>;
     using Reply = Result<std::string, http::RpcFailure>;
     static constexpr Duration step_limit = 2s;
+    static constexpr Duration chain_limit = 4s;
 
     void start(asio::awaitable<void> task) {
         asio::co_spawn(io_, std::move(task), [](const std::exception_ptr& failure) {
@@ -134,35 +138,41 @@ private:
         certificates_.add(out);
     }
 
-    void add_facts(json::Object& out, const Reply& reply, opstack::ChainFacts (*read)(std::string_view)) const {
-        const auto facts = reply ? read(*reply) : opstack::ChainFacts{};
-        if (facts.empty()) out.add("error", reply ? "the response names no chain" : reply.error().message);
+    [[nodiscard]] std::future<opstack::ChainReport> ask_for_chain() const {
+        const auto promise = std::make_shared<std::promise<opstack::ChainReport>>();
+        auto chain = promise->get_future();
+        targets_.read_chain(chain_limit,
+                            [promise](opstack::ChainReport report) { promise->set_value(std::move(report)); });
+        return chain;
+    }
+
+    static opstack::ChainReport wait_for_chain(std::future<opstack::ChainReport> chain,
+                                               std::chrono::steady_clock::time_point until) {
+        opstack::ChainReport none;
+        none.node.error = "the driver did not respond";
+        try {
+            return chain.wait_until(until) == std::future_status::ready ? chain.get() : none;
+        } catch (const std::future_error&) {  // the daemon is stopping
+            return none;
+        }
+    }
+
+    /// `part` is null if the node has no such process.
+    [[nodiscard]] json::Object facts_json(const opstack::ChainPart* part) const {
+        json::Object out;
         json::Object listed;
-        for (const auto& [name, value] : facts) listed.add(name, value);
         json::Array different;
-        for (const auto& mismatch : opstack::mismatches(targets_.chain, facts))
-            different.add(json::Object{}
-                              .add("fact", mismatch.fact)
-                              .add("expected", mismatch.configured)
-                              .add("found", mismatch.node));
-        out.add("facts", listed).add("mismatches", different);
-    }
-
-    // Also asks the engine for the block that op-node calls genesis. Test networks often share a chain id.
-    asio::awaitable<void> ask_node() {
-        const auto config = co_await call(node_, "optimism_rollupConfig", "[]");
-        add_facts(node_json_, config, &opstack::facts_in_rollup_config);
-        if (!config) co_return;
-        std::ostringstream params;
-        params << "[\"0x" << std::hex << json::View::parse(*config)["genesis"]["l2"]["number"].u64().value_or(0)
-               << "\",false]";
-        const auto block = co_await call(engine_, "eth_getBlockByNumber", params.str());
-        if (block) engine_json_.add("genesisHash", json::View::parse(*block)["hash"].string());
-    }
-
-    asio::awaitable<void> ask_engine() {
-        const auto chain_id = co_await call(engine_, "eth_chainId", "[]");
-        add_facts(engine_json_, chain_id, &opstack::facts_in_chain_id);
+        if (part != nullptr) {
+            if (part->facts.empty())
+                out.add("error", part->error.empty() ? "the response names no chain" : part->error);
+            for (const auto& [name, value] : part->facts) listed.add(name, value);
+            for (const auto& mismatch : opstack::mismatches(targets_.chain, part->facts))
+                different.add(json::Object{}
+                                  .add("fact", mismatch.fact)
+                                  .add("expected", mismatch.configured)
+                                  .add("found", mismatch.node));
+        }
+        return out.add("facts", listed).add("mismatches", different);
     }
 
     const ProbeTargets& targets_;
@@ -171,8 +181,6 @@ private:
     const Target engine_;
     json::Array links_;
     json::Array certificates_;
-    json::Object node_json_;
-    json::Object engine_json_;
     asio::io_context io_{1};
     http::Client http_;
     http::JsonRpcClient rpc_{http_};

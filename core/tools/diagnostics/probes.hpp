@@ -2,6 +2,7 @@
 // (docs/doctor.md#the-rpc-method). They only report facts; conductorctl applies the thresholds.
 #pragma once
 
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -15,9 +16,11 @@ struct ProbeTargets {
     config::Settings settings;
     peer_status::AddressBook peers;
     opstack::ChainFacts chain;  ///< of the configured network; empty: none is configured
+    /// Asks the driver for the node's chain within the limit. Any thread; it may drop the callback.
+    std::function<void(Duration, std::function<void(opstack::ChainReport)>)> read_chain;
 };
 
-/// Contacts the other members, op-node, the engine and all TLS servers at once. Takes at most 4 s.
+/// Contacts the other members, the node and all TLS servers at once. Takes at most 5 s.
 [[nodiscard]] std::string probe_connections(const ProbeTargets& targets,
                                             const std::vector<consensus::Server>& servers);
 

@@ -207,8 +207,8 @@ typedef struct conductor_sequencer_driver {
      * start the sequencer. */
     conductor_status (*override_conductor)(void* self, const conductor_call*);
     /* What the node knows of its chain, one `key=value` per line. The keys are those of a profile's chain, such
-     * as `chain_id`, `block_time_s` and `forks.canyon`; numbers are decimal. A key is repeated if parts of the
-     * node disagree on it. */
+     * as `chain_id`, `block_time_s` and `forks.canyon`; numbers are decimal. A node of two processes has more
+     * keys: docs/design/plugin-contract.md#drivers. */
     conductor_status (*chain_facts)(void* self, const conductor_call*, conductor_sink lines);
     /* The node's own report for operators, as a JSON object of at most 1 MiB. `unsafe_l2.hash` is the block on
      * which a start would build; if `unsafe_l2` is absent, the host adds it from `unsafe_head`. */

@@ -104,7 +104,7 @@ TEST_CASE("a failed post reports the node's error", "[control][start]") {
 TEST_CASE("a replicated payload with a bad hash is an alarm", "[control][start]") {
     StartAttempt attempt;
     attempt.compare(block(10), block(9));
-    attempt.fail(FailureKind::refused, "payload has bad block hash: A, actual block hash is: B");
+    attempt.fail(FailureKind::corrupt, "any text of the node");
     CHECK(attempt.refusal().why == StartRefusal::payload_corrupt);
     CHECK(attempt.refusal().alarm);
 }

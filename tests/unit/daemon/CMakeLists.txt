@@ -13,4 +13,4 @@ conductor_test(daemon
   LINK conductor_daemon conductor_test_blocks)
 target_compile_definitions(test_daemon PRIVATE CONDUCTOR_TEST_PLUGINS="${CONDUCTOR_PLUGIN_OUTPUT_DIRECTORY}"
   CONDUCTOR_SAMPLE_PLUGINS="${PROJECT_BINARY_DIR}/tests/unit/plugin/libraries")
-add_dependencies(test_daemon ${CONDUCTOR_BUNDLED_PLUGINS} sample crash-in-constructor)
+add_dependencies(test_daemon ${CONDUCTOR_BUNDLED_PLUGINS} sample memory-frozen crash-in-constructor)

@@ -1,4 +1,4 @@
-// `sequencer start`, `stop` and `move`: control of op-node by hand, while the conductors are paused.
+// `sequencer start`, `stop` and `move`: control of the node by hand, while the conductors are paused.
 #include <algorithm>
 
 #include "core/lib/base/json_view.hpp"
@@ -142,7 +142,8 @@ void plan_start_sequencer(Change& change, const std::string& id) {
         // A new leader's lease, and op-node's sync status, can take a moment.
         change.settle([&] {
             started = change.session.call_node(id, "admin_startSequencer", head_hash(change, id));
-            // kona-node takes no hash.
+            // Only a node that is called past a driver rejects the hash: that of op-conductor or conductord
+            // 0.1.
             if (!started && started.error().code == invalid_params_code)
                 started = change.session.call_node(id, "admin_startSequencer");
             return started.has_value() || started.error().message.find("already") != std::string::npos;

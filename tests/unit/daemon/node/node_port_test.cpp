@@ -353,3 +353,19 @@ TEST_CASE("a result is dropped after the port is destroyed", "[daemon][node]") {
     fixture.run_for(400ms);
     CHECK(start.count() == 0);
 }
+
+TEST_CASE("the hash of a refused payload tells whether it is corrupt, not the node's text", "[daemon][node]") {
+    NodePortFixture fixture;
+    const auto known = recorded("okx", "postUnsafePayload: old block, known");
+    fixture.stored = std::string{*plugin::json_slice(known.params, "/0")};
+    const bool damaged = GENERATE(false, true);
+    if (damaged) {
+        const auto parent = plugin::test::string_at(fixture.stored, "/executionPayload/parentHash");
+        fixture.stored.replace(fixture.stored.find(parent), parent.size(), to_hex(filled(7)));
+    }
+    const std::string text = damaged ? "invalid payload" : "payload has bad block hash";
+    fixture.nodes.error("admin_postUnsafePayload", -32602, text);
+    const auto failed = fixture.ask(control::PostPayload{BlockNumber{1}}).as<control::Failed>();
+    CHECK(failed.kind == (damaged ? FailureKind::corrupt : FailureKind::refused));
+    CHECK(failed.text == text);
+}

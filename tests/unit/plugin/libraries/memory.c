@@ -1,6 +1,7 @@
 /* A test library in plain C with two plugins: a driver with ten blocks in memory, and a round-robin strategy
  * that skips members known to be unfit. */
 #include <conductor/services.h>
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -55,7 +56,9 @@ static conductor_status conductor_enabled(void* self, const conductor_call* call
 }
 static conductor_status block_at(void* self, const conductor_call* call, uint64_t number,
                                  conductor_block* out) {
-    (void)call;
+    struct pollfd cancelled = {call->cancel_fd, POLLIN, 0};
+    /* While the sequencer runs, a query for this block hangs until it is cancelled. */
+    if (number == 999 && ((memory*)self)->running) return poll(&cancelled, 1, -1), CONDUCTOR_CANCELLED;
     if (number > ((memory*)self)->head) return CONDUCTOR_NOT_FOUND;
     *out = block(number);
     return CONDUCTOR_OK;
