@@ -120,6 +120,29 @@ TEST_CASE("the minimal core has at most 15,000 lines", "[architecture]") {
     CHECK(lines <= 15'000);
 }
 
+TEST_CASE("only opstack and tools name a method of the node", "[architecture]") {
+    const std::string method = R"("[^"]*\b(?:eth|admin|optimism|miner|opp2p|engine|debug)_(?:[a-z]+[A-Z]|"))";
+    std::vector<std::string> wrong;
+    std::size_t allowed = 0;
+    for (const auto& file : sources_under({"core"})) {
+        const auto layer = layer_of(module_of(file.path));
+        // The option tables explain op-conductor's flags, and hold the default of `proxy.methods`.
+        const bool may_name =
+            layer == "opstack" || layer == "tools" || file.path.starts_with("core/conductor/config/options_");
+        for (const auto& line : file.lines) {
+            if (line.find('"') == std::string::npos || !conductor::pattern::has_match(line, method)) continue;
+            if (may_name) {
+                ++allowed;
+            } else {
+                wrong.push_back(file.path + ": " + line);
+            }
+        }
+    }
+    CAPTURE(wrong);
+    CHECK(wrong.empty());
+    CHECK(allowed > 5);
+}
+
 TEST_CASE("pure modules include no header for sockets, files, threads or logs", "[architecture]") {
     const auto known = modules();
     std::vector<std::string> wrong;
