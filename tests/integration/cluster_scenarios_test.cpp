@@ -454,14 +454,17 @@ TEST_CASE("the only healthy member stays leader for five minutes", "[.][slow][cl
     check_only_healthy_member_leads(300s);
 }
 
-TEST_CASE("a rolling restart with paused starts loses at most three slots", "[cluster][scenario][S-28]") {
+TEST_CASE("a rolling restart with paused starts needs only transfers, and no election after a timeout",
+          "[cluster][scenario][S-28]") {
     Hosts hosts{"scenario-rolling"};
     hosts.sequence();
     REQUIRE(hosts.all_healthy());
-    const auto from = hosts.node(hosts.leader()).head_number();
     for (std::size_t i = 0; i < 3; ++i) {
         INFO(hosts.id(i));
+        const bool led = hosts.leader() == i;
+        const auto term = hosts.term(hosts.leader());
         CHECK(hosts.sites.stop(i) == 0);
+        if (led) CHECK(has(hosts.sites.at(i).daemon.process().output(), "transferring leadership"));
         REQUIRE(hosts.sites.start(i));
         const auto leader = hosts.leader();
         REQUIRE(eventually(time_limit,
@@ -470,14 +473,10 @@ TEST_CASE("a rolling restart with paused starts loses at most three slots", "[cl
             time_limit, [&] { return hosts.node(i).head_number() + 3 >= hosts.node(leader).head_number(); }));
         CHECK(has(hosts.sites.call(i, "conductor_resume"), "\"result\":null"));
         REQUIRE(hosts.all_healthy());
+        CHECK(hosts.term(leader) == term + (led ? 1U : 0U));
     }
     const auto all = published(hosts);
     CHECK(conflicting_block(all) == "");
-    std::uint64_t missed_ms = 0;
-    for (std::size_t i = 1; i < all.size(); ++i)
-        if (all[i].number > from && all[i].unix_ms - all[i - 1].unix_ms > 1000)
-            missed_ms += all[i].unix_ms - all[i - 1].unix_ms;
-    CHECK(missed_ms <= 3 * 2000);  // slots of 2 s
 }
 
 TEST_CASE("a follower is replaced with no change of leader and never fewer than two voters",
