@@ -74,4 +74,4 @@ add_dependencies(test_corpus conductord simnode driver-op-node health-op-node)
 # ctest starts the tests with the highest cost first. The figures are seconds.
 set_tests_properties(cluster_faults PROPERTIES COST 215)
 set_tests_properties(sequencing PROPERTIES COST 165)
-set_tests_properties(cluster_scenarios PROPERTIES COST 100)
+set_tests_properties(cluster_scenarios PROPERTIES COST 75)

@@ -1,8 +1,9 @@
 #!/usr/bin/python3
-"""Everything that version 0.1 (commit 93d3dcc) offered and stored must keep working.
+"""Everything that version 0.1 (commits 93d3dcc and 9762cf5) offered and stored must keep working.
 
 The folder 0.1 is a record of that version and never changes: its flags, TOML keys, RPC methods, metrics and log events,
-the sources of its SDK, and a data directory that it wrote (sole voter seq-1, paused, head 15)."""
+the commands and JSON keys of conductorctl, the sources of its SDK, and a data directory of each commit (sole voter seq-1,
+paused; data-1 has head 15, data-2 has head 11 and an override)."""
 import json
 import os
 import re
@@ -29,6 +30,20 @@ def run(*command, **variables):
                           stderr=subprocess.STDOUT, text=True, timeout=300)
 
 
+def unpack(archive, folder):
+    subprocess.run(["tar", "-xf", RECORD / archive, "--no-same-owner", "-C", folder], check=True)
+
+
+def json_keys(value, path=""):
+    if isinstance(value, dict):
+        for name, inner in value.items():
+            yield f"{path}.{name}"
+            yield from json_keys(inner, f"{path}.{name}")
+    elif isinstance(value, list):
+        for inner in value:
+            yield from json_keys(inner, path + "[]")
+
+
 def free_ports(count):
     sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(count)]
     ports = [each.getsockname()[1] for each in sockets]
@@ -47,8 +62,7 @@ class Released(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.work = Path(cls.enterClassContext(tempfile.TemporaryDirectory()))
-        for archive in ("data-1.tar.gz", "sdk-sources.tar.gz"):
-            subprocess.run(["tar", "-xf", RECORD / archive, "--no-same-owner", "-C", cls.work], check=True)
+        unpack("sdk-sources.tar.gz", cls.work)
         os.umask(0o022)  # the daemon refuses a library that other users may write
         (cls.work / "plugins").mkdir()
         for source in EXAMPLES:
@@ -105,7 +119,35 @@ class Released(unittest.TestCase):
             done = run(BIN / "conductorctl", "plugin", "validate", self.work / f"plugins/{name}.so", *options)
             self.assertEqual(done.returncode, 0, done.stdout)
 
-    def test_old_data_opens_and_every_method_and_metric_is_served(self):
+    def test_commands_and_their_options_exist(self):
+        options = {}
+        for line in recorded("commands.txt"):
+            command, dashes, option = line.partition("--")
+            options.setdefault(command.strip(), []).append(dashes + option)
+        for command, names in options.items():
+            done = run(BIN / "conductorctl", *command.split(), "--help")
+            self.assertEqual(done.returncode, 0, done.stdout)
+            self.assertEqual([text for text in [f"conductorctl {command}".strip(), *names] if text not in done.stdout], [])
+
+    def test_data_of_the_first_commit_opens_and_everything_is_served(self):
+        self.check_daemon("data-1.tar.gz", head=15, overridden=False)
+
+    def test_data_of_the_second_commit_opens_and_everything_is_served(self):
+        self.check_daemon("data-2.tar.gz", head=11, overridden=True)
+
+    def check_json_keys(self, rpc):
+        """The keys below a null or an empty list cannot be checked."""
+        wanted = [line.split() for line in recorded("json.txt")]
+        for command in {command for command, _ in wanted}:
+            printed = run(BIN / "conductorctl", command, "-o", "json", CONDUCTORCTL_RPC=f"http://127.0.0.1:{rpc}").stdout
+            found = set(json_keys(json.loads(printed)))
+            parents = {key.rpartition(".")[0] for key in found} | {""}
+            self.assertEqual([key for name, key in wanted
+                              if name == command and key not in found and key.rpartition(".")[0] in parents], [], command)
+
+    def check_daemon(self, archive, head, overridden):
+        data = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        unpack(archive, data)
         rpc, raft, metrics, node, engine, control = free_ports(6)
         config = self.work / "conductord.toml"
         config.write_text(f'[plugins]\ntrust = "user"\ndirectories = ["{self.work}/plugins"]\n'
@@ -114,7 +156,7 @@ class Released(unittest.TestCase):
         self.start(BIN / "simnode", "--cl-port", node, "--el-port", engine, "--control-port", control,
                    "--conductor", f"http://127.0.0.1:{rpc}", "--genesis-time", 1780000000)
         daemon = self.start(
-            BIN / "conductord", f"--config={config}", "--raft.server.id=seq-1", f"--raft.storage.dir={self.work}/d",
+            BIN / "conductord", f"--config={config}", "--raft.server.id=seq-1", f"--raft.storage.dir={data}/d",
             "--paused.persist", "--rpc.addr=127.0.0.1", f"--rpc.port={rpc}", "--rpc.enable-admin", f"--consensus.port={raft}",
             f"--node.rpc=http://127.0.0.1:{node}", f"--execution.rpc=http://127.0.0.1:{engine}",
             "--healthcheck.interval=1", "--healthcheck.unsafe-interval=5", "--healthcheck.min-peer-count=1",
@@ -127,13 +169,15 @@ class Released(unittest.TestCase):
             return set(recorded("metrics.txt")) - set(re.findall("# TYPE (.*)", fetch(metrics, "/metrics")))
 
         self.eventually(lambda: self.assertTrue(call("conductor_leader")["result"]))
-        self.eventually(lambda: self.assertIn('unsafe_head_number{source="fsm"} 15\n', fetch(metrics, "/metrics")))
+        self.eventually(lambda: self.assertIn(f'unsafe_head_number{{source="fsm"}} {head}\n', fetch(metrics, "/metrics")))
         self.assertTrue(call("conductor_paused")["result"])
+        self.assertEqual(call("conductor_leaderOverridden")["result"], overridden)
         self.eventually(lambda: self.assertIn(("org.example.disk-space", "healthy"), [
             (check["plugin"], check["verdict"]) for check in call("conductor_healthReport")["result"]["checks"]]))
         for command in ("plugin list", "profile list", "profile show op-mainnet", "profile diff op-mainnet", "reload"):
             done = run(BIN / "conductorctl", *command.split(), CONDUCTORCTL_RPC=f"http://127.0.0.1:{rpc}")
             self.assertEqual(done.returncode, 0, done.stdout)
+        self.check_json_keys(rpc)
         for method in recorded("methods.txt"):
             if method != "conductor_stop":
                 self.assertNotEqual(call(method).get("error", {}).get("code"), -32601, method)
