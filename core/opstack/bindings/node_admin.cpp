@@ -20,7 +20,7 @@ namespace {
 using NodeAnswer = boost::asio::awaitable<rpc::Answer>;
 using NodeArgument = std::optional<std::string>;
 
-/// Empty if the method may be passed on now. conductorctl recognises a refusal by "<method> needs".
+/// Empty if the method may be passed on now.
 std::string node_call_refusal(const NodeAdmin& admin, const std::string& method) {
     if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
         method == "admin_stopSequencer" || method == "block_at")
@@ -131,7 +131,7 @@ NodeAnswer answer_override(NodeCalls& node) {
 
 NodeAnswer pass_to_node(NodeAdmin admin, std::string method, NodeArgument argument) {
     if (auto refusal = node_call_refusal(admin, method); !refusal.empty())
-        co_return rpc::application_error(std::move(refusal));
+        co_return rpc::RpcError{rpc::code::application, std::move(refusal), json::quote("declined")};
     if (method == "block_at") co_return co_await answer_block(admin.node, std::move(argument));
     if (method == "admin_startSequencer") co_return co_await answer_start(admin.node, std::move(argument));
     if (argument) co_return invalid_argument("too many arguments, want at most 0");

@@ -57,7 +57,8 @@ struct SnapshotReply {
 
 struct TimeoutNowRequest {};
 struct TimeoutNowReply {};
-/// Begins the error with which a member declines TimeoutNow. Leaders match this text.
+/// Begins the error with which a member declines TimeoutNow. It is part of the protocol, because the wire
+/// has no error codes: leaders and conductorctl match it.
 inline constexpr const char* not_eligible = "not eligible for leadership: ";
 
 /// A response with an error string. Its body is ignored.

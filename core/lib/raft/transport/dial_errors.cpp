@@ -39,9 +39,17 @@ std::string fault_of(const std::string& address) {
     return {};
 }
 
+namespace {
+
+bool is_lookup_error(const boost::system::error_code& error) {
+    return error.category() == asio::error::get_netdb_category() ||
+           error.category() == asio::error::get_addrinfo_category();
+}
+
+}  // namespace
+
 std::string dial_error_text(const std::string& address, const boost::system::error_code& error) {
-    if (error.category() == asio::error::get_netdb_category() ||
-        error.category() == asio::error::get_addrinfo_category()) {
+    if (is_lookup_error(error)) {
         const auto place = split_address(address);
         return "lookup " + (place ? place->host : address.substr(0, address.rfind(':'))) + ": no such host";
     }
@@ -52,8 +60,7 @@ std::string dial_error_text(const std::string& address, const boost::system::err
 
 std::string failed_dial(const std::string& address, const boost::system::error_code& error) {
     if (const auto fault = fault_of(address); !fault.empty()) return "dial tcp: " + fault;
-    const auto reason = dial_error_text(address, error);
-    return "dial tcp" + (reason.starts_with("lookup ") ? ": " + reason : " " + reason);
+    return (is_lookup_error(error) ? "dial tcp: " : "dial tcp ") + dial_error_text(address, error);
 }
 
 }  // namespace conductor::transport

@@ -2,6 +2,7 @@
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
+#include "core/lib/raft/consensus/message.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
 #include "core/tools/conductorctl/commands.hpp"
@@ -183,7 +184,7 @@ void transfer_leadership(Change& change, const std::string& target) {
             throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
                                "conductorctl log"};
         // A paused target declines once (docs/design/raft.md#declining-a-transfer).
-        if (!error_contains("not eligible")) throw;
+        if (!error_contains(consensus::not_eligible)) throw;
         change.session.command(from, "conductor_transferLeaderToServer", params);
     }
     const auto term = change.report(from).term;

@@ -250,7 +250,9 @@ Response Session::call_node(const std::string& id, const std::string& method, co
     if (member(id).conductord) {
         auto response = call(target.conductor, "conductor_callNode",
                              hash.empty() ? params_of(method) : params_of(method, hash), limit);
-        const bool declined = !response && response.error().message.starts_with(method + " needs");
+        // Version 0.1 sends no data, only the sentence.
+        const bool declined = !response && (response.error().data == json::quote("declined") ||
+                                            response.error().message.starts_with(method + " needs"));
         if (!declined || !target.node) return response;
     }
     if (!target.node)
