@@ -135,8 +135,8 @@ TEST_CASE("a node of another network causes a warning and is still controlled",
           "[sequencing][start][profile]") {
     SequencingHost host{"other-network", {{"OP_CONDUCTOR_NETWORK", "base-mainnet"}}};
     REQUIRE(host.start_daemon());
-    CHECK(host.logs("network=base-mainnet fact=chain_id configured=8453 node=901 method=eth_chainId"));
-    CHECK(host.logs("optimism_rollupConfig differences="));
+    CHECK(host.logs("network=base-mainnet fact=chain_id configured=8453 node=901 part=execution,node"));
+    CHECK(host.logs("part=execution,node differences="));
     CHECK(host.logs("forks.canyon"));
     CHECK(host.logged("event=network_mismatch") == 1);
     CHECK(host.returns("conductor_leader", "true"));
@@ -297,7 +297,7 @@ TEST_CASE("running plugins are listed with their state", "[sequencing][plugins]"
     const auto list = host->ask("conductor_plugins");
     INFO(list);
     CHECK(list.find("{\"instance\":\"op-node-sync\",\"id\":\"io.conductord.op-node-sync\",\"kind\":\"conductor."
-                    "health-check/1\",\"version\":\"0.1.0\",\"abi\":\"0.1\",") != std::string::npos);
+                    "health-check/1\",\"version\":\"0.1.0\",\"abi\":\"0.2\",") != std::string::npos);
     const std::string state{"sample.so\",\"state\":\"degraded, "};
     const auto at = list.find(state);
     REQUIRE(at != std::string::npos);
