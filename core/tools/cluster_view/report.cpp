@@ -38,10 +38,37 @@ std::optional<StartObstacle> read_obstacle(const json::View& obstacle) {
     return out;
 }
 
+std::string pause_json(const std::optional<Pause>& pause) {
+    if (!pause) return "null";
+    return json::Object{}
+        .add("sinceMs", pause->since_ms)
+        .add("by", pause->by)
+        .add("reason", pause->reason)
+        .add("drained", pause->drained)
+        .text();
+}
+
+std::optional<Pause> read_pause(const json::View& pause) {
+    if (!pause.is_object()) return std::nullopt;
+    return Pause{pause["sinceMs"].i64(), string_at(pause, "by"), string_at(pause, "reason"),
+                 pause["drained"].boolean().value_or(false)};
+}
+
+std::string branch_json(Branch branch) {
+    if (branch == Branch::unknown) return "null";
+    return json::quote(branch == Branch::forked ? "forked" : "on_chain");
+}
+
+Branch read_branch(const std::string& code) {
+    if (code == "forked") return Branch::forked;
+    return code == "on_chain" ? Branch::on_chain : Branch::unknown;
+}
+
 // Version 0.1 sends only sentences. This is the one place that reads them. Its `startError` ends with
 // ` (code)` or ` (code: id id)`.
 void read_sentences_of_0_1(Report& report) {
     report.address_moved = report.not_ready.starts_with("listed as ");
+    report.vote_held = report.not_ready == "vote is held";
     const std::string_view error = report.start_error;
     if (error.empty()) return;
     auto& obstacle = report.start_obstacle.emplace();
@@ -83,12 +110,19 @@ std::string to_json(const Report& report) {
         .add("address", report.address)
         .add("servers", servers)
         .add("membershipVersion", report.membership_version)
+        .add("clusterId", report.cluster_id)
+        .add("refusedLeader", report.refused_leader)
+        .add("voteHeld", report.vote_held)
         .add("notReady", report.not_ready)
         .add("addressMoved", report.address_moved)
         .add("health", report.health)
         .add("healthReason", report.health_reason)
         .add("paused", report.paused)
+        .raw("pause", pause_json(report.pause))
         .add("overridden", report.overridden)
+        .add("overrideUntilMs", report.override_until_ms)
+        .add("overrideEnding", report.override_ending)
+        .add("heldOverrides", report.held_overrides)
         .add("overrideEnded", report.override_ended)
         .add("sequencing", report.sequencing)
         .add("startError", report.start_error)
@@ -96,6 +130,11 @@ std::string to_json(const Report& report) {
         .add("publishesUnstored", report.publishes_unstored)
         .raw("head", block_json(report.head))
         .raw("storedHead", block_json(report.stored_head))
+        .raw("branch", branch_json(report.branch))
+        .add("offersRival", report.offers_rival)
+        .add("headAgeMs", report.head_age_ms)
+        .add("storedHeadAgeMs", report.stored_head_age_ms)
+        .add("watchedMs", report.watched_ms)
         .add("settings", settings)
         .add("events", events)
         .text();
@@ -121,11 +160,19 @@ std::optional<Report> read_report(std::string_view text) {
             {string_at(server, "id"), string_at(server, "address"), *voter, string_at(server, "rpc")});
     }
     report.membership_version = in["membershipVersion"].u64().value_or(0);
+    report.cluster_id = string_at(in, "clusterId");
+    report.refused_leader = string_at(in, "refusedLeader");
+    report.vote_held = in["voteHeld"].boolean().value_or(false);
     report.not_ready = string_at(in, "notReady");
     report.health = string_at(in, "health");
     report.health_reason = string_at(in, "healthReason");
     report.paused = *paused;
     report.overridden = in["overridden"].boolean().value_or(false);
+    report.pause = read_pause(in["pause"]);
+    report.override_until_ms = in["overrideUntilMs"].i64();
+    report.override_ending = in["overrideEnding"].boolean().value_or(false);
+    for (const auto& id : in["heldOverrides"].elements())
+        report.held_overrides.push_back(id.string().value_or(""));
     report.override_ended = in["overrideEnded"].boolean().value_or(false);
     report.sequencing = in["sequencing"].boolean();
     report.start_error = string_at(in, "startError");
@@ -138,6 +185,11 @@ std::optional<Report> read_report(std::string_view text) {
     report.publishes_unstored = in["publishesUnstored"].boolean().value_or(false);
     report.head = read_block(in["head"]);
     report.stored_head = read_block(in["storedHead"]);
+    report.branch = read_branch(string_at(in, "branch"));
+    report.offers_rival = in["offersRival"].boolean().value_or(false);
+    report.head_age_ms = in["headAgeMs"].i64();
+    report.stored_head_age_ms = in["storedHeadAgeMs"].i64();
+    report.watched_ms = in["watchedMs"].i64();
     for (const auto& [name, value] : in["settings"].members())
         report.settings[name] = value.string().value_or("");
     for (const auto& event : in["events"].elements())

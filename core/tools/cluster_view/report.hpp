@@ -41,6 +41,22 @@ struct Event {
     friend bool operator==(const Event&, const Event&) = default;
 };
 
+/// How the head of a member's node relates to the member's own log, judged by hashes.
+enum class Branch : std::uint8_t {
+    unknown,
+    on_chain,  ///< one of the two heads descends from the other
+    forked,
+};
+
+/// Who paused a member, when and why.
+struct Pause {
+    std::optional<std::int64_t> since_ms{};  ///< unix time
+    std::string by{};
+    std::string reason{};
+    bool drained{false};  ///< an operator was told that the member may be stopped
+    friend bool operator==(const Pause&, const Pause&) = default;
+};
+
 struct Report {
     std::string id{};
     std::string version{};
@@ -52,13 +68,22 @@ struct Report {
     std::string address{};          ///< the Raft address that it advertises
     std::vector<Server> servers{};  ///< empty: it belongs to no cluster
     std::uint64_t membership_version{0};
-    std::string not_ready{};    ///< the reason that /readyz gives; empty: ready
-    bool address_moved{false};  ///< it is not ready because the cluster lists it under another address
+    std::string cluster_id{};
+    std::string refused_leader{};  ///< id and address of another cluster's leader that it has refused lately
+    bool vote_held{false};         ///< it may have lost its data, and gives no vote
+    std::string not_ready{};       ///< the reason that /readyz gives; empty: ready
+    bool address_moved{false};     ///< it is not ready because the cluster lists it under another address
 
     std::string health{};         ///< healthy, degraded, stalled or unhealthy, as in `conductor_peerStatus`
     std::string health_reason{};  ///< the failing checks, each with its reason
     bool paused{false};
+    std::optional<Pause> pause{};
     bool overridden{false};
+    std::optional<std::int64_t> override_until_ms{};  ///< unix time of the expiry
+    /// The override has expired or was ended, and the node has not confirmed its stop yet.
+    bool override_ending{false};
+    /// Other members whose override it has seen, and that have not denied it since.
+    std::vector<std::string> held_overrides{};
     /// An override has ended, and no resume has followed. op-node keeps its own override until it restarts.
     bool override_ended{false};
     std::optional<bool> sequencing{};
@@ -68,6 +93,12 @@ struct Report {
     bool publishes_unstored{false};      ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};         ///< newest block of its node
     std::optional<Block> stored_head{};  ///< the replicated head, as far as it has applied the log
+    Branch branch{Branch::unknown};
+    bool offers_rival{false};  ///< its node keeps committing a rival of a stored block
+    // Times on the member's steady clock. An age is empty until this process has seen that head change.
+    std::optional<std::int64_t> head_age_ms{};
+    std::optional<std::int64_t> stored_head_age_ms{};
+    std::optional<std::int64_t> watched_ms{};  ///< for how long it has been watching the heads
 
     std::map<std::string, std::string> settings{};  ///< options that must be equal on all members, by name
     std::vector<Event> events{};                    ///< oldest first
