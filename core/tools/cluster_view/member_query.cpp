@@ -135,11 +135,6 @@ awaitable<void> query_member(http::Client& client, const Contact& contact, Durat
     if (!member.report) {
         member.error = calls.error();
         member.cause = calls.cause();
-    } else if (!contact.id.empty() && member.report->id != contact.id) {
-        member.error = "the conductor at this address has the id " + printable(member.report->id);
-        member.cause = NoReport::other_id;
-        member.found_id = member.report->id;
-        member.report.reset();
     }
 }
 

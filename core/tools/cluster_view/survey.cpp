@@ -21,10 +21,6 @@ namespace asio = boost::asio;
 constexpr int most_rounds = 3;
 constexpr std::size_t most_queries = 64;
 
-struct Query {
-    Contact contact;
-    Member member{};
-};
 using Queries = std::vector<Query>;
 
 asio::awaitable<void> run_at_once(http::Client& client, std::span<Query> queries, Duration timeout) {
@@ -132,22 +128,44 @@ Survey assemble(Queries& queries) {
     return out;
 }
 
+// An address can lead to another conductor than the one that is expected there.
+void take_response(Query& query) {
+    auto& member = query.member;
+    if (!member.report) return;
+    if (query.contact.id.empty()) query.contact.id = member.report->id;
+    if (member.report->id == query.contact.id) return;
+    member.error = "the conductor at this address has the id " + printable(member.report->id);
+    member.cause = NoReport::other_id;
+    member.found_id = member.report->id;
+    member.report.reset();
+}
+
 }  // namespace
 
-asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
-    Queries queries;
-    queries.reserve(plan.contacts.size());
-    for (const auto& contact : plan.contacts) queries.push_back({contact});
-    std::size_t done = 0;
-    for (int round = 1; done < queries.size(); ++round) {
-        const auto waiting = std::span{queries}.subspan(done);
-        co_await run_at_once(client, waiting, plan.timeout);
-        for (auto& query : waiting)
-            if (query.member.report) query.contact.id = query.member.report->id;
-        done = queries.size();
-        if (plan.discover && round < most_rounds) add_listed_members(queries, plan);
+SurveyRounds::SurveyRounds(SurveyPlan plan) : plan_{std::move(plan)} {
+    queries_.reserve(plan_.contacts.size());
+    for (const auto& contact : plan_.contacts) queries_.push_back({contact});
+}
+
+std::span<Query> SurveyRounds::next() {
+    if (round_ > 0) {
+        for (; done_ < queries_.size(); ++done_) take_response(queries_[done_]);
+        if (plan_.discover && round_ < most_rounds) add_listed_members(queries_, plan_);
     }
-    co_return assemble(queries);
+    ++round_;
+    return std::span{queries_}.subspan(done_);
+}
+
+Survey SurveyRounds::result() {
+    return assemble(queries_);
+}
+
+asio::awaitable<Survey> survey(http::Client& client, SurveyPlan plan) {
+    const auto timeout = plan.timeout;
+    SurveyRounds rounds{std::move(plan)};
+    for (auto waiting = rounds.next(); !waiting.empty(); waiting = rounds.next())
+        co_await run_at_once(client, waiting, timeout);
+    co_return rounds.result();
 }
 
 }  // namespace conductor::cluster_view

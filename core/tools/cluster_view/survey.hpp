@@ -3,6 +3,7 @@
 #pragma once
 
 #include <boost/asio/awaitable.hpp>
+#include <span>
 
 #include "core/lib/http/client.hpp"
 #include "core/lib/http/endpoint.hpp"
@@ -27,6 +28,27 @@ struct SurveyPlan {
 struct Survey {
     Cluster cluster{};
     std::map<std::string, Contact> contacts{};  ///< by id, for further calls
+};
+
+/// One question of a survey, and its response.
+struct Query {
+    Contact contact;
+    Member member{};
+};
+
+/// Decides whom a survey asks, and what the responses mean. The caller does the asking. Pure.
+class SurveyRounds {
+public:
+    explicit SurveyRounds(SurveyPlan plan);
+    /// The queries of the next round; none if the survey is complete. The caller fills in each `member`.
+    [[nodiscard]] std::span<Query> next();
+    [[nodiscard]] Survey result();
+
+private:
+    SurveyPlan plan_;
+    std::vector<Query> queries_;
+    std::size_t done_{0};
+    int round_{0};
 };
 
 /// Asks in three rounds at most, each within the timeout. A member that is dead, hangs or is no conductor

@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <iostream>
 
-#include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/masked_url.hpp"
 #include "core/lib/base/near_name.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
+#include "core/tools/conductorctl/cluster/surroundings.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -35,9 +35,8 @@ std::string Context::paint(const std::string& text, Color tint) const {
 }
 
 config::LocalDaemon Context::local_daemon() const {
-    auto environment = config::process_environment();
-    if (has("--config")) environment["OP_CONDUCTOR_CONFIG"] = value("--config");
-    return config::find_local_daemon(std::move(environment), config::disk_files(), value("--env-file"));
+    if (surroundings != nullptr) return surroundings->local_daemon(*this);
+    return real_surroundings()->local_daemon(*this);
 }
 
 void Context::repeat_in_fixes(const std::string& option, const std::vector<std::string>& typed) {

@@ -19,6 +19,8 @@ struct LocalDaemon;
 
 namespace conductor::conductorctl {
 
+class Surroundings;
+
 constexpr int exit_ok = 0;
 constexpr int exit_failed = 1;
 constexpr int exit_usage = 2;
@@ -49,7 +51,8 @@ struct Context {
     bool color{false};
     /// Options and arguments by their name in the command table (`--to`, `ID`), with defaults filled in.
     std::map<std::string, std::vector<std::string>, std::less<>> values{};
-    std::string address_options{};  ///< ` --rpc URL` and the like, as the user typed them
+    std::string address_options{};        ///< ` --rpc URL` and the like, as the user typed them
+    Surroundings* surroundings{nullptr};  ///< null: the real clock, network and host
 
     [[nodiscard]] bool json() const { return format == Format::json; }
     [[nodiscard]] bool has(std::string_view name) const { return values.contains(name); }

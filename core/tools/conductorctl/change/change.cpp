@@ -2,11 +2,9 @@
 
 #include <algorithm>
 #include <ostream>
-#include <thread>
 
 #include "core/lib/base/go_duration.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/runtime/clock.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl {
@@ -144,17 +142,17 @@ void Change::refuse(const std::string& reason, const std::string& fix) {
 
 void Change::poll(const Pending& pending) {
     const auto limit = context.duration("--wait");
-    const auto start = now();
+    const auto start = session.now();
     auto next_line = start + first_progress_line;
     for (auto reason = pending(); !reason.empty(); reason = pending()) {
-        if (now() - start >= limit)
+        if (session.now() - start >= limit)
             throw CommandError{"gave up after " + go_duration(limit) + ": " + reason,
                                "Repeat the command to continue, if needed with a longer --wait."};
-        if (now() >= next_line) {
+        if (session.now() >= next_line) {
             print("      waiting: " + cluster_view::printable(reason) + '\n');
-            next_line = now() + progress_interval;
+            next_line = session.now() + progress_interval;
         }
-        std::this_thread::sleep_for(poll_interval);
+        session.sleep(poll_interval);
     }
 }
 
@@ -176,8 +174,8 @@ void Change::wait(const std::string& id, const std::function<bool(const Report&)
 }
 
 void Change::settle(const std::function<bool()>& settled) {
-    for (const auto end = now() + settle_time; !settled() && now() < end; session.refresh())
-        std::this_thread::sleep_for(poll_interval);
+    for (const auto end = session.now() + settle_time; !settled() && session.now() < end; session.refresh())
+        session.sleep(poll_interval);
 }
 
 Change::Servers Change::listed_servers() const {

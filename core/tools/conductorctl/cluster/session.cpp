@@ -1,13 +1,10 @@
 #include "core/tools/conductorctl/cluster/session.hpp"
 
 #include <algorithm>
-#include <boost/asio/co_spawn.hpp>
 
 #include "core/conductor/config/load.hpp"
 #include "core/lib/base/go_text.hpp"
 #include "core/lib/base/text.hpp"
-#include "core/lib/raft/transport/dial.hpp"
-#include "core/lib/runtime/clock.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -24,37 +21,12 @@ std::set<std::string> timed_out_members(const Cluster& cluster) {
     return out;
 }
 
-boost::asio::awaitable<std::string> dial_error(std::string address, Duration limit) {
-    const auto socket = co_await transport::dial(std::move(address), limit);
-    co_return socket ? std::string{} : text::lower(socket.error().message());
-}
-
 std::optional<Contact> peer_contact(const config::PeerRpc& peer) {
     auto endpoint = http::read_endpoint(peer.url, peer.ca);
     if (!endpoint) return std::nullopt;
     if (const auto token = config::read_token(peer.token_file); !token.empty())
         endpoint->url.authorization = "Bearer " + token;
     return Contact{peer.id, std::move(*endpoint)};
-}
-
-/// Runs `make_task(input)` for all inputs at once, and returns the results in the same order.
-template <class Output, class Input, class MakeTask>
-std::vector<Output> run_all(boost::asio::io_context& io, const std::vector<Input>& inputs, MakeTask make_task) {
-    std::vector<Output> out(inputs.size());
-    auto pending = inputs.size();
-    for (std::size_t i = 0; i < inputs.size(); ++i) {
-        boost::asio::co_spawn(io, make_task(inputs[i]),
-                              [&, i](const std::exception_ptr& failure, Output result) {
-                                  if (failure) std::rethrow_exception(failure);
-                                  out[i] = std::move(result);
-                                  --pending;
-                              });
-    }
-    // The context may have further work, such as an abandoned name lookup, so run() might not return.
-    io.restart();
-    while (pending > 0 && io.run_one() > 0) {
-    }
-    return out;
 }
 
 }  // namespace
@@ -66,6 +38,8 @@ bool is_unknown_method(const Response& response) {
 
 Session::Session(const Context& context)
     : context_{context},
+      real_{context.surroundings == nullptr ? real_surroundings() : nullptr},
+      surroundings_{real_ ? *real_ : *context.surroundings},
       file_{read_cluster_file(context)},
       address_hint_{
           "Check that conductord runs and that this is its rpc.port, or give another member with --rpc URL."} {
@@ -128,8 +102,7 @@ cluster_view::Survey Session::run_survey(std::vector<Contact> contacts, bool dis
     cluster_view::SurveyPlan plan{.contacts = std::move(contacts), .trust = trust_, .discover = discover};
     if (context_.has("--timeout")) plan.timeout = context_.duration("--timeout");
     if (limit) plan.timeout = std::min(plan.timeout, *limit);
-    const auto survey = [this](const auto& only) { return cluster_view::survey(client_, only); };
-    return run_all<cluster_view::Survey>(io_, std::vector{plan}, survey).front();
+    return surroundings_.survey(plan);
 }
 
 // A host that is switched off would cost every step of a change the whole timeout. Once it has timed out, a
@@ -217,14 +190,12 @@ Duration Session::timeout() const {
 }
 
 std::vector<std::string> Session::dial_all(const std::vector<std::string>& addresses) {
-    return run_all<std::string>(io_, addresses,
-                                [this](const auto& address) { return dial_error(address, timeout()); });
+    return surroundings_.dial_all(addresses, timeout());
 }
 
 std::vector<Response> Session::call_all(std::vector<http::RpcCall> calls, Duration at_least) {
-    http::JsonRpcClient rpc{client_};
     for (auto& request : calls) request.limit = std::max(timeout(), at_least);
-    return run_all<Response>(io_, calls, [&rpc](const auto& request) { return rpc.call(request); });
+    return surroundings_.call_all(calls);
 }
 
 Response Session::call(const http::Endpoint& endpoint, const std::string& method, const std::string& params,

@@ -2,8 +2,8 @@
 // their latest reports and calls them. Every function blocks, each within a timeout.
 #pragma once
 
-#include <boost/asio/io_context.hpp>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <string>
@@ -13,6 +13,7 @@
 #include "core/lib/http/jsonrpc_client.hpp"
 #include "core/tools/cluster_view/survey.hpp"
 #include "core/tools/conductorctl/cluster/cluster_file.hpp"
+#include "core/tools/conductorctl/cluster/surroundings.hpp"
 
 namespace conductor::conductorctl {
 
@@ -20,9 +21,6 @@ using cluster_view::Cluster;
 using cluster_view::Contact;
 using cluster_view::Member;
 using cluster_view::Report;
-
-/// The JSON text of the result.
-using Response = Result<std::string, http::RpcFailure>;
 
 [[nodiscard]] bool is_unknown_method(const Response& response);
 
@@ -81,6 +79,11 @@ public:
     [[nodiscard]] CommandError explain(const http::Endpoint& endpoint, const std::string& method,
                                        const Response& failed);
 
+    // A command that changes the cluster uses no other clock, so that the simulator can run it.
+    [[nodiscard]] Instant now() const { return surroundings_.now(); }
+    [[nodiscard]] std::int64_t unix_ms() const { return surroundings_.unix_ms(); }
+    void sleep(Duration time) { surroundings_.sleep(time); }
+
 private:
     void read_local_daemon();
     [[nodiscard]] Duration timeout() const;
@@ -89,13 +92,13 @@ private:
     cluster_view::Survey survey_all(const std::vector<Contact>& contacts);
 
     const Context& context_;
+    std::unique_ptr<Surroundings> real_;  // null if the context brings its own
+    Surroundings& surroundings_;
     ClusterFile file_;
     std::shared_ptr<const TlsTrust> trust_;
     std::vector<Contact> given_;            // always have a row
     std::map<std::string, Contact> known_;  // have a row while the Raft configuration lists them
     std::string address_hint_;              // the fix if no conductor responds
-    boost::asio::io_context io_;
-    http::Client client_;
     cluster_view::Survey survey_;
     std::set<std::string> hanging_;  // timed out in the last full survey
     Instant next_full_survey_{};
