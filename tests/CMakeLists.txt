@@ -29,6 +29,12 @@ target_link_libraries(conductor_test_blocks PUBLIC conductor_payload ZLIB::ZLIB)
 add_library(conductor_test_account STATIC support/commit_account.cpp)
 target_link_libraries(conductor_test_account PUBLIC conductor_test_support conductor_test_blocks conductor_storage)
 
+# The judge of "one chain": a library for the simulator, and a program for tests in Python.
+add_library(conductor_test_ledger STATIC support/ledger.cpp)
+target_link_libraries(conductor_test_ledger PUBLIC conductor_flags)
+add_executable(ledger support/ledger_main.cpp)
+target_link_libraries(ledger PRIVATE conductor_test_ledger)
+
 # Clusters of real daemons, and faults between their hosts.
 add_library(conductor_test_sites STATIC support/network.cpp support/sites.cpp)
 target_link_libraries(conductor_test_sites PUBLIC conductor_test_account)
@@ -37,7 +43,7 @@ conductor_unity(conductor_test_sites 0)
 # What the tests with the labels `unit` and `integration` need. `./dev test` builds and runs the second group first.
 add_custom_target(unit_tests)
 add_custom_target(integration_tests)
-add_dependencies(integration_tests shipped simnode demo disk_faults wall_clock memory-frozen)
+add_dependencies(integration_tests shipped simnode ledger demo disk_faults wall_clock memory-frozen)
 
 # conductor_test(NAME [COMPUTES] SOURCES a.cpp … LINK targets … [LABELS …]): the program test_NAME, one
 # ctest, by default with the label `unit`. Its own sources are not optimised, since that takes longer than they run, unless it COMPUTES for seconds.

@@ -1,0 +1,63 @@
+// The judge of "one chain". It is told every block that any node publishes, and nothing
+// that a member believes. The simulator links it; tests of real processes reach it through the program
+// `ledger`.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace conductor::test {
+
+/// The warnings that an operator can accept.
+enum class Risk : std::uint8_t { force, reset_head_hash, fenced_the_others, override_unseen };
+/// Reads `force`, `reset-head-hash`, `i-fenced-the-others` or `override-unseen`.
+[[nodiscard]] std::optional<Risk> read_risk(std::string_view word);
+
+/// The rule: each number has one hash, and each block's parent is the block before it. There are two
+/// exceptions: an operator has accepted the risk, or a node has published a block whose commit had failed.
+class Ledger {
+public:
+    struct Block {
+        std::string node;  ///< that built it
+        std::uint64_t number{0};
+        std::string hash;
+        std::string parent;
+    };
+    struct Verdict {
+        std::size_t blocks{0};
+        std::size_t excused{0};  ///< conflicts that an exception covers
+        std::vector<std::string> violations;
+    };
+
+    /// Call these four in the order of time.
+    void published(Block block);
+    /// May come before or after published().
+    void commit_failed(const std::string& hash) { failed_.insert(hash); }
+    void risk_accepted(Risk /*risk*/) { risk_open_ = true; }
+    /// The operator has repaired the chain. It is now the ancestry of the block that was published last.
+    void risk_over();
+
+    [[nodiscard]] bool risk_open() const noexcept { return risk_open_; }
+    [[nodiscard]] Verdict verdict() const;
+
+private:
+    struct Conflict {
+        std::size_t earlier, later;  // places in blocks_
+        bool risked;
+    };
+    [[nodiscard]] bool parted_at_failed_commit(const Block& one, const Block& other) const;
+
+    std::vector<Block> blocks_;
+    std::map<std::string, std::size_t> by_hash_;
+    std::multimap<std::uint64_t, std::size_t> by_number_;  // without branches that an operator has given up
+    std::set<std::string> failed_;
+    std::vector<Conflict> conflicts_;
+    bool risk_open_{false};
+};
+
+}  // namespace conductor::test
