@@ -76,6 +76,10 @@ asio::awaitable<Result<bool, ErrorText>> ConductorClient::leader() {
     co_return result->text == "true";
 }
 
+asio::awaitable<Result<JsonText, ErrorText>> ConductorClient::override_conductor() {
+    return call("conductor_overrideLeader", {});
+}
+
 asio::awaitable<Result<void, ErrorText>> ConductorClient::commit(Envelope block) {
     if (overridden_) co_return Result<void, ErrorText>{};
     auto committing = binary_

@@ -21,6 +21,8 @@ public:
 
     boost::asio::awaitable<Result<bool, ErrorText>> leader();
     boost::asio::awaitable<Result<void, ErrorText>> commit(Envelope block);
+    /// conductor_overrideLeader without arguments.
+    boost::asio::awaitable<Result<JsonText, ErrorText>> override_conductor();
 
 private:
     boost::asio::awaitable<Result<JsonText, ErrorText>> call(std::string method, std::string params);

@@ -167,10 +167,7 @@ void add_consensus_methods(RpcPort& rpc_port, Node& node) {
     table.add<>("admin_conductorEnabled", write, [&node]() -> Answer {
         return std::string{node.misbehaviour.conductor_enabled.value_or(true) ? "true" : "false"};
     });
-    table.add<>("admin_overrideLeader", write, [&node]() -> Answer {
-        node.conductor.set_overridden(true);
-        return std::string{"null"};
-    });
+    table.add<>("admin_overrideLeader", write, [&node] { return node.override_leader(); });
     table.add<json::RawValue>("admin_startSequencer", write,
                               [&node](json::RawValue param) { return start(node, param); });
     table.add<>("admin_stopSequencer", write, [&node] { return node.stop(); });

@@ -144,12 +144,14 @@ asio::awaitable<Answer> set_listener(RpcPort* rpc_port, bool listens) {
     co_return co_await open(*rpc_port);
 }
 
-asio::awaitable<Answer> restart(ControlTargets all, std::uint64_t down_ms) {
+asio::awaitable<Answer> restart(ControlTargets all, std::uint64_t down_ms, bool active,
+                                std::uint64_t lost_blocks) {
     if (down_ms > 25'000) co_return bad("longer than 25 s");
     co_await all.consensus.close();
-    all.node.restarted();
+    all.node.restarted(lost_blocks);
     asio::steady_timer timer{co_await asio::this_coro::executor, std::chrono::milliseconds{down_ms}};
     co_await timer.async_wait(asio::use_awaitable);
+    if (active) all.node.start_unasked();
     co_return co_await open(all.consensus);
 }
 
@@ -202,8 +204,11 @@ void add_faults(rpc::MethodTable& table, ControlTargets& all, Access write) {
     table.add<std::string, bool>("sim_listener", write, [&all](const std::string& name, bool listens) {
         return set_listener(surface_of(all, name), listens);
     });
-    table.add<std::uint64_t>("sim_restart", write,
-                             [&all](std::uint64_t down_ms) { return restart(all, down_ms); });
+    table.add<std::uint64_t, std::optional<bool>, std::optional<std::uint64_t>>(
+        "sim_restart", write,
+        [&all](std::uint64_t down_ms, std::optional<bool> active, std::optional<std::uint64_t> lost_blocks) {
+            return restart(all, down_ms, active.value_or(false), lost_blocks.value_or(0));
+        });
 }
 
 void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {

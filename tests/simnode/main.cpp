@@ -8,9 +8,11 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/signal_set.hpp>
 #include <boost/asio/use_awaitable.hpp>
+#include <cerrno>
 #include <charconv>
 #include <csignal>
 #include <cstdio>
+#include <system_error>
 
 #include "core/lib/runtime/logging.hpp"
 #include "tests/simnode/flashblock_stream.hpp"
@@ -24,6 +26,9 @@ namespace asio = boost::asio;
 
 struct Flags {
     std::uint16_t cl_port{0}, el_port{0}, control_port{0};
+    std::string address{"127.0.0.1"};
+    std::string name{"simnode"};
+    std::string journal;
     std::optional<Endpoint> conductor;
     std::vector<Endpoint> peers;
     bool binary_commit{false};
@@ -34,7 +39,8 @@ struct Flags {
 constexpr const char* usage =
     "simnode [--cl-port N] [--el-port N] [--control-port N] [--conductor URL] [--peer URL]…\n"
     "        [--block-time-ms N] [--genesis-seed N] [--genesis-time UNIX_S] [--payload-bytes N]\n"
-    "        [--safe-distance BLOCKS] [--binary-commit true|false]\n"
+    "        [--safe-distance BLOCKS] [--binary-commit true|false] [--like op-node|kona|base]\n"
+    "        [--address IP] [--journal FILE] [--name WORD] [--salt N]\n"
     "        [--flashblocks-port N] [--flashblock-ms N] [--flashblock-bytes N]\n";
 
 [[noreturn]] void refuse(const std::string& why) {
@@ -57,6 +63,13 @@ Endpoint endpoint(const std::string& flag, const std::string& url) {
     const auto parsed = parse_endpoint(url);
     if (!parsed) refuse(flag + ": " + parsed.error().text);
     return *parsed;
+}
+
+Flavour flavour(const std::string& flag, const std::string& text) {
+    if (text == "op-node") return Flavour::op_node;
+    if (text == "kona") return Flavour::kona;
+    if (text != "base") refuse(flag + ": neither op-node, kona nor base: " + text);
+    return Flavour::base;
 }
 
 void take(Flags& flags, const std::string& flag, const std::string& value) {
@@ -88,6 +101,16 @@ void take(Flags& flags, const std::string& flag, const std::string& value) {
     } else if (flag == "--binary-commit") {
         if (value != "true" && value != "false") refuse(flag + ": neither true nor false: " + value);
         flags.binary_commit = value == "true";
+    } else if (flag == "--like") {
+        flags.node.flavour = flavour(flag, value);
+    } else if (flag == "--address") {
+        flags.address = value;
+    } else if (flag == "--journal") {
+        flags.journal = value;
+    } else if (flag == "--name") {
+        flags.name = value;
+    } else if (flag == "--salt") {
+        flags.node.salt = static_cast<std::uint32_t>(number(flag, value, 0, UINT32_MAX));
     } else if (flag == "--safe-distance") {
         flags.node.safe_distance = number(flag, value, 0, UINT32_MAX);
     } else {
@@ -129,13 +152,17 @@ int main(int argc, char** argv) {
 
     TaskGroup tasks;
     Node node{executor, flags.node};
-    RpcPortTraits as_op_node;
+    if (!flags.journal.empty() && !node.journal.open(flags.journal, flags.name))
+        refuse("--journal: " + flags.journal + ": " + std::generic_category().message(errno));
+    RpcPortTraits as_op_geth;
+    as_op_geth.address = flags.address;
+    auto as_op_node = as_op_geth;
     as_op_node.cors = true;
     as_op_node.healthz = true;
-    RpcPortTraits control_traits;
+    auto control_traits = as_op_geth;
     control_traits.body_limit = std::size_t{96} << 20U;
     RpcPort consensus{context, flags.cl_port, as_op_node};
-    RpcPort execution{context, flags.el_port, {}};
+    RpcPort execution{context, flags.el_port, as_op_geth};
     RpcPort control{context, flags.control_port, control_traits};
     ControlTargets targets{node, consensus, execution};
     add_consensus_methods(consensus, node);

@@ -16,8 +16,9 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration idle_look = 100ms;
-constexpr Duration backoff = 1s;        // op-node's after a temporary engine error
-constexpr Duration longest_stop = 25s;  // op-node has no limit, but its HTTP server ends the call
+constexpr Duration backoff = 1s;         // op-node's after a temporary engine error
+constexpr Duration base_backoff = 20ms;  // Base's node has none; this one spares the test's processor
+constexpr Duration longest_stop = 25s;   // op-node has no limit, but its HTTP server ends the call
 constexpr Duration longest_catch_up = 10s;
 constexpr std::size_t max_produced = 4096;
 
@@ -44,7 +45,8 @@ Node::Node(asio::any_io_executor executor, NodeSettings settings)
       chain_{make_genesis(settings.seed, settings.genesis_time_s)},
       wake_{executor},
       head_since_{now()},
-      due_{now()} {}
+      due_{now()},
+      salt_{std::uint64_t{settings.salt} << 32U} {}
 
 void Node::run(TaskGroup& tasks) {
     tasks_ = &tasks;
@@ -63,20 +65,26 @@ Envelope Node::next_block(std::uint64_t salt) const {
 }
 
 asio::awaitable<void> Node::sequence() {
-    const auto works = [this] { return active_ && !misbehaviour.stalled && stopping_ == 0; };
+    const auto works = [this] {
+        return clings_to_block() || (active_ && !misbehaviour.stalled && stopping_ == 0);
+    };
     while (true) {
         wake_.expires_after(works() ? std::max<Duration>(due_ - now(), 0ms) : idle_look);
         (void)co_await wake_.async_wait(asio::as_tuple(asio::use_awaitable));
         if (!works() || now() < due_) continue;
         const bool made = co_await produce();
-        due_ = made ? std::max(due_ + settings_.block_time, now()) : now() + backoff;
+        const auto retry_in = clings_to_block() ? base_backoff : backoff;
+        due_ = made ? std::max(due_ + settings_.block_time, now()) : now() + retry_in;
     }
 }
 
 // Seals, commits, and only then inserts and publishes. A block that could not be committed is kept and tried
 // again while its parent is the head, as op-node gets the same payload from its engine again.
 asio::awaitable<bool> Node::produce() {
-    if (!sealed_ || sealed_->parent != chain_.head().hash) sealed_ = next_block(salt_);
+    if (!sealed_ || (sealed_->parent != chain_.head().hash && !clings_to_block())) {
+        if (settings_.salt != 0) ++salt_;
+        sealed_ = next_block(salt_);
+    }
     const auto block = *sealed_;
     const auto restarts = restarts_;
     auto committing = conductor.commit(block);
@@ -87,7 +95,7 @@ asio::awaitable<bool> Node::produce() {
     if (!committed) {
         ++counts.commits_failed;
         counts.last_commit_error = committed.error().text;
-        co_return false;
+        if (settings_.flavour != Flavour::kona) co_return false;
     }
     sealed_.reset();
     if (chain_.find(block.parent) == nullptr) co_return false;
@@ -96,6 +104,7 @@ asio::awaitable<bool> Node::produce() {
     ++counts.sealed;
     produced_.push_back({++sequence_, block.number.value(), block.hash, unix_ms()});
     if (produced_.size() > max_produced) produced_.pop_front();
+    journal.published(block, !committed);
     gossip.publish(block);
     co_return true;
 }
@@ -109,14 +118,37 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (head != own.hash)
         co_return rpc::application_error("block hash does not match: head " + to_hex(own.hash) + ":" +
                                          std::to_string(own.number.value()) + ", received " + to_hex(head));
+    start_unasked();
+    co_return done();
+}
+
+void Node::start_unasked() {
     active_ = true;
     due_ = std::max(now(), head_since_ + settings_.block_time);  // a late block is built at once
     wake_.cancel();
+}
+
+asio::awaitable<rpc::Answer> Node::override_leader() {
+    if (settings_.flavour == Flavour::op_node) {
+        conductor.set_overridden(true);
+        co_return done();
+    }
+    auto calling = conductor.override_conductor();
+    const auto called = co_await std::move(calling);
+    if (!called) co_return rpc::application_error("failed to override the leader: " + called.error().text);
     co_return done();
 }
 
 asio::awaitable<rpc::Answer> Node::stop() {
     if (!active_) co_return rpc::application_error("sequencer not running");
+    if (clings_to_block()) {
+        // Base's node stops at once, but answers only when its last block is inserted.
+        stop_sequencing();
+        const auto until = now() + longest_stop;
+        while (sealed_ && now() < until) co_await sleep(5ms);
+        if (sealed_) co_return rpc::application_error("context deadline exceeded");
+        co_return '"' + to_hex(chain_.head().hash) + '"';
+    }
     if (committing_) {
         // While it leads, op-node waits for a running commit. It does not wait for a block whose commit has
         // failed. This call may be cancelled during the wait.
@@ -143,8 +175,9 @@ void Node::stop_sequencing() {
     wake_.cancel();
 }
 
-void Node::restarted() {
+void Node::restarted(std::uint64_t lost_blocks) {
     ++restarts_;
+    if (lost_blocks > 0) chain_.rewind(lost_blocks);
     sealed_.reset();
     conductor.set_overridden(false);
     stop_sequencing();

@@ -13,8 +13,16 @@
 #include "tests/simnode/chain.hpp"
 #include "tests/simnode/conductor_client.hpp"
 #include "tests/simnode/gossip.hpp"
+#include "tests/simnode/journal.hpp"
 
 namespace conductor::simnode {
+
+/// Whose conduct towards the conductor the node copies.
+enum class Flavour : std::uint8_t {
+    op_node,
+    kona,  ///< publishes a block whose commit has failed; passes an override on to its conductor
+    base,  ///< repeats a failed commit for ever, also when stopped; passes an override on, and still commits
+};
 
 struct NodeSettings {
     std::chrono::milliseconds block_time{1000};
@@ -22,6 +30,9 @@ struct NodeSettings {
     std::uint64_t genesis_time_s{1'700'000'000};
     std::size_t padding{0};
     std::uint64_t safe_distance{5};  ///< of the safe head from the unsafe one, in blocks
+    Flavour flavour{Flavour::op_node};
+    /// Not 0: no block that is built here equals another one, whether built here or with another salt.
+    std::uint32_t salt{0};
 };
 
 struct Produced {
@@ -37,6 +48,7 @@ public:
 
     ConductorClient conductor;
     Gossip gossip;
+    Journal journal;
     /// Faults of the node's behaviour. Faults of responses are in faults.hpp.
     struct Misbehaviour {
         bool lagging{false};  ///< imports no gossip
@@ -66,13 +78,15 @@ public:
     // As op-node's admin namespace, with its texts.
     boost::asio::awaitable<rpc::Answer> start(BlockHash head);
     boost::asio::awaitable<rpc::Answer> stop();
+    boost::asio::awaitable<rpc::Answer> override_leader();
     boost::asio::awaitable<rpc::Answer> post(Envelope block);
     /// Imports a gossiped block.
     [[nodiscard]] Result<Imported, ErrorText> receive(const Envelope& block);
 
     // Actions of the control port.
     void stop_sequencing();
-    void restarted();  ///< stops sequencing and clears the override; the chain stays
+    void restarted(std::uint64_t lost_blocks);  ///< stops sequencing and clears the override
+    void start_unasked();                       ///< sequences without asking the conductor
     /// Replaces the last `depth` blocks by `count` others, which are neither committed nor gossiped.
     void fork(std::uint64_t depth, std::uint64_t count);
 
@@ -81,6 +95,7 @@ private:
     boost::asio::awaitable<bool> produce();
     boost::asio::awaitable<void> catch_up(Instant until);
     boost::asio::awaitable<void> insert_later(Envelope block);
+    [[nodiscard]] bool clings_to_block() const { return settings_.flavour == Flavour::base && sealed_; }
     [[nodiscard]] Envelope next_block(std::uint64_t salt) const;
     Imported import(const Envelope& block);
 

@@ -61,11 +61,11 @@ http::HttpResponse too_late(const json::RawValue& frame) {
 }  // namespace
 
 RpcPort::RpcPort(asio::io_context& net, std::uint16_t port, RpcPortTraits traits)
-    : net_{net}, port_{port}, traits_{traits}, dispatcher_{methods, observer_, {}} {}
+    : net_{net}, port_{port}, traits_{std::move(traits)}, dispatcher_{methods, observer_, {}} {}
 
 Result<void, ErrorText> RpcPort::open() {
     http::HttpServerOptions options;
-    options.address = "127.0.0.1";
+    options.address = traits_.address;
     options.port = port_;
     options.linger = 50ms;
     options.stop_grace = 20ms;

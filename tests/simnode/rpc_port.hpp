@@ -19,6 +19,7 @@ struct RpcPortTraits {
     bool cors{false};     ///< sends `Vary: Origin`, which op-node does and op-geth does not
     bool healthz{false};  ///< serves op-node's /healthz
     std::size_t body_limit{std::size_t{5} << 20U};
+    std::string address{"127.0.0.1"};
 };
 
 class RpcPort final : public http::HttpHandler {
@@ -38,7 +39,7 @@ public:
     /// Cuts every connection. Must not run on one of them.
     boost::asio::awaitable<void> close();
     [[nodiscard]] bool is_open() const noexcept { return server_ != nullptr; }
-    [[nodiscard]] std::string url() const { return "http://127.0.0.1:" + std::to_string(port_); }
+    [[nodiscard]] std::string url() const { return "http://" + traits_.address + ":" + std::to_string(port_); }
     /// Calls that arrived, by method, faulty ones too.
     [[nodiscard]] const std::map<std::string, std::uint64_t>& calls() const noexcept { return calls_; }
 
