@@ -2,6 +2,8 @@
 
 A host is configured as the manual says, from the first block of the packaged conductord.env. Host.localize
 maps the manual's addresses, ports and paths to those of the test.
+
+CONDUCTOR_PRODUCT_BIN names another folder for conductord and conductorctl, to see a test fail with older programs.
 """
 import contextlib
 import json
@@ -9,6 +11,8 @@ import os
 import random
 import re
 import shlex
+import shutil
+import signal
 import socket
 import subprocess
 import tempfile
@@ -16,10 +20,14 @@ import time
 import unittest
 from pathlib import Path
 
+from background import Background, kill_after_step
 from harness import BIN, ROOT, SANITIZERS, reserve_port, rpc, until
+from ledger import Ledger
+from namespaces import Router
 
+PRODUCT = Path(os.environ.get("CONDUCTOR_PRODUCT_BIN", BIN)).resolve()
 ENVIRONMENT = {
-    "PATH": f"{BIN}:{os.environ['PATH']}",
+    "PATH": f"{PRODUCT}:{os.environ['PATH']}",
     "OP_CONDUCTOR_CONFIG": "",
     "CONDUCTORCTL_ENV_FILE": "/nonexistent",
     **SANITIZERS,
@@ -33,7 +41,7 @@ def eventually(condition):
 
 def run_tool(line, code=0, env=None, cwd=None):
     """Runs conductorctl and checks its exit code, unless `code` is None."""
-    done = subprocess.run([BIN / "conductorctl", *shlex.split(line)], env={**ENVIRONMENT, **(env or {})}, cwd=cwd,
+    done = subprocess.run([PRODUCT / "conductorctl", *shlex.split(line)], env={**ENVIRONMENT, **(env or {})}, cwd=cwd,
                           stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200, check=False)
     done.text = done.stdout + done.stderr
     if code is not None and done.returncode != code:
@@ -45,19 +53,51 @@ def assignments(text):
     return dict(re.findall(r"^#?(OP_CONDUCTOR_\w+)=(.*)$", text, re.M))
 
 
-class Host:
-    def __init__(self, hosts, number):
+class Machine:
+    """A place from which an operator runs conductorctl."""
+
+    def __init__(self, hosts, number, tool_variables):
         self.hosts = hosts
-        self.id = f"seq-{number}"
         self.ip = f"{hosts.subnet}{number}"
+        self.tool_variables = tool_variables
+        self.inside = hosts.router.attach(self.ip) if hosts.router else contextlib.nullcontext
+
+    def ctl(self, line, code=0):
+        """Runs conductorctl on this host."""
+        with self.inside():
+            return run_tool(line, code, self.tool_variables, self.hosts.folder)
+
+    def launch_tool(self, line, **streams):
+        with self.inside():
+            process = subprocess.Popen([PRODUCT / "conductorctl", *shlex.split(line)], cwd=self.hosts.folder,
+                                       env={**ENVIRONMENT, **self.tool_variables}, stdin=subprocess.DEVNULL, **streams)
+        self.hosts.resources.callback(process.wait)
+        self.hosts.resources.callback(process.kill)
+        return process
+
+    def spawn(self, line):
+        """Runs conductorctl in the background."""
+        return Background(self.launch_tool, line)
+
+    def kill_after(self, line, steps):
+        """Kills conductorctl between two steps of its plan. False if it ended before."""
+        return kill_after_step(self.launch_tool, line, steps)
+
+
+class Host(Machine):
+    def __init__(self, hosts, number):
+        self.id = f"seq-{number}"
+        self.folder = hosts.folder / self.id
+        self.env_file = self.folder / "conductord.env"
+        super().__init__(hosts, number, {"CONDUCTORCTL_ENV_FILE": str(self.env_file)})
         self.raft = f"{self.ip}:{hosts.raft_port}"
         self.url = f"http://{self.ip}:{hosts.rpc_port}"
-        self.folder = hosts.folder / self.id
         self.folder.mkdir()
-        self.env_file = self.folder / "conductord.env"
-        self.program = BIN / "conductord"
+        self.data = self.folder / "data" / self.id
+        self.program = PRODUCT / "conductord"
         self.daemon = None
-        self.node = subprocess.Popen([BIN / "simnode", f"--conductor={self.url}", *hosts.node_flags],
+        self.node = subprocess.Popen([BIN / "simnode", f"--conductor={self.url}", f"--name={self.id}", f"--salt={number}",
+                                      *hosts.node_flags],
                                      stdout=subprocess.PIPE, text=True)
         self.node_url, engine_url, self.control_url = re.findall(r"http://\S+", self.node.stdout.readline())
         self.variables = {}
@@ -79,24 +119,73 @@ class Host:
         self.variables.update({f"OP_CONDUCTOR_{name}": value for name, value in variables.items()})
         self.env_file.write_text("".join(f"{name}={value}\n" for name, value in self.variables.items()))
 
-    def start(self):
-        with open(self.folder / "log", "a", encoding="utf-8") as log:
+    def start(self, refused=False):
+        """With `refused` the start must fail, and its log is returned."""
+        earlier = len(self.log())
+        with open(self.folder / "log", "a", encoding="utf-8") as log, self.inside():
             self.daemon = subprocess.Popen([self.program], env={**ENVIRONMENT, **self.variables}, stdout=log, stderr=log)
+        if refused:
+            assert self.daemon.wait(30) > 0, self.log()
+            return self.log()[earlier:]
         eventually(lambda: self.daemon.poll() is not None or self.call("health_status"))
         assert self.daemon.poll() is None, self.log()
         # As under systemd, the start ends when the Raft port is open.
         host, port = self.raft.split(":")
         eventually(lambda: socket.create_connection((host, int(port)), 5).close() is None)
+        return None
 
     def stop(self):
         self.daemon.terminate()
         assert self.daemon.wait(30) == 0, self.log()
 
-    def crash(self):
-        """The conductor dies, and the node restarts with its sequencer stopped."""
+    def runs(self):
+        return self.daemon is not None and self.daemon.poll() is None
+
+    def kill(self):
+        """Only the conductor dies."""
         self.daemon.kill()
         self.daemon.wait()
-        self.sim("restart", 0)
+
+    def freeze(self):
+        self.daemon.send_signal(signal.SIGSTOP)
+
+    def thaw(self):
+        self.daemon.send_signal(signal.SIGCONT)
+
+    def crash(self, active=False, lost=0):
+        """The conductor dies, and the node restarts."""
+        self.kill()
+        self.restart_node(active, lost)
+
+    def restart_node(self, active=False, lost=0):
+        """The node comes back without its override and its `lost` newest blocks, and sequences if `active`."""
+        self.sim("restart", 0, active, lost)
+
+    def fail_stop(self, times=1):
+        """With 0, every stop fails until the node's faults are cleared."""
+        self.sim("fault", "cl", {"method": "admin_stopSequencer", "kind": "nonsense", "status": 503, "times": times})
+
+    def copy_data(self):
+        """Copies the directory as a snapshot of the volume would. Returns the path of the copy."""
+        copy = Path(tempfile.mkdtemp(dir=self.hosts.folder)) / "copy"
+        if running := self.runs():
+            self.freeze()
+        try:
+            subprocess.run(["cp", "-a", "--sparse=always", self.data, copy], check=True)
+        finally:
+            if running:
+                self.thaw()
+        return copy
+
+    def restore_data(self, copy):
+        self.wipe()
+        self.data.parent.mkdir(exist_ok=True)
+        subprocess.run(["cp", "-a", "--sparse=always", copy, self.data], check=True)
+
+    def wipe(self):
+        assert not self.runs()
+        if self.data.exists():
+            shutil.rmtree(self.data)
 
     def call(self, method, *params):
         return rpc(self.url, method, *params)
@@ -104,27 +193,36 @@ class Host:
     def sim(self, method, *params):
         return rpc(self.control_url, f"sim_{method}", *params)
 
-    def ctl(self, line, code=0):
-        """Runs conductorctl on this host."""
-        return run_tool(line, code, {"CONDUCTORCTL_ENV_FILE": str(self.env_file)}, self.hosts.folder)
-
     def log(self):
         return (self.folder / "log").read_text() if self.daemon else ""
 
 
 class Hosts:
-    """hosts[1] is seq-1. No daemon is started yet."""
+    """hosts[1] is seq-1. No daemon is started yet.
 
-    def __init__(self, count=3, block_ms=250, **variables):
+    With `network`, each host and the laptop have a network namespace, so that cut() can part them. The test and the
+    nodes then reach every host, but no host reaches the test's 127.0.0.1.
+    """
+
+    def __init__(self, count=3, block_ms=250, network=False, node="op-node", genesis_seed=7, **variables):
+        self.router = Router() if network else None
         self.resources = contextlib.ExitStack()
         self.folder = Path(self.resources.enter_context(tempfile.TemporaryDirectory(prefix="conductorctl-")))
-        self.subnet = f"127.{random.randint(1, 254)}.{random.randint(1, 254)}."
+        self.subnet = f"{10 if network else 127}.{random.randint(1, 254)}.{random.randint(1, 254)}."
+        self.ledger = Ledger(self.folder / "published")
+        self.gossip_cuts = set()
         self.raft_port, self.rpc_port = (reserve_port(self.resources.enter_context) for _ in range(2))
-        self.node_flags = [f"--block-time-ms={block_ms}", "--genesis-seed=7", f"--genesis-time={int(time.time()) - 3600}"]
+        self.node_flags = [f"--block-time-ms={block_ms}", f"--genesis-seed={genesis_seed}", f"--like={node}",
+                           f"--genesis-time={int(time.time()) - 3600}", f"--journal={self.ledger.path}"]
+        if network:
+            self.resources.callback(self.router.close)
+            self.router.listen(f"{self.subnet}254")
+            self.node_flags.append(f"--address={self.subnet}254")
         self.all = [Host(self, number) for number in range(1, count + 1)]
         for host in self.all:
             host.set(**variables)
-            host.sim("peers", [other.control_url for other in self.all if other is not host])
+        self.connect_nodes()
+        self.laptop = Machine(self, 200, {"CONDUCTORCTL_RPC": ",".join(host.url for host in self.all[:3])})
 
     def __getitem__(self, number):
         return self.all[number - 1]
@@ -146,7 +244,50 @@ class Hosts:
         return path
 
     def published(self):
-        return sorted((block for host in self.all for block in host.sim("produced", 0)), key=lambda b: b["number"])
+        return sorted(self.ledger.blocks(), key=lambda block: block["number"])
+
+    def active(self):
+        """The hosts whose node sequences."""
+        return [host for host in self.all if host.sim("status")["active"]]
+
+    def leader(self):
+        """Waits until exactly one running conductor leads without an override. None may be frozen."""
+        def only_leader():
+            found = [host for host in self.all if host.runs() and host.call("conductor_leader")
+                     and not host.call("conductor_leaderOverridden")]
+            return len(found) == 1 and found[0]
+        return eventually(only_leader)
+
+    def pairs(self, one, other):
+        """Each side is a machine or a list. The other side defaults to all other hosts."""
+        one = one if isinstance(one, (list, tuple)) else [one]
+        other = other or [host for host in self.all if host not in one]
+        return [(a, b) for a in one for b in (other if isinstance(other, (list, tuple)) else [other])]
+
+    def cut(self, one, other=None, ports="all"):
+        """Silently drops the packets between two sides. Gossip goes on."""
+        assert self.router, "cut() needs network=True"
+        port = {"all": None, "raft": self.raft_port, "rpc": self.rpc_port}[ports]
+        self.router.cut([(a.ip, b.ip) for a, b in self.pairs(one, other)], port)
+
+    def cut_gossip(self, one, other=None):
+        """The nodes keep their number of peers, as if they had others that do not relay."""
+        self.gossip_cuts |= {frozenset(pair) for pair in self.pairs(one, other)}
+        for host in self.all:
+            host.sim("peerCount", len(self.all) - 1)
+        self.connect_nodes()
+
+    def heal(self):
+        if self.router:
+            self.router.heal()
+        if self.gossip_cuts:
+            self.gossip_cuts.clear()
+            self.connect_nodes()
+
+    def connect_nodes(self):
+        for host in self.all:
+            host.sim("peers", [other.control_url for other in self.all
+                               if other is not host and frozenset((host, other)) not in self.gossip_cuts])
 
     def close(self):
         for host in self.all:
@@ -167,13 +308,20 @@ class HostsTest(unittest.TestCase):
             if part not in done.text:
                 self.fail(f"{part!r} is missing in:\n{done.text}")
 
-    def assert_one_growing_chain(self):
-        """New blocks appear, and no number was published with two hashes."""
-        count = len(self.hosts.published())
-        eventually(lambda: len(self.hosts.published()) > count + 1)
-        hashes = {}
-        for block in self.hosts.published():
-            self.assertEqual(hashes.setdefault(block["number"], block["hash"]), block["hash"])
+    def assert_one_chain(self, hosts=None):
+        """The ledger accepts every block that was ever published."""
+        if violations := (hosts or self.hosts).ledger.violations():
+            self.fail("\n".join(violations))
+
+    def assert_one_growing_chain(self, hosts=None):
+        """New blocks appear, one sequencer is left active, and the ledger accepts every block."""
+        hosts = hosts or self.hosts
+        count = len(hosts.published())
+        try:
+            eventually(lambda: len(hosts.published()) > count + 1)
+            eventually(lambda: len(hosts.active()) == 1)
+        finally:
+            self.assert_one_chain(hosts)
 
     def assert_shape(self, name, done):
         """Compares the keys of a JSON output with the table in the manual, and returns the document."""
