@@ -2,6 +2,7 @@
 // thread.
 #pragma once
 
+#include "core/tools/cluster_view/advice.hpp"
 #include "core/tools/cluster_view/cluster.hpp"
 
 namespace conductor::cluster_view {
@@ -13,6 +14,8 @@ struct Problem {
     std::string text{};
     std::string fix{};
     bool needs_doctor{false};  ///< the reports do not show the cause, so `fix` only refers to `doctor`
+    Advice advice{};           ///< `fix` as data
+    bool stopped{false};       ///< the chain has stopped
 };
 
 /// Critical problems first. Empty: the chain runs, and every voter could take over.

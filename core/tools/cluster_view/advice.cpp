@@ -1,0 +1,62 @@
+#include "core/tools/cluster_view/advice.hpp"
+
+#include <utility>
+
+#include "core/lib/base/text.hpp"
+#include "core/tools/cluster_view/cluster.hpp"
+
+namespace conductor::cluster_view {
+
+namespace {
+
+std::string action_sentence(const Advice& advice) {
+    const auto ids = text::join(advice.members);
+    switch (advice.action) {
+        case Action::wait:
+            return "Wait a few seconds, and look again.";
+        case Action::start_conductor:
+            return "Start the conductor of " + ids + ".";
+        case Action::check_host:
+            return "Check the host of " + ids +
+                   " and the network to it. Start the conductor if it is down, and restart it if it hangs.";
+        case Action::check_from_another_host:
+            return "Check from another host: look at the status on " + ids + ".";
+        case Action::check_network:
+            return "Check the network between " + ids + " and the other members.";
+        case Action::restart_node:
+            return "Restart op-node on " + ids + (advice.command.empty() ? "." : " first.");
+        case Action::resync_node:
+            return "Restart op-node on " + ids +
+                   ", so that it syncs from the other nodes. If it does not reach their chain, rewind its "
+                   "execution client to a block that they share, or restore it from another node.";
+        case Action::empty_member:
+            return "On " + ids + ", stop the conductor, restart op-node with its sequencer stopped, and " +
+                   "move the conductor's data directory away.";
+        case Action::finish_maintenance:
+            return "Wait until the maintenance of " + ids + " is over.";
+        case Action::run:
+        case Action::configure:
+        case Action::inspect:
+        case Action::decide:
+            break;
+    }
+    return {};
+}
+
+}  // namespace
+
+Advice run_command(std::vector<std::string> arguments) {
+    return {.action = Action::run, .command = std::move(arguments)};
+}
+
+std::string to_text(const Advice& advice) {
+    auto out = action_sentence(advice);
+    if (!advice.remark.empty()) out += (out.empty() ? "" : " ") + advice.remark;
+    if (!advice.command.empty()) {
+        out += out.empty() ? "conductorctl" : " Then: conductorctl";
+        for (const auto& word : advice.command) out += " " + shell_word(word);
+    }
+    return printable(out);
+}
+
+}  // namespace conductor::cluster_view

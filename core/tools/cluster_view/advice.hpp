@@ -1,0 +1,44 @@
+// What an operator does about a problem, as data. The text is made from it, so a program that follows the
+// advice does what a person reads. Pure; any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+namespace conductor::cluster_view {
+
+/// All but `run` and `wait` need a person.
+enum class Action : std::uint8_t {
+    run,                      ///< only `Advice::command`
+    wait,                     ///< the cluster is changing by itself; look again
+    start_conductor,          ///< of `members`, and their hosts if these are down
+    check_host,               ///< `members` time out: they are off, hang or are cut off
+    check_from_another_host,  ///< `members` cannot be seen from here, and may produce blocks
+    check_network,            ///< between `members` and the other members
+    restart_node,             ///< of `members`; start it if it is down
+    resync_node,              ///< bring the nodes of `members` to the replicated chain
+    empty_member,             ///< stop conductor and sequencer of `members`, and empty their data directories
+    finish_maintenance,       ///< of `members`
+    configure,                ///< change a setting or an address; `remark` says which
+    inspect,                  ///< the reports do not show the cause; `remark` says where to look
+    decide,                   ///< every way out has a risk that a person must accept; `remark` lists them
+};
+
+struct Advice {
+    Action action{Action::inspect};
+    std::vector<std::string> members{};
+    /// The arguments of conductorctl, to be run after the action. Never one that accepts a risk.
+    std::vector<std::string> command{};
+    /// Sentences for a person: details, and other ways out with their conditions.
+    std::string remark{};
+
+    [[nodiscard]] bool needs_person() const { return action != Action::run && action != Action::wait; }
+    friend bool operator==(const Advice&, const Advice&) = default;
+};
+
+[[nodiscard]] Advice run_command(std::vector<std::string> arguments);
+/// A command in the text ends at a semicolon or at the end.
+[[nodiscard]] std::string to_text(const Advice& advice);
+
+}  // namespace conductor::cluster_view
