@@ -72,7 +72,29 @@ std::optional<Duration> read_lease(const json::View& value) {
 }  // namespace
 
 std::string status_json(const Status& status) {
-    return status_object(status.id, status).text();
+    auto out = status_object(status.id, status);
+    if (status.override_since_ms != 0) out.add("overrideSinceMs", status.override_since_ms);
+    if (!status.seen_overrides.empty()) out.raw("seenOverrides", seen_overrides_json(status.seen_overrides));
+    return out.text();
+}
+
+std::string seen_overrides_json(const std::vector<SeenOverride>& seen) {
+    json::Array out;
+    for (const auto& one : seen)
+        out.add(
+            json::Object{}.add("id", one.id.text()).add("sinceMs", one.since_ms).add("changes", one.changes));
+    return out.text();
+}
+
+std::vector<SeenOverride> read_seen_overrides(std::string_view text) {
+    std::vector<SeenOverride> seen;
+    for (const auto& one : json::View::parse(text).elements()) {
+        const auto id = one["id"].string();
+        const auto since_ms = one["sinceMs"].u64();
+        const auto changes = one["changes"].u64();
+        if (id && since_ms && changes) seen.push_back({ServerId{*id}, *since_ms, *changes});
+    }
+    return seen;
 }
 
 std::string table_json(const View& view) {
@@ -107,6 +129,8 @@ std::optional<Status> read_status(std::string_view text) {
     status.active = flag("active");
     status.ready = flag("ready");
     status.head = field("head", read_head);
+    status.override_since_ms = object["overrideSinceMs"].u64().value_or(0);
+    status.seen_overrides = read_seen_overrides(object["seenOverrides"].raw());
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

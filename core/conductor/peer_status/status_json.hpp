@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/conductor/peer_status/table.hpp"
 
@@ -16,5 +17,9 @@ namespace conductor::peer_status {
 /// Empty unless `text` has an id, the protocol `conductord` and the right type for every known key. A missing
 /// or null value is unknown. Other keys are ignored, because a later version may add some.
 [[nodiscard]] std::optional<Status> read_status(std::string_view text);
+
+[[nodiscard]] std::string seen_overrides_json(const std::vector<SeenOverride>& seen);
+/// Skips entries that it cannot read.
+[[nodiscard]] std::vector<SeenOverride> read_seen_overrides(std::string_view text);
 
 }  // namespace conductor::peer_status

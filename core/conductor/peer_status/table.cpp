@@ -1,6 +1,7 @@
 #include "core/conductor/peer_status/table.hpp"
 
 #include <algorithm>
+#include <utility>
 
 namespace conductor::peer_status {
 
@@ -44,7 +45,9 @@ void View::expire(Instant now) {
     for (auto& row : rows) {
         if (!row.expires || now < *row.expires) continue;
         row.known = false;
+        const auto overridden = row.status.overridden;
         row.status = {};
+        if (overridden == Tristate::yes) row.status.overridden = overridden;
         row.expires.reset();
     }
 }
@@ -75,7 +78,8 @@ void Table::set_members(const std::vector<Member>& members) {
         records.push_back(before != nullptr && before->member.reach == member.reach ? *before : Record{});
         records.back().member = member;
     }
-    records_ = std::move(records);
+    for (const auto& before : std::exchange(records_, std::move(records)))
+        if (find(before.member.id) == nullptr) set_held(before.member.id, false);
 }
 
 Table::Record* Table::find(const ServerId& id) {
@@ -113,6 +117,7 @@ std::vector<Note> Table::answered(Instant now, const ServerId& id, Status status
     record.noted_lease = status.lease_timeout;
     record.heard = now;
     record.status = std::move(status);
+    note_overrides(now, record);
     return notes;
 }
 
@@ -141,7 +146,56 @@ View Table::view(Instant now) const {
         row.status = record.status;
         row.expires = *record.heard + periods_an_answer_counts * settings_.poll_interval;
     }
+    // Silence is no denial: the node of that member may go on publishing without its conductor.
+    for (auto& row : view.rows)
+        if (held(row.member.id)) row.status.overridden = Tristate::yes;
     return view;
+}
+
+bool Table::held(const ServerId& id) const {
+    const auto found = std::ranges::find(seen_, id, &SeenOverride::id);
+    return found != seen_.end() && found->held();
+}
+
+void Table::set_held(const ServerId& id, bool on, std::uint64_t since_ms) {
+    if (on) adopt({id, since_ms, 1});
+    const auto found = std::ranges::find(seen_, id, &SeenOverride::id);
+    if (found != seen_.end() && found->held() != on) ++found->changes;
+}
+
+void Table::adopt(const SeenOverride& told) {
+    const auto own = std::ranges::find(seen_, told.id, &SeenOverride::id);
+    if (own == seen_.end()) return seen_.push_back(told);
+    if (std::pair{told.since_ms, told.changes} > std::pair{own->since_ms, own->changes}) *own = told;
+}
+
+// Members pass on what they know, so that the next leader knows of an override, of its end and of a waiver.
+void Table::note_overrides(Instant now, const Record& from) {
+    const auto& status = from.status;
+    for (const auto& told : status.seen_overrides) {
+        const auto* subject = find(told.id);
+        if (subject == nullptr) continue;
+        adopt(told);
+        if (known(now, *subject) && subject->status.overridden == Tristate::yes) set_held(told.id, true);
+    }
+    if (status.overridden != Tristate::unknown)
+        set_held(from.member.id, status.overridden == Tristate::yes, status.override_since_ms);
+}
+
+void Table::restore(const std::vector<SeenOverride>& saved) {
+    for (const auto& entry : saved) adopt(entry);
+}
+
+std::vector<ServerId> Table::held_overrides() const {
+    std::vector<ServerId> ids;
+    for (const auto& record : records_)
+        if (held(record.member.id)) ids.push_back(record.member.id);
+    return ids;
+}
+
+void Table::waive_overrides(Instant now) {
+    for (const auto& record : records_)
+        if (!known(now, record) || record.status.overridden != Tristate::yes) set_held(record.member.id, false);
 }
 
 bool Table::known(Instant now, const Record& record) const {

@@ -1,7 +1,8 @@
 // The last response of each other conductor, with its age
 // (docs/design/control-loop.md#status-of-the-other-members). The poller fills the table; the control loop and
 // the transfer strategies read views of it. A fact is unknown if the member has never responded, cannot report
-// it, or has been silent for two poll intervals. No reader may treat unknown as consent. Pure; core thread.
+// it, or has been silent for two poll intervals. No reader may treat unknown as consent. An override
+// outlasts the silence (docs/design/overrides.md#overrides-of-other-members). Pure; core thread.
 #pragma once
 
 #include <cstdint>
@@ -41,6 +42,15 @@ struct Head {
     friend bool operator==(const Head&, const Head&) = default;
 };
 
+/// What a member knows of another member's latest override. Of two such entries the greater one is newer.
+struct SeenOverride {
+    ServerId id;
+    std::uint64_t since_ms{0};  ///< its beginning on that member's clock; 0 if the member does not tell
+    std::uint64_t changes{0};   ///< how often it was seen, and then denied or waived
+    [[nodiscard]] bool held() const { return changes % 2 == 1; }
+    friend bool operator==(const SeenOverride&, const SeenOverride&) = default;
+};
+
 /// The result of one poll. Facts that the member does not report stay unknown.
 struct Status {
     ServerId id;  ///< as the member reports it; empty for an op-conductor
@@ -53,6 +63,8 @@ struct Status {
     Tristate active{Tristate::unknown};
     Tristate ready{Tristate::unknown};
     std::optional<Head> head;  ///< of its execution layer
+    std::uint64_t override_since_ms{0};
+    std::vector<SeenOverride> seen_overrides{};
     friend bool operator==(const Status&, const Status&) = default;
 };
 
@@ -70,7 +82,7 @@ struct Member {
     friend bool operator==(const Member&, const Member&) = default;
 };
 
-/// One other member at one moment. `status` is all unknown unless `known`.
+/// One other member at one moment. `status` is all unknown unless `known`, except for an override that is held.
 struct PeerEntry {
     Member member;
     bool known{false};
@@ -136,6 +148,15 @@ public:
     [[nodiscard]] std::vector<Note> silent(Instant now, const ServerId& id, const std::string& why = {});
     [[nodiscard]] View view(Instant now) const;
 
+    /// The caller saves these whenever they change, and tells them to the other members.
+    [[nodiscard]] const std::vector<SeenOverride>& seen_overrides() const { return seen_; }
+    /// Takes over what an earlier process has saved.
+    void restore(const std::vector<SeenOverride>& saved);
+    /// The members whose override was seen and has not been denied or waived.
+    [[nodiscard]] std::vector<ServerId> held_overrides() const;
+    /// An operator vouches for the members that do not respond.
+    void waive_overrides(Instant now);
+
 private:
     struct Record {
         Member member;
@@ -149,9 +170,14 @@ private:
     [[nodiscard]] bool known(Instant now, const Record& record) const;
     [[nodiscard]] Record* find(const ServerId& id);
     static void note_silence(std::vector<Note>& notes, Record& record, std::string why);
+    [[nodiscard]] bool held(const ServerId& id) const;
+    void set_held(const ServerId& id, bool on, std::uint64_t since_ms = 0);
+    void adopt(const SeenOverride& told);
+    void note_overrides(Instant now, const Record& from);
 
     Settings settings_;
-    std::vector<Record> records_;  ///< in the order of the membership
+    std::vector<SeenOverride> seen_;  ///< at most one for each member
+    std::vector<Record> records_;     ///< in the order of the membership
 };
 
 }  // namespace conductor::peer_status
