@@ -7,6 +7,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/conductor/payload/envelope.hpp"
@@ -77,6 +78,14 @@ struct LeaderOverride {
     bool on{false};
     std::optional<std::chrono::seconds> lasts{};  ///< empty: it does not expire
     std::string by{};                             ///< the caller, as `host:port`
+    bool from_node{false};  ///< the call had no arguments, as that of kona-node and Base's node
+};
+
+struct PauseOrder {
+    std::string by{};       ///< the caller
+    bool described{false};  ///< the caller has given the two values below
+    std::string reason{};
+    bool drain{false};  ///< the member is about to be stopped
 };
 
 /// Operators' requests to the control loop. Any thread. Each `done` runs exactly once on the core thread,
@@ -86,6 +95,8 @@ public:
     virtual ~ControlOperator() = default;
     /// No start or stop is issued after `done`. Does not wait for calls in flight. `by` is the caller.
     virtual void pause(std::string by, OperatorDone done) = 0;
+    /// As pause(). An operator that keeps records stores the reason too.
+    virtual void pause_for(PauseOrder order, OperatorDone done) { pause(std::move(order.by), std::move(done)); }
     /// First asks the node whether it sequences, within the timeout of that call.
     virtual void resume(OperatorDone done) = 0;
     /// Lets the leader start without the reports of other members, until the next successful start

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/lib/base/hex.hpp"
+#include "core/lib/base/json_view.hpp"
 #include "core/lib/base/json_write.hpp"
 #include "core/lib/base/text.hpp"
 
@@ -46,7 +47,8 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, Params params,
     const auto arguments = decode_params<std::optional<bool>, std::optional<std::uint64_t>>(params);
     if (!arguments) co_return arguments.error();
     LeaderOverride request;
-    request.on = std::get<0>(*arguments).value_or(positional(params, 0)->empty());
+    request.from_node = positional(params, 0)->empty();
+    request.on = std::get<0>(*arguments).value_or(request.from_node);
     request.by = peer;
     if (const auto seconds = std::get<1>(*arguments)) {
         if (!request.on) co_return invalid_argument(1, "only an override that is set has a time to live");
@@ -59,9 +61,40 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, Params params,
     co_return co_await run_operation(std::move(start));
 }
 
+constexpr std::size_t longest_pause_reason = 200;
+
+/// Empty on success.
+std::string read_pause_order(const json::View& object, control::PauseOrder& order) {
+    order.described = true;
+    for (const auto& [key, value] : object.members()) {
+        if (const auto reason = value.string(); reason && key == "reason") {
+            order.reason = *reason;
+        } else if (const auto drain = value.boolean(); drain && key == "drain") {
+            order.drain = *drain;
+        } else {
+            return "cannot use " + json::quote(key) +
+                   ", want \"reason\" with a text or \"drain\" with a boolean";
+        }
+    }
+    const auto is_control = [](unsigned char c) { return c < 0x20 || c == 0x7f; };
+    if (order.reason.size() <= longest_pause_reason && std::ranges::none_of(order.reason, is_control))
+        return {};
+    return "\"reason\" is one line of at most " + std::to_string(longest_pause_reason) + " bytes";
+}
+
+// op-conductor takes no argument. Anything but one object gets its error.
 asio::awaitable<Answer> pause(ControlOperator& control, Params params, std::string_view peer) {
-    if (const auto arguments = decode_params<>(params); !arguments) co_return arguments.error();
-    Operation start = std::bind_front(&ControlOperator::pause, &control, std::string{peer});
+    const auto arguments = positional(params, 1);
+    if (!arguments) co_return arguments.error();
+    control::PauseOrder order;
+    order.by = peer;
+    if (!arguments->empty()) {
+        const json::View object{arguments->front()};
+        if (arguments->size() > 1 || !object.is_object()) co_return too_many_arguments(0);
+        if (const auto error = read_pause_order(object, order); !error.empty())
+            co_return invalid_argument(0, error);
+    }
+    Operation start = std::bind_front(&ControlOperator::pause_for, &control, order);
     co_return co_await run_operation(std::move(start));
 }
 

@@ -1,0 +1,333 @@
+#include "core/conductor/control/orders.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/lib/base/go_duration.hpp"
+
+namespace conductor::control {
+
+namespace {
+
+/// The file may contain any time, and the timer must not overflow.
+constexpr std::chrono::milliseconds longest_override = std::chrono::hours{24 * 366};
+constexpr Duration transfer_retry = std::chrono::seconds{2};
+constexpr const char* stop_unconfirmed{
+    "the override holds until the node confirms that its sequencer is stopped"};
+
+/// Zero if the record has no start time or the clock has been set back.
+LogField age_field(const OrderFacts& facts, const OrderRecord& record) {
+    const auto age = std::chrono::floor<std::chrono::seconds>(facts.wall - record.since.value_or(facts.wall));
+    return {"for", go_duration(std::max(age, std::chrono::seconds{0}))};
+}
+
+}  // namespace
+
+OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& situation,
+                       const std::optional<peer_status::Head>& node_head,
+                       const std::optional<peer_status::Head>& stored_head, bool publishes_unstored) {
+    OrderFacts facts{now, wall, situation.leads, situation.paused, situation.sequencing()};
+    facts.publishes_unstored = publishes_unstored;
+    // kona-node moves its head before it commits.
+    facts.commits = facts.leads && !facts.paused && facts.sequencing && !publishes_unstored && node_head &&
+                    stored_head && node_head->number <= stored_head->number.next();
+    for (const auto& row : situation.peers.rows) {
+        if (row.member.voter && row.status.paused != peer_status::Tristate::yes) facts.others_may_start = true;
+        if (peer_status::eligible(row) && (facts.successor.empty() || row.status.head == node_head))
+            facts.successor = row.member.id;
+    }
+    return facts;
+}
+
+void Orders::save(std::optional<OrderRecord> SavedOrders::* file, std::optional<OrderRecord> record) {
+    state_.*file = record;
+    const bool in_memory = file == &SavedOrders::paused && record && !record->after_override;
+    if (!in_memory || settings_.keep_pause) out_.emplace_back(order::Save{file, std::move(record)});
+}
+
+Orders::Effects Orders::restore(const OrderFacts& facts, const SavedOrders& saved) {
+    if (saved.paused && !state_.paused && (settings_.keep_pause || saved.paused->after_override)) {
+        state_.paused = saved.paused;
+        out_.emplace_back(Line{Level::warn,
+                               "still paused by an operator, from before the restart",
+                               "pause_stands",
+                               {age_field(facts, *saved.paused), {"by", saved.paused->by}}});
+        pause_loop(std::nullopt);
+    }
+    if (!changed_here_) state_.ended = saved.ended;
+    if (changed_here_ || state_.overridden == saved.overridden) return advance(facts);
+    state_.overridden = saved.overridden;
+    ending_.reset();
+    if (!saved.overridden) {
+        out_.emplace_back(LeaderOverride{});
+        return advance(facts);
+    }
+    // An override that has expired meanwhile is reported too, because the node may still be publishing.
+    activate(facts, *saved.overridden);
+    if (!expires_ || *expires_ > facts.now) remind(facts);
+    return advance(facts);
+}
+
+Orders::Effects Orders::open(const OrderFacts& facts) {
+    open_ = true;
+    return advance(facts);
+}
+
+Orders::Effects Orders::tick(const OrderFacts& facts) {
+    return advance(facts);
+}
+
+Instant Orders::next_tick(Instant now) const {
+    if (!state_.overridden) return now + std::chrono::milliseconds{500};
+    const Instant next = now + std::chrono::milliseconds{100};
+    return expires_ && *expires_ > now ? std::min(next, *expires_) : next;
+}
+
+// ---- pause and resume ---------------------------------------------------------------------------------------
+
+Orders::Effects Orders::pause(const OrderFacts& facts, OperatorRequestId request, const PauseOrder& order) {
+    auto record = state_.paused.value_or(OrderRecord{});
+    // A plain or repeated call must not erase who has drained the member, and when.
+    if (!state_.paused || (order.described && (order.reason != record.reason || order.drain != record.drained)))
+        record = {facts.wall, std::nullopt, order.by, order.reason, order.drain, record.after_override};
+    save(&SavedOrders::paused, std::move(record));
+    pause_loop(request);
+    return advance(facts);
+}
+
+void Orders::pause_loop(std::optional<OperatorRequestId> request) {
+    ++pauses_under_way_;
+    resumes_.clear();  // the loop takes requests in order, so this pause outlasts them
+    out_.emplace_back(order::PauseLoop{request});
+}
+
+Orders::Effects Orders::loop_paused(const OrderFacts& facts, std::optional<OperatorRequestId> request) {
+    --pauses_under_way_;
+    if (request) out_.emplace_back(Reply{*request, {}});
+    return advance(facts);
+}
+
+Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId request) {
+    const auto& ended = state_.ended;
+    // The probe tells nothing on a leader, whose node may start with or without an override.
+    if (ended && ended->sequenced && !ended->called_back && open_ && !facts.leads && !settings_.compat_go) {
+        out_.emplace_back(order::ProbeNode{request});
+    } else {
+        resume_loop(request);
+    }
+    return advance(facts);
+}
+
+Orders::Effects Orders::node_probed(const OrderFacts& facts, OperatorRequestId request, bool overridden) {
+    // As leader this member would start a node that publishes without commits. If the conductor then failed,
+    // the next leader would start a second sequencer.
+    if (overridden && !facts.leads && !state_.overridden) {
+        out_.emplace_back(Reply{request, "cannot resume because op-node still has its override; restart it"});
+    } else {
+        resume_loop(request);
+    }
+    return advance(facts);
+}
+
+void Orders::resume_loop(OperatorRequestId request) {
+    if (ending_) {
+        out_.emplace_back(Reply{request, std::string{"cannot resume because "} + stop_unconfirmed});
+        return;
+    }
+    resumes_.push_back(request);
+    out_.emplace_back(order::ResumeLoop{request});
+}
+
+Orders::Effects Orders::loop_resumed(const OrderFacts& facts, OperatorRequestId request,
+                                     const std::string& error) {
+    if (std::erase(resumes_, request) != 0 && error.empty()) {
+        if (state_.ended) save(&SavedOrders::ended, std::nullopt);
+        save(&SavedOrders::paused, std::nullopt);
+    }
+    out_.emplace_back(Reply{request, error});
+    return advance(facts);
+}
+
+// ---- override -----------------------------------------------------------------------------------------------
+
+Orders::Effects Orders::override_leader(const OrderFacts& facts, OperatorRequestId request,
+                                        const LeaderOverride& order) {
+    changed_here_ = true;
+    if (order.on) {
+        begin_override(facts, request, order);
+    } else if (!state_.overridden) {
+        save(&SavedOrders::overridden, std::nullopt);
+        out_.emplace_back(Reply{request, {}});
+    } else {
+        waiting_.push_back({request, facts.now + end_limit});
+        if (ending_) {
+            ending_->retry_at = facts.now;
+        } else if (settings_.compat_go) {
+            finish_end(facts, order.by);
+        } else {
+            begin_end(facts, {true, order.by});
+        }
+    }
+    return advance(facts);
+}
+
+void Orders::begin_override(const OrderFacts& facts, OperatorRequestId request, const LeaderOverride& order) {
+    // kona-node and Base's node repeat the call without arguments. That must not lift the operator's limit.
+    if (ending_ && !order.lasts && (!ending_->on_request || order.from_node)) {
+        out_.emplace_back(Reply{request, std::string{"the time is over, and "} + stop_unconfirmed});
+        return;
+    }
+    const bool repeated = state_.overridden && !ending_ && !order.lasts;
+    const auto before = state_.overridden.value_or(state_.ended.value_or(OrderRecord{}));
+    auto record = repeated ? before : OrderRecord{facts.wall, std::nullopt, order.by};
+    if (order.lasts) record.until = facts.wall + *order.lasts;
+    record.sequenced = before.sequenced;
+    record.called_back = order.from_node || (state_.overridden && before.called_back);
+    save(&SavedOrders::overridden, record);
+    if (state_.ended) save(&SavedOrders::ended, std::nullopt);
+    if (!repeated) activate(facts, record);
+    answer_waiting("the override was set again meanwhile");
+    out_.emplace_back(Reply{request, {}});
+}
+
+void Orders::activate(const OrderFacts& facts, const OrderRecord& record) {
+    ending_.reset();
+    expires_.reset();
+    stop_outdated_ = stopping_node_;
+    remind_at_ = facts.now + settings_.reminder;
+    LeaderOverride order{true, std::nullopt, record.by};
+    if (record.until) {
+        // A clock that was set back must not prolong the override.
+        const auto from = std::max(facts.wall, record.since.value_or(facts.wall));
+        const auto left = std::clamp(*record.until - from, std::chrono::milliseconds{0}, longest_override);
+        expires_ = facts.now + left;
+        order.lasts = std::chrono::ceil<std::chrono::seconds>(left);
+    }
+    out_.emplace_back(std::move(order));
+}
+
+// The reported override is all that keeps other leaders from starting, so it outlasts the node's sequencer.
+void Orders::begin_end(const OrderFacts& facts, Ending ending) {
+    changed_here_ = true;
+    // A node that commits has no override of its own, and a stop would halt a sound chain.
+    if (facts.commits) {
+        state_.overridden->sequenced = false;
+        return finish_end(facts, ending.by);
+    }
+    auto record = *state_.overridden;
+    if (ending.on_request) record.until = std::min(record.since.value_or(facts.wall), facts.wall);
+    record.sequenced = record.sequenced || facts.sequencing;
+    // A script that has never paused the member will not resume it.
+    if (!ending.on_request || record.sequenced) hold_back_node(facts);
+    save(&SavedOrders::overridden, std::move(record));  // a restart continues here
+    stop_errors_.reset();
+    ending_ = std::move(ending);
+}
+
+// op-node keeps its own override until it restarts, so the control loop must not start it again.
+void Orders::hold_back_node(const OrderFacts& facts) {
+    auto record = state_.paused.value_or(OrderRecord{facts.wall, std::nullopt, {}, "an override has ended"});
+    record.after_override = true;
+    save(&SavedOrders::paused, std::move(record));
+    pause_loop(std::nullopt);
+}
+
+Orders::Effects Orders::node_stopped(const OrderFacts& facts, bool was_running, const std::string& error) {
+    stopping_node_ = false;
+    if (std::exchange(stop_outdated_, false) || !ending_) return advance(facts);
+    if (!error.empty()) {
+        ending_->retry_at = facts.now + stop_retry;
+        if (stop_errors_.pass(facts.now, error))
+            out_.emplace_back(Line{Level::error,
+                                   "the sequencer could not be stopped, so the override holds; restart op-node",
+                                   "override_stop_failed",
+                                   {{"err", error}}});
+        answer_waiting(stop_unconfirmed + (": " + error));
+        return advance(facts);
+    }
+    if (was_running) {
+        out_.emplace_back(
+            Line{Level::warn,
+                 "stopped the sequencer because the override ends; restart op-node before resuming",
+                 "override_sequencer_stopped",
+                 {}});
+        if (!std::exchange(state_.overridden->sequenced, true)) hold_back_node(facts);
+    }
+    finish_end(facts, std::string{ending_->by});
+    return advance(facts);
+}
+
+void Orders::finish_end(const OrderFacts& facts, const std::string& by) {
+    OrderRecord ended{facts.wall};
+    ended.sequenced = state_.overridden->sequenced;
+    ended.called_back = state_.overridden->called_back;
+    save(&SavedOrders::ended, std::move(ended));
+    save(&SavedOrders::overridden, std::nullopt);
+    ending_.reset();
+    out_.emplace_back(LeaderOverride{false, std::nullopt, by});
+    answer_waiting({});
+}
+
+void Orders::answer_waiting(const std::string& error) {
+    for (const auto& waiting : std::exchange(waiting_, {})) out_.emplace_back(Reply{waiting.request, error});
+}
+
+void Orders::remind(const OrderFacts& facts) {
+    remind_at_ = facts.now + settings_.reminder;
+    Line line{Level::warn,
+              "leadership is still overridden by an operator",
+              "override_stands",
+              {age_field(facts, *state_.overridden), {"by", state_.overridden->by}}};
+    if (expires_ && *expires_ > facts.now)
+        line.fields.push_back(
+            {"ends_in", go_duration(std::chrono::ceil<std::chrono::seconds>(*expires_ - facts.now))});
+    out_.emplace_back(std::move(line));
+}
+
+void Orders::watch_override(const OrderFacts& facts) {
+    if (facts.now >= remind_at_) remind(facts);
+    if (!open_ || ending_) return;
+    auto record = *state_.overridden;
+    if (facts.sequencing && !facts.commits && !std::exchange(record.sequenced, true))
+        save(&SavedOrders::overridden, record);
+    if (!expires_ || facts.now < *expires_) return;
+    out_.emplace_back(Line{Level::warn,
+                           "leadership override has expired",
+                           "override_ran_out",
+                           {age_field(facts, record), {"by", record.by}}});
+    begin_end(facts, {});
+}
+
+Orders::Effects Orders::advance(const OrderFacts& facts) {
+    const bool held_back = state_.paused && state_.paused->after_override;
+    // The node has an override that no member reports. If this conductor failed, the next leader would start a
+    // second sequencer. So it counts as an override that ends now. The facts lag behind a stop, hence the
+    // delay.
+    if (open_ && !state_.overridden && facts.publishes_unstored && facts.sequencing && facts.others_may_start &&
+        !settings_.compat_go && facts.now >= unstored_at_) {
+        out_.emplace_back(Line{Level::error,
+                               "stopping a node that publishes blocks without committing them; restart op-node",
+                               "unstored_stopped",
+                               {}});
+        state_.overridden = OrderRecord{facts.wall, facts.wall};
+        activate(facts, *state_.overridden);
+        begin_end(facts, {});
+    }
+    if (state_.overridden) watch_override(facts);
+    if (ending_) unstored_at_ = facts.now + transfer_retry;
+    if (!waiting_.empty() && facts.now >= waiting_.front().until) answer_waiting(stop_unconfirmed);
+    // The pause comes first, or the loop could start the node again.
+    if (ending_ && open_ && !stopping_node_ && pauses_under_way_ == 0 && facts.now >= ending_->retry_at) {
+        stopping_node_ = true;
+        out_.emplace_back(order::StopNode{});
+    }
+    // The chain stands still for as long as this member leads.
+    if (held_back && !state_.overridden && resumes_.empty() && facts.leads && facts.paused &&
+        !facts.sequencing && !facts.successor.empty() && facts.now >= transfer_at_) {
+        transfer_at_ = facts.now + transfer_retry;
+        out_.emplace_back(order::Transfer{facts.successor});
+    }
+    return std::exchange(out_, {});
+}
+
+}  // namespace conductor::control
