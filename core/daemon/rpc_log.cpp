@@ -1,5 +1,8 @@
 #include "core/daemon/rpc_log.hpp"
 
+#include <utility>
+
+#include "core/lib/runtime/clock.hpp"
 #include "core/lib/runtime/logging.hpp"
 #include "core/opstack/bindings/proxy_log.hpp"
 
@@ -9,14 +12,27 @@ namespace {
 
 constexpr std::size_t longest_name = 64;
 constexpr std::size_t longest_params = 512;
+constexpr std::string_view commit_method{"conductor_commitUnsafePayload"};
+constexpr std::uint64_t failed_commit_lines = 10;
+constexpr Duration failed_commit_period = std::chrono::seconds{10};
 
 // Commits are routine, and proxied calls change the node rather than the conductor, so neither is audited.
 bool is_audited(const rpc::CallRecord& record) {
-    return record.is_write && record.method.starts_with("conductor_") &&
-           record.method != "conductor_commitUnsafePayload";
+    return record.is_write && record.method.starts_with("conductor_") && record.method != commit_method;
 }
 
 }  // namespace
+
+std::optional<std::uint64_t> RpcLog::Allowance::take(Instant now) {
+    const std::lock_guard lock{mutex_};
+    if (!period_began_ || now - *period_began_ >= failed_commit_period) {
+        period_began_ = now;
+        taken_ = 0;
+    }
+    if (++taken_ <= failed_commit_lines) return std::exchange(left_out_, 0);
+    ++left_out_;
+    return std::nullopt;
+}
 
 void RpcLog::call_answered(const rpc::CallRecord& record) {
     const bool failed = record.error_code.has_value();
@@ -30,6 +46,7 @@ void RpcLog::call_answered(const rpc::CallRecord& record) {
     opstack::log_proxied_call(record);
     const auto level = failed ? logging::Level::warn : logging::Level::debug;
     if (!logging::enabled(level)) return;
+    if (failed && record.method == commit_method && !served_lines_.take(now())) return;
     const auto id = record.id.substr(0, longest_name);
     const auto served = "Served " + std::string{record.method_as_sent.substr(0, longest_name)};
     if (failed) {
@@ -54,8 +71,16 @@ void RpcLog::commit_answered(const rpc::CommitRecord& record) {
                                                     {"duration", record.took}});
         return;
     }
-    logging::warn(binary ? "failed to commit unsafe payload (binary)" : "failed to commit unsafe payload",
-                  {{"err", record.error}, {"size", record.bytes}, {"event", "commit_failed"}});
+    const auto left_out = commit_lines_.take(now());
+    if (!left_out) return;
+    const auto* message =
+        binary ? "failed to commit unsafe payload (binary)" : "failed to commit unsafe payload";
+    if (*left_out == 0)
+        return logging::warn(message,
+                             {{"err", record.error}, {"size", record.bytes}, {"event", "commit_failed"}});
+    logging::warn(
+        message,
+        {{"err", record.error}, {"size", record.bytes}, {"repeated", *left_out}, {"event", "commit_failed"}});
 }
 
 void RpcLog::body_refused(std::uint64_t declared, std::uint64_t limit) {

@@ -10,6 +10,9 @@ namespace {
 
 using JsonText = Result<std::string, ErrorText>;
 
+constexpr const char* conflicting = "conflicting payload at head";
+constexpr const char* contested = "another member may have published a block of this number";
+
 raft_node::RequestDone as_request(control::CommitDone done) {
     return [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
         if (result) return done({});
@@ -35,18 +38,44 @@ ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
       NodeLoop{core, options, std::move(store), links, *this, events},
       executor_{core.get_executor()},
       refuse_siblings_{options.refuse_siblings},
-      sibling_refused_{events.sibling_refused} {}
+      offered_{events.offered},
+      admits_{events.admits},
+      check_skip_{events.check_skip} {}
 
 void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
     boost::asio::post(executor_, [this, envelope = std::move(envelope), reply = as_request(std::move(done))] {
-        if (const auto error = check_proposal(envelope.ssz.size())) return reply(*error);
-        // If a sibling were acknowledged, two blocks of the same height could be published.
-        if (refuse_siblings_ && has_sibling(envelope, applied_index())) {
-            sibling_refused_();
-            return reply(raft_node::RequestError{std::nullopt, "conflicting payload at head"});
-        }
-        // op-node repeats a commit that timed out. A second entry would add load to a disk that is already
-        // slow.
+        judge(envelope, reply, std::nullopt);
+    });
+}
+
+void ChainLog::judge(const payload::Envelope& envelope, const raft_node::RequestDone& reply,
+                     const std::optional<control::Head>& checked) {
+    const control::Head block{envelope.number, envelope.hash};
+    const auto chain = refuse_siblings_ ? logged_chain(applied_index()) : control::StoredChain{};
+    const auto descent = control::judge_commit({block, envelope.parent}, chain);
+    const bool unproven = descent == control::Descent::skips && chain.head != checked;
+    if (refuse_siblings_ && !unproven) offered_(descent == control::Descent::rival);
+    if (const auto error = check_proposal(envelope.ssz.size())) return reply(*error);
+    if (descent == control::Descent::rival) return reply(raft_node::RequestError{std::nullopt, conflicting});
+    if (unproven && chain.head)
+        return check_skip_(*chain.head, [this, envelope, reply, newest = chain.head](bool allowed) {
+            if (allowed) return judge(envelope, reply, newest);  // the log may have grown meanwhile
+            offered_(true);
+            reply(raft_node::RequestError{std::nullopt, conflicting});
+        });
+    if (refuse_siblings_ && !admits_(raft().term(), block, chain.head))
+        return reply(raft_node::RequestError{std::nullopt, contested});
+    // op-node repeats a commit that timed out. A second entry would add load to a disk that is already slow.
+    if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
+}
+
+void ChainLog::commit_compared(const payload::Envelope& envelope, control::CommitDone done) {
+    boost::asio::post(executor_, [this, envelope, reply = as_request(std::move(done))] {
+        // Since the comparison another commit may have taken this number.
+        const auto chain = logged_chain(applied_index());
+        if (chain.head && envelope.number <= chain.head->number &&
+            chain.hash_at(envelope.number) != envelope.hash)
+            return reply(raft_node::RequestError{std::nullopt, conflicting});
         if (!join_proposal(envelope.ssz, reply)) propose(envelope.ssz, reply);
     });
 }

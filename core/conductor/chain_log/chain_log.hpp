@@ -1,5 +1,5 @@
 // The Raft node of a conductor: the generic node loop with the unsafe head as its state machine. It commits
-// payloads, rejects a second block at the same height, and reads payloads back for a lagging sequencer. The
+// payloads, refuses those that contradict the log, and reads payloads back for a lagging sequencer. The
 // methods of Committer and RaftView are thread-safe. All others run on the core thread.
 #pragma once
 
@@ -20,7 +20,16 @@ struct Options : raft_node::NodeOptions {
 
 struct Events : raft_node::NodeEvents {
     HeadState::HeadMoved head_moved = [](const auto&) {};
-    std::function<void()> sibling_refused = [] {};
+    // The rest is not called with `commit.on-sibling=go`.
+    /// A payload was offered to this member, as leader or not. A rival is refused.
+    std::function<void(bool rival)> offered = [](bool) {};
+    /// As ControlLoop::admits().
+    std::function<bool(Term, const control::Head& offered, const std::optional<control::Head>& newest)> admits =
+        [](Term, const auto&, const auto&) { return true; };
+    /// A payload skips numbers above `newest`. `done` must get the result of control::may_skip() in bounded
+    /// time.
+    std::function<void(const control::Head& newest, std::function<void(bool)> done)> check_skip =
+        [](const auto&, const auto& done) { done(true); };
 };
 
 /// The replicated head at a moment when a quorum confirmed this node as leader.
@@ -40,6 +49,9 @@ public:
              raft_node::Links& links, const Events& events);
 
     void commit(payload::Envelope envelope, control::CommitDone done) override;
+    /// Commits the newest block of this member's node. The caller has compared that node with the replicated
+    /// head, which the block may supersede (docs/design/control-loop.md#repairing-the-nodes-head).
+    void commit_compared(const payload::Envelope& envelope, control::CommitDone done);
     /// Makes `envelope` the head regardless of its number. The caller must have checked that all members run
     /// conductord: op-conductor does not understand the entry and would keep the old head.
     void reset_head(const payload::Envelope& envelope, control::CommitDone done);
@@ -48,6 +60,7 @@ public:
     /// Returns the head or a former head as a JSON envelope. The disk thread reads and converts it.
     void payload_json(BlockNumber number, std::function<void(Result<std::string, ErrorText>)> done);
 
+    using HeadState::applied_chain;
     using HeadState::former_head;
     using HeadState::head;
     using HeadState::head_position;
@@ -58,9 +71,15 @@ public:
     [[nodiscard]] control::MembershipView membership() const override;
 
 private:
+    /// `checked`: the node's chain is known to contain that block.
+    void judge(const payload::Envelope& envelope, const raft_node::RequestDone& reply,
+               const std::optional<control::Head>& checked);
+
     boost::asio::io_context::executor_type executor_;
     bool refuse_siblings_;
-    std::function<void()> sibling_refused_;
+    decltype(Events::offered) offered_;
+    decltype(Events::admits) admits_;
+    decltype(Events::check_skip) check_skip_;
 };
 
 }  // namespace conductor::chain_log

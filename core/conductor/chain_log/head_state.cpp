@@ -62,10 +62,29 @@ std::optional<LogIndex> HeadState::last_effective(LogIndex applied, LogIndex to)
     return last && last->index > applied ? std::optional{last->index} : std::nullopt;
 }
 
-bool HeadState::has_sibling(const payload::Envelope& envelope, LogIndex applied) const {
+control::StoredChain HeadState::logged_chain(LogIndex applied) const {
     const auto newest = head_after(applied, LogIndex{UINT64_MAX});
-    return newest && newest->number == envelope.number && newest->parent == envelope.parent &&
-           newest->hash != envelope.hash;
+    if (!newest) return {};
+    // This function is on the path of every commit. Two words fit into a std::function without an allocation.
+    return {control::Head{newest->number, newest->hash}, [this, applied](BlockNumber number) {
+                return ancestor(head_after(applied, LogIndex{UINT64_MAX}), number);
+            }};
+}
+
+control::StoredChain HeadState::applied_chain() const {
+    if (!position_) return {};
+    return {control::Head{position_->number, position_->hash},
+            [this](BlockNumber number) { return ancestor(position_, number); }};
+}
+
+// Follows parent hashes, because a former head need not be an ancestor: a reset or an override may have
+// replaced it.
+std::optional<BlockHash> HeadState::ancestor(std::optional<PayloadPosition> from, BlockNumber number) const {
+    if (!from || number > from->number) return std::nullopt;
+    if (number == from->number) return from->hash;
+    for (auto entry = payloads_.rbegin(); entry != payloads_.rend() && from->number != number.next(); ++entry)
+        if (entry->number.next() == from->number && entry->hash == from->parent) from = *entry;
+    return from->number == number.next() ? std::optional{from->parent} : std::nullopt;
 }
 
 // Also marks the payloads that the node loop skipped: a lagging sequencer may need them.

@@ -9,6 +9,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/payload/unsafe_head.hpp"
 #include "core/lib/raft/node/state_machine.hpp"
 
@@ -35,8 +36,10 @@ public:
     [[nodiscard]] std::optional<PayloadPosition> former_head(BlockNumber number) const;
     /// The lowest block from which former heads in the log form an unbroken chain up to the head.
     [[nodiscard]] std::optional<BlockNumber> oldest_ancestor() const;
-    /// Whether the newest payload, committed or not, has the number and parent of `envelope` but another hash.
-    [[nodiscard]] bool has_sibling(const payload::Envelope& envelope, LogIndex applied) const;
+    /// The chain that ends at the head. Valid until this object changes, as is the next one.
+    [[nodiscard]] control::StoredChain applied_chain() const;
+    /// The chain once every entry after `applied` is applied too, committed or not.
+    [[nodiscard]] control::StoredChain logged_chain(LogIndex applied) const;
 
     [[nodiscard]] std::size_t prefix_bytes() const override;
     void entry_stored(LogIndex index, ByteSpan command) override;
@@ -59,6 +62,8 @@ private:
     };
     /// The head once the entries in (applied, to] are applied.
     [[nodiscard]] std::optional<PayloadPosition> head_after(LogIndex applied, LogIndex to) const;
+    [[nodiscard]] std::optional<BlockHash> ancestor(std::optional<PayloadPosition> from,
+                                                    BlockNumber number) const;
     void advance_position(LogIndex to);
 
     HeadMoved head_moved_;

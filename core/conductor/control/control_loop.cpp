@@ -55,6 +55,20 @@ void ControlLoop::head_moved(Head head) {
     enqueue(HeadMoved{head});
 }
 
+bool ControlLoop::admits(Term term, const Head& offered, const std::optional<Head>& newest) {
+    if (admitted_in_ == term) return true;
+    const auto& situation = policy_.situation();
+    // The node offers its block again, so it need not be stopped for the short time of the first poll.
+    if (policy_.goes_by_ancestry() && situation.active == Active::yes && !situation.peers.first_poll_ended())
+        return false;
+    if (!policy_.uncontested(offered, newest)) {
+        sibling_refused();
+        return false;
+    }
+    admitted_in_ = term;
+    return true;
+}
+
 void ControlLoop::shut_down(std::function<void()> finished) {
     stopped_.store(true);
     if (finished_) return later(std::move(finished));
@@ -181,6 +195,7 @@ void ControlLoop::carry_out(const Decision& decision) {
 void ControlLoop::perform(const Action& action) {
     const auto where = target_of(action.task);
     in_flight_.emplace(action.call, where);
+    if (std::holds_alternative<StartSequencer>(action.task)) admitted_in_ = policy_.situation().term;
     const auto answered = [this, call = action.call](Answer answer) {
         if (in_flight_.contains(call)) enqueue(Answered{call, std::move(answer)});  // unless abandoned
     };
@@ -224,6 +239,10 @@ Eligibility ControlLoop::eligibility() const {
     now.eligible = always_eligible_ || (!situation.paused && situation.ready);
     now.other_eligible = std::ranges::any_of(situation.peers.rows, peer_status::eligible);
     if (!now.eligible) now.why = situation.paused ? "paused" : "not ready";
+    if (now.eligible && !situation.node.may_lead()) {
+        now.eligible = false;
+        now.why = situation.node.forked_at ? "its node is on another branch" : "its node offers a rival block";
+    }
     return now;
 }
 

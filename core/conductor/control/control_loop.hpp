@@ -49,9 +49,14 @@ public:
     void head_moved(Head head);
     /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
     void sibling_refused() { enqueue(SiblingRefused{}); }
+    /// Whether this member, as leader in `term`, may acknowledge a block that fits its log. Once the loop has
+    /// started the sequencer or admitted a block, the answer is yes for the rest of the term. Until then
+    /// Policy::uncontested() decides, and a refusal counts as a conflicting payload.
+    [[nodiscard]] bool admits(Term term, const Head& offered, const std::optional<Head>& newest);
 
     // Other events.
     void peers_seen(peer_status::View view) { enqueue(PeersSeen{std::move(view)}); }
+    void node_judged(const Standing& standing) { enqueue(NodeJudged{standing}); }
     void membership_changed(bool in_cluster) { enqueue(MembershipChanged{in_cluster}); }
     void started_by_hand() { enqueue(StartedByHand{}); }
     /// op-node has confirmed that it uses a conductor, and the store is open.
@@ -108,6 +113,7 @@ private:
     bool finished_{false};
 
     RoleChanged role_;  ///< as Raft reported it last
+    std::optional<Term> admitted_in_;
 
     std::uint64_t last_request_id_{0};
     std::map<OperatorRequestId, OperatorDone> operator_requests_;

@@ -141,7 +141,7 @@ void Policy::on(const HealthReported& event) {
 void Policy::on(const PeersSeen& event) {
     const auto same = [](const peer_status::PeerEntry& a, const peer_status::PeerEntry& b) {
         return a.asked == b.asked && a.status.overridden == b.status.overridden &&
-               a.status.active == b.status.active;
+               a.status.active == b.status.active && a.status.forked == b.status.forked;
     };
     // The obstacle to a start may be gone, so retry now. The backoff keeps its length, so that a flapping
     // member cannot cause a busy loop.
@@ -180,6 +180,12 @@ void Policy::on(const MembershipChanged& event) {
 void Policy::on(const SiblingRefused&) {
     // While paused, the operator controls the sequencer. Its next conflicting payload is refused too.
     if (s_.leads && !paused_or_not_ready()) s_.sibling = true;
+}
+
+void Policy::on(const NodeJudged& event) {
+    if (!goes_by_ancestry()) return;
+    if (s_.leads && event.standing.may_lead() != s_.node.may_lead()) retry_at_.reset();
+    s_.node = event.standing;
 }
 
 void Policy::on(const PauseRequest& event) {
@@ -409,6 +415,20 @@ void Policy::refresh_if_due() {
 
 bool Policy::refreshing() const {
     return node_ && std::holds_alternative<AskActive>(node_->task);
+}
+
+// A sequencer that survives the restart of its conductor, or that an operator starts, has passed none of the
+// checks of a start. Its first block must not compete with blocks that were published under an override.
+bool Policy::uncontested(const Head& offered, const std::optional<Head>& newest) const {
+    if (!goes_by_ancestry()) return true;
+    if (std::ranges::any_of(s_.peers.rows, [](const peer_status::PeerEntry& row) {
+            return row.status.overridden == peer_status::Tristate::yes;
+        }))
+        return false;
+    if (!newest || waived_) return true;
+    const auto* ahead = voter_ahead(s_.peers, *newest, offered.number == newest->number.next());
+    return !ahead || !ahead->status.head || ahead->status.head->number < offered.number ||
+           ahead->status.head == offered;
 }
 
 bool Policy::start_wedged(Instant now) const {

@@ -75,6 +75,9 @@ struct HeadMoved {
 /// op-node has confirmed that it uses a conductor, and the store is open. The policy may act from now on.
 struct NodeReady {};
 struct SiblingRefused {};  ///< this leader refused a conflicting payload at the head
+struct NodeJudged {
+    Standing standing;
+};
 struct MembershipChanged {
     bool in_cluster{true};
 };
@@ -97,8 +100,8 @@ struct Answered {
     Answer answer;
 };
 using Event = std::variant<Tick, RoleChanged, HealthReported, PeersSeen, HeadMoved, NodeReady, SiblingRefused,
-                           MembershipChanged, StartedByHand, OverrideSet, PauseRequest, ResumeRequest,
-                           WaivePeerCheckRequest, StopRequest, Answered>;
+                           NodeJudged, MembershipChanged, StartedByHand, OverrideSet, PauseRequest,
+                           ResumeRequest, WaivePeerCheckRequest, StopRequest, Answered>;
 
 // ---- decisions ---------------------------------------------------------------------------------------------
 
@@ -132,6 +135,11 @@ public:
     [[nodiscard]] const std::optional<StartFailure>& start_refusal() const { return start_failure_; }
     /// Starts have been failing for `wedged_after`, or the failure needs an operator.
     [[nodiscard]] bool start_wedged(Instant now) const;
+    /// Whether the node may have `offered` acknowledged although this policy has not started it. It may not if
+    /// another member holds back a start. `newest` is the newest block in the log.
+    [[nodiscard]] bool uncontested(const Head& offered, const std::optional<Head>& newest) const;
+    /// False under `compat=go`.
+    [[nodiscard]] bool goes_by_ancestry() const { return settings_.start.waits_for_peers; }
     /// The state relative to `now`: policies with equal texts behave equally. Defined in
     /// tests/model/fingerprint.cpp.
     [[nodiscard]] std::string fingerprint(Instant now) const;
@@ -152,6 +160,7 @@ private:
     void on(const HeadMoved& event);
     void on(const NodeReady&);
     void on(const SiblingRefused&);
+    void on(const NodeJudged& event);
     void on(const MembershipChanged& event);
     void on(const StartedByHand&) { s_.started_by = StartedBy::other; }
     void on(const OverrideSet& event) { s_.overridden = event.on; }
@@ -207,7 +216,9 @@ private:
     void log_failed_step(const std::string& error, const char* event);
     [[nodiscard]] bool paused_or_not_ready() const { return s_.paused || !s_.ready; }
     [[nodiscard]] bool refreshing() const;
-    [[nodiscard]] StartInputs start_inputs() const { return {s_.term, s_.peers, waived_, newest_}; }
+    [[nodiscard]] StartInputs start_inputs() const {
+        return {s_.term, s_.peers, waived_, newest_, s_.node, !transfer_held_until()};
+    }
     [[nodiscard]] Duration limit_of(const Task& task) const;
     [[nodiscard]] std::vector<FailedTarget> failed_targets() const;
 

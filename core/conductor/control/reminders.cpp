@@ -69,6 +69,16 @@ std::vector<Line> Reminders::check(Instant now, const Situation& situation, cons
                     "publishes_unstored",
                     {node, stored,
                      fix_field("restart op-node to end its override, then run conductorctl override off")}});
+    if (s.node.offers_rival)
+        remind({}, {Level::error,
+                    "the node keeps offering a block that contradicts the log, this member cannot lead",
+                    "offers_rival",
+                    {node, stored, fix_field("restart the sequencer node")}});
+    if (s.node.forked_at)
+        remind(settling_time, {Level::error,
+                               "the node is on another branch than the log, this member cannot lead",
+                               "node_forked",
+                               {node, stored, fix_field("conductorctl status names the cure")}});
     if (s.leads && s.paused && !s.sequencing())
         remind(settling_time, {Level::warn,
                                "the leader is paused and its node does not sequence, no blocks are committed",

@@ -29,6 +29,11 @@ bool certain(FailureKind kind) {
            kind == FailureKind::bad_config || kind == FailureKind::unsupported;
 }
 
+bool can_take_over(const peer_status::Status& status) {
+    return status.paused == peer_status::Tristate::no && status.ready != peer_status::Tristate::no &&
+           status.offers_rival != peer_status::Tristate::yes;
+}
+
 // The voter whose node has the highest block above `floor`; null if there is none.
 const peer_status::PeerEntry* highest_voter_above(const peer_status::View& peers, BlockNumber floor) {
     const peer_status::PeerEntry* highest = nullptr;
@@ -137,7 +142,8 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
     // (docs/design/control-loop.md#override-and-start). If this node is as high, this member commits its head
     // itself.
     if (settings_.waits_for_peers && !inputs.waived) {
-        if (const auto* highest = highest_voter_above(inputs.peers, std::max(head.number, node_.number))) {
+        const auto* highest = voter_ahead(inputs.peers, head, head.hash == node_.hash);
+        if (highest && highest->status.head && highest->status.head->number > node_.number) {
             const StartFailure because{
                 .why = StartRefusal::peer_ahead,
                 .text = "voter " + highest->member.id.text() + " is above the replicated head",
@@ -157,9 +163,11 @@ StartAction SequencerStart::compare(Instant now, const StartInputs& inputs) {
                        {"consensus_num", head.number.value()},
                        {"node_hash", to_hex(node_.hash)},
                        {"node_num", node_.number.value()}}});
+    // No posted payload can extend a node that is below the head on another branch.
+    if (node_.number < head.number && inputs.node.forked_at == node_) return on_fork(inputs);
     if (node_.number < head.number) return repair_gap(now, inputs);
     if (!settings_.repairs) return refuse({.why = StartRefusal::behind, .text = mismatch});
-    if (node_.number == head.number) return on_fork();
+    if (node_.number == head.number) return on_fork(inputs);
     phase_ = Phase::reading_block;
     return Task{AskBlock{head.number}};
 }
@@ -239,7 +247,8 @@ StartAction SequencerStart::repair_gap(Instant now, const StartInputs& inputs) {
 bool SequencerStart::voter_may_be_above_node(const StartInputs& inputs) const {
     return std::ranges::any_of(inputs.peers.rows, [&](const peer_status::PeerEntry& row) {
         const auto& status = row.status;
-        const bool above = status.head && status.head->number > node_.number;
+        const bool above =
+            status.head && status.head->number > node_.number && status.forked != peer_status::Tristate::yes;
         const bool head_unknown = status.protocol == peer_status::Protocol::go || !row.age;
         return row.member.voter && (above || head_unknown);
     });
@@ -287,12 +296,12 @@ StartAction SequencerStart::inserted(Instant now, const Answer& answer, const St
 // ancestor of it.
 StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& inputs) {
     if (const auto* failed = failure_in(answer)) {
-        if (failed->kind == FailureKind::not_found) return on_fork();
+        if (failed->kind == FailureKind::not_found) return on_fork(inputs);
         return refuse({.why = StartRefusal::head_unreadable,
                        .text = "failed to get block of the replicated head from EL: " + failed->text});
     }
     if (result_in<HeadIs>(answer).head.hash != replicated_->hash) {
-        if (!every_voter_has_node_head(inputs)) return on_fork();
+        if (!override_replaced_head(inputs)) return on_fork(inputs);
         lines_.push_back({Level::warn,
                           "no voter's node has the replicated head, continuing on the head that all have",
                           "head_superseded",
@@ -307,9 +316,15 @@ StartAction SequencerStart::block_read(const Answer& answer, const StartInputs& 
 
 // A commit that failed when the majority was lost stays in the log, and is committed when the majority returns.
 // By then an overridden sequencer may have replaced that block. All voters must agree on the new head, because
-// this node alone could belong to another chain.
-bool SequencerStart::every_voter_has_node_head(const StartInputs& inputs) const {
+// this node alone could belong to another chain. Without an override the replicated blocks were published, and
+// only an operator may discard them. An older version cannot tell whether it was overridden.
+bool SequencerStart::override_replaced_head(const StartInputs& inputs) const {
     const auto& rows = inputs.peers.rows;
+    const auto overridden = [](const peer_status::PeerEntry& row) {
+        return row.status.unstored == peer_status::Tristate::yes ||
+               (row.member.voter && row.status.unstored == peer_status::Tristate::unknown);
+    };
+    if (!inputs.node.unstored && std::ranges::none_of(rows, overridden)) return false;
     const auto agrees = [&](const peer_status::PeerEntry& row) {
         return !row.member.voter || row.status.head == node_;
     };
@@ -333,8 +348,25 @@ StartAction SequencerStart::committed(const Answer& answer) {
     return confirm();
 }
 
-StartAction SequencerStart::on_fork() {
-    return refuse({.why = StartRefusal::fork, .text = mismatch, .alarm = true});
+// Another voter can continue the chain: best one whose node has the replicated head, or else one whose node can
+// be repaired. After an override this node's branch may be the published one, and the latter would not start
+// (voter_ahead()).
+StartAction SequencerStart::on_fork(const StartInputs& inputs) {
+    HandOver hand_over{{}, {.why = StartRefusal::fork, .text = mismatch, .alarm = true}};
+    std::vector<ServerId> behind;
+    for (const auto& row : inputs.peers.rows) {
+        const auto& status = row.status;
+        if (!row.member.voter || !can_take_over(status) || !may_lead(status)) continue;
+        if (replicated_ && has_block(status, *replicated_))
+            hand_over.targets.push_back(row.member.id);
+        else if (status.forked == peer_status::Tristate::no && !inputs.node.unstored)
+            behind.push_back(row.member.id);
+    }
+    hand_over.targets.insert(hand_over.targets.end(), behind.begin(), behind.end());
+    if (hand_over.targets.empty() || !settings_.waits_for_peers || !inputs.may_transfer)
+        return refuse(hand_over.because);
+    phase_ = Phase::idle;
+    return hand_over;
 }
 
 StartAction SequencerStart::start(const StartInputs& inputs, const Head& head) {
@@ -406,7 +438,7 @@ std::optional<StartAction> SequencerStart::to_nearer_voter(Instant now, const St
     std::vector<const peer_status::PeerEntry*> nearer;
     for (const auto& row : inputs.peers.rows) {
         const auto& status = row.status;
-        if (!row.member.voter || !status.head) continue;
+        if (!row.member.voter || !status.head || !may_lead(status)) continue;
         const auto number = status.head->number;
         const bool can_be_repaired = number < replicated_->number && head - number.value() <= settings_.depth;
         const bool too_large_for_it = too_large_ && number < *too_large_;
@@ -422,9 +454,7 @@ std::optional<StartAction> SequencerStart::transfer_to(Instant now,
                                                        const StartFailure& because) {
     HandOver hand_over{{}, because};
     for (const auto* row : voters) {
-        const bool may_lead =
-            row->status.paused == peer_status::Tristate::no && row->status.ready != peer_status::Tristate::no;
-        if (!may_lead || tried(now, row->member.id)) continue;
+        if (!can_take_over(row->status) || tried(now, row->member.id)) continue;
         hand_over.targets.push_back(row->member.id);
         tried_[row->member.id] = now;
     }

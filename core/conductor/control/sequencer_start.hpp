@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/conductor/control/action.hpp"
+#include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
@@ -82,6 +83,8 @@ struct StartInputs {
     const peer_status::View& peers;
     bool waived{false};          ///< `conductor_waivePeerCheck` is in force
     std::optional<Head> newest;  ///< the replicated head as applied here just now
+    Standing node{};
+    bool may_transfer{true};  ///< the rate limit on transfers does not apply
 };
 
 class SequencerStart {
@@ -123,14 +126,14 @@ private:
     [[nodiscard]] StartAction from_empty(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction repair_gap(Instant now, const StartInputs& inputs);
     [[nodiscard]] StartAction block_read(const Answer& answer, const StartInputs& inputs);
-    [[nodiscard]] bool every_voter_has_node_head(const StartInputs& inputs) const;
+    [[nodiscard]] bool override_replaced_head(const StartInputs& inputs) const;
     [[nodiscard]] StartAction posted(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction inserted(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction fetched(const Answer& answer);
     [[nodiscard]] StartAction committed(const Answer& answer);
     [[nodiscard]] StartAction started(const Answer& answer);
     [[nodiscard]] StartAction start(const StartInputs& inputs, const Head& head);
-    [[nodiscard]] StartAction on_fork();
+    [[nodiscard]] StartAction on_fork(const StartInputs& inputs);
     [[nodiscard]] StartAction post_next(BlockNumber number);
     [[nodiscard]] bool voter_may_be_above_node(const StartInputs& inputs) const;
     [[nodiscard]] std::optional<StartFailure> peer_obstacle(const StartInputs& inputs) const;

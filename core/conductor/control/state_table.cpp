@@ -100,6 +100,10 @@ Choice unhealthy_and_active(Instant now, const Situation& s, const LoopRules& ru
 
 Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (!s.leads) return as_follower(now, s, rules);
+    // A stop does not make such a node drop its block, so this leader would never produce another one.
+    if (s.node.offers_rival && !s.transfer_held_until &&
+        std::ranges::any_of(s.peers.rows, peer_status::candidate))
+        return {LoopAction::hand_over};
     const auto loop_state = s.loop_state();
     if (loop_state.healthy) {
         if (!loop_state.active) return {LoopAction::start};

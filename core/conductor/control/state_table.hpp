@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <optional>
 
+#include "core/conductor/control/ancestry.hpp"
 #include "core/conductor/control/describe.hpp"
 #include "core/conductor/control/health_status.hpp"
 #include "core/conductor/peer_status/table.hpp"
@@ -65,6 +66,7 @@ struct Situation {
     /// The end of the rate limit on transfers, if it applies (transfer_rate_limit.hpp).
     std::optional<Instant> transfer_held_until;
 
+    Standing node;  ///< stays as it is under `compat=go`
     peer_status::View peers;
 
     /// The node has confirmed that it sequences, and still responds.
@@ -94,7 +96,7 @@ enum class LoopAction : std::uint8_t {
     hold_partial,      ///< T-F-T after T-T-T: only the builder is missing, and no healthy voter is known
     hold_fault,        ///< T-F-?: checks give no result, and that caused a transfer recently
     hold_leadership,   ///< T-F-?: the rate limit on transfers applies
-    hand_over,         ///< T-F-T otherwise: stop and transfer
+    hand_over,         ///< T-F-T otherwise, or the node keeps offering rivals: stop and transfer
 };
 
 struct Choice {

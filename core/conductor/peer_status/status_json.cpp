@@ -39,8 +39,8 @@ std::optional<json::Object> nullable(const std::optional<Head>& head) {
 
 json::Object status_object(const ServerId& id, const Status& status) {
     constexpr std::string_view protocols[] = {"", go_protocol, conductord_protocol};
-    return json::Object{}
-        .add("id", id.text())
+    json::Object object;
+    object.add("id", id.text())
         .add("version", nullable(status.version))
         .add("protocol", nullable(protocols[static_cast<std::size_t>(status.protocol)]))
         .add("leaseTimeoutMs", nullable(status.lease_timeout))
@@ -50,6 +50,13 @@ json::Object status_object(const ServerId& id, const Status& status) {
         .add("active", nullable(status.active))
         .add("ready", nullable(status.ready))
         .add("head", nullable(status.head));
+    // Only a member that judges its node has these keys.
+    if (status.offers_rival != Tristate::unknown)
+        object.add("forked", nullable(status.forked))
+            .add("contains", nullable(status.contains))
+            .add("offersRival", nullable(status.offers_rival))
+            .add("unstored", nullable(status.unstored));
+    return object;
 }
 
 std::optional<Head> read_head(const json::View& value) {
@@ -131,6 +138,10 @@ std::optional<Status> read_status(std::string_view text) {
     status.head = field("head", read_head);
     status.override_since_ms = object["overrideSinceMs"].u64().value_or(0);
     status.seen_overrides = read_seen_overrides(object["seenOverrides"].raw());
+    status.forked = flag("forked");
+    status.contains = field("contains", read_head);
+    status.offers_rival = flag("offersRival");
+    status.unstored = flag("unstored");
     if (!valid || status.id.empty()) return std::nullopt;
     return status;
 }

@@ -65,6 +65,11 @@ struct Status {
     std::optional<Head> head;  ///< of its execution layer
     std::uint64_t override_since_ms{0};
     std::vector<SeenOverride> seen_overrides{};
+    // Its own judgement of its node against its log.
+    Tristate forked{Tristate::unknown};        ///< neither head descends from the other
+    std::optional<Head> contains{};            ///< its replicated head, if `head` is that or descends from it
+    Tristate offers_rival{Tristate::unknown};  ///< the node keeps committing blocks that contradict the log
+    Tristate unstored{Tristate::unknown};      ///< the node may have published blocks under an override
     friend bool operator==(const Status&, const Status&) = default;
 };
 

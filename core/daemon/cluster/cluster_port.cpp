@@ -99,11 +99,11 @@ void ClusterPort::confirm(Done done) {
 void ClusterPort::commit(const peer_status::Head& block, Done done) {
     auto envelope = fetched_payload_.take(block);
     if (!envelope) return done(Failed{FailureKind::other, "the payload that was fetched is gone"});
-    raft_node_->commit(std::move(*envelope),
-                       [done = std::move(done)](const Result<void, control::CommitError>& stored) {
-                           if (stored) return done(control::Done{});
-                           done(Failed{FailureKind::other, stored.error().text});
-                       });
+    raft_node_->commit_compared(*envelope,
+                                [done = std::move(done)](const Result<void, control::CommitError>& stored) {
+                                    if (stored) return done(control::Done{});
+                                    done(Failed{FailureKind::other, stored.error().text});
+                                });
 }
 
 void ClusterPort::transfer(const control::TransferLeadership& task, Done done) {
@@ -120,11 +120,16 @@ void ClusterPort::rank(const control::RankTargets& task, Duration limit, Done do
     const bool member =
         std::ranges::find(request.members, self_, &plugin::TransferMember::id) != request.members.end();
     if (!member) return done(control::Ranked{});
-    auto respond = [done = std::move(done), members = request.members,
+    auto respond = [done = std::move(done), members = request.members, view = peers_(),
                     is_round_robin = strategy_->id() == opstack::round_robin_id](
                        Result<std::vector<ServerId>, plugin::CallError> order) {
         if (!order) return done(failure_of(order.error()));
         control::Ranked ranked{std::move(*order)};
+        // A strategy may ignore health, as round robin does.
+        std::erase_if(ranked.targets, [&](const ServerId& id) {
+            const auto* row = view.find(id);
+            return row != nullptr && !control::may_lead(row->status);
+        });
         if (is_round_robin) ranked.round_robin = round_robin(ranked.targets, members);
         done(std::move(ranked));
     };

@@ -49,7 +49,7 @@ ControlRuntime::ControlRuntime(const config::Settings& settings, Dependencies de
                  control_loop_.peers_seen(std::move(view));
              }},
       // Half of the time that a polling member waits, which leaves the other half for the network.
-      execution_head_{node_calls_, settings.peers.poll_timeout / 2},
+      node_watch_{deps_.core, node_calls_, control_loop_, settings.peers.poll_timeout / 2},
       chain_{node_calls_, settings, std::move(deps_.chain)} {
     control_loop_.membership_changed(false);  // until the log has been read
     cluster_admin_.on_transfer([this](const ServerId& target) { history_.operator_transfer(target); });
@@ -96,15 +96,14 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
         deps_.metrics.storage_log_bytes.set(stats.bytes_on_disk);
     };
     events.members_changed = [this] { update_members(); };
-    // With `commit.on-sibling=go` the loop ignores a conflicting payload, as op-conductor does.
-    if (settings_.values.text("commit.on-sibling") == "refuse")
-        events.sibling_refused = [this] { control_loop_.sibling_refused(); };
+    node_watch_.listen_to(events);
 }
 
 void ControlRuntime::open(chain_log::ChainLog& raft_node) {
     raft_node_ = &raft_node;
     cluster_port_.open(raft_node);
     cluster_admin_.open(raft_node);
+    node_watch_.open(raft_node, settings_.raft.data_directory());
     tick();
     enable_loop_if_ready();
 }
@@ -142,18 +141,16 @@ Duration ControlRuntime::leader_silence() const {
 void ControlRuntime::tick() {
     if (stopping_) return;
     tick_loop_.wake_at(core_loop_.now() + tick_period, [this] { tick(); });
-    if (std::exchange(el_head_fresh_, false)) return check_reminders();
-    execution_head_.ask([this](const std::optional<peer_status::Head>& head) {
-        el_head_ = head;
-        check_reminders();
-    });
+    if (std::exchange(node_seen_lately_, false)) return check_reminders();
+    node_watch_.look([this] { check_reminders(); });
 }
 
 void ControlRuntime::check_reminders() {
     if (!raft_runs() || stopping_) return;
     const auto& situation = control_loop_.policy().situation();
-    const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, el_head_,
-                                       stored_head(), readiness_.address_mismatch()};
+    const auto& node = node_watch_.standing();
+    const control::ReminderFacts facts{raft_node_->raft().term(), readiness_.leader().id, node.node_head(),
+                                       node.stored_head(), readiness_.address_mismatch()};
     for (const auto& line : reminders_.check(core_loop_.now(), situation, facts)) log_.write_log(line);
 
     const bool by_hand = readiness_.listed().has_value() && !situation.hears_leader &&
@@ -230,7 +227,7 @@ void ControlRuntime::update_gauges() {
 void ControlRuntime::update_chain_gauges() {
     metrics::ChainGauges chain;
     if (const auto& head = raft_node_->head().head()) chain.fsm_head = head->number.value();
-    if (el_head_) chain.el_head = el_head_->number.value();
+    if (const auto head = node_watch_.standing().node_head()) chain.el_head = head->number.value();
     deps_.plugins.gauges().show(core_loop_.now(), chain);
     deps_.metrics.show(chain);
 }
@@ -243,7 +240,7 @@ boost::asio::awaitable<void> ControlRuntime::stop() {
     co_await chain_.stop();
     co_await cluster_admin_.stop();
     co_await peers_.stop();
-    co_await execution_head_.stop();
+    co_await node_watch_.stop();
     co_await node_calls_.stop();
     if (probe_succeeded_) logging::info("health monitor stopped");
 }

@@ -21,12 +21,13 @@
 #include "core/daemon/control/asio_loop.hpp"
 #include "core/daemon/control/control_log.hpp"
 #include "core/daemon/node/chain_check.hpp"
-#include "core/daemon/node/execution_head.hpp"
 #include "core/daemon/node/fetched_payload.hpp"
 #include "core/daemon/node/node_port.hpp"
 #include "core/daemon/node/node_probe.hpp"
+#include "core/daemon/node/node_watch.hpp"
 #include "core/daemon/operator/leadership_history.hpp"
 #include "core/daemon/plugins/plugin_manager.hpp"
+#include "core/daemon/rules/member_report.hpp"
 
 namespace conductor::daemon {
 
@@ -82,12 +83,10 @@ public:
 private:
     [[nodiscard]] bool raft_runs() const { return raft_node_ != nullptr && raft_node_->started(); }
     [[nodiscard]] cluster_view::Event event_stamp() const;
-    [[nodiscard]] cluster_view::Report report_with(const peer_status::Status& status) const;
-    [[nodiscard]] peer_status::Status status_with(const std::optional<peer_status::Head>& el_head) const;
+    [[nodiscard]] MemberParts parts() const;
+    [[nodiscard]] cluster_view::Report current_report() const;
     [[nodiscard]] control::HealthReport health_report() const;
     [[nodiscard]] std::vector<control::PluginRow> plugin_rows() const;
-    /// The replicated head, as far as this member has applied the log.
-    [[nodiscard]] std::optional<peer_status::Head> stored_head() const;
     void enable_loop_if_ready();
     void update_members();
     void update_chain_gauges();
@@ -116,14 +115,13 @@ private:
     ClusterAdmin cluster_admin_;
     control::ControlLoop control_loop_;
     PeerWatch peers_;
-    ExecutionHead execution_head_;
+    NodeWatch node_watch_;
     std::optional<NodeProbe> probe_;
     ChainCheck chain_;
     OutageWatch outage_;
     control::Reminders reminders_;
-    bool started_by_hand_{false};               ///< the value that was last saved
-    std::optional<peer_status::Head> el_head_;  ///< from the latest query; empty if that failed
-    bool el_head_fresh_{false};                 ///< a status request has updated it since the last tick()
+    bool started_by_hand_{false};   ///< the value that was last saved
+    bool node_seen_lately_{false};  ///< a status request has made `node_watch_` look since the last tick()
 };
 
 }  // namespace conductor::daemon

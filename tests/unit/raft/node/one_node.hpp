@@ -70,7 +70,7 @@ struct Node {
         Events events;
         events.elected = [this](Term term) { elected.push_back(term); };
         events.stepped_down = [this](const auto&) { ++step_downs; };
-        events.sibling_refused = [this] { ++siblings; };
+        events.offered = [this](bool rival) { siblings += rival ? 1 : 0; };
         events.unreadable = [this](LogIndex index, const auto&) { unreadable.insert(index); };
         events.store_failed = [this](const auto& error) { failure = error; };
         raft_node.emplace(core, std::move(options), disk.open(), links, std::move(events));

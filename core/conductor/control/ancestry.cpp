@@ -1,0 +1,64 @@
+#include "core/conductor/control/ancestry.hpp"
+
+#include <algorithm>
+
+namespace conductor::control {
+
+using peer_status::Tristate;
+
+// A node publishes every block that is acknowledged. So whatever is not on the stored chain would be a second
+// block of its number, or the child of one.
+Descent judge_commit(const Link& offered, const StoredChain& chain) {
+    if (!chain.head) return Descent::on_chain;
+    const auto number = offered.block.number;
+    if (number <= chain.head->number)
+        return chain.hash_at(number) == offered.block.hash ? Descent::on_chain : Descent::rival;
+    if (number != chain.head->number.next()) return Descent::skips;
+    return offered.parent == chain.head->hash ? Descent::on_chain : Descent::rival;
+}
+
+// Blocks skip numbers after an override, and after another sequencer has run the chain for a while. Refusing
+// them all would stop a node that an operator has started by hand under a paused leader.
+bool may_skip(const Head& stored, const Answer& node_block, Tristate active) {
+    if (const auto* found = std::get_if<HeadIs>(&node_block)) return found->head == stored;
+    // A node that lacks the number has pruned it, or has not built the offered block. Neither will change.
+    const auto* failed = std::get_if<Failed>(&node_block);
+    if (failed && (failed->kind == FailureKind::not_found || failed->kind == FailureKind::unsupported))
+        return true;
+    // A sequencer offers its block again, and can be asked again then.
+    return active != Tristate::yes;
+}
+
+bool has_block(const peer_status::Status& status, const Head& replicated) {
+    return status.head == replicated || (status.head && status.contains == replicated);
+}
+
+bool may_lead(const peer_status::Status& status) {
+    return status.forked != Tristate::yes && status.offers_rival != Tristate::yes;
+}
+
+// A node on another branch has published nothing that the log must take, with one exception: an override
+// replaces the block that was being committed when the majority was lost. That block was never published, so no
+// node has it. A start on it would fork the chain.
+const peer_status::PeerEntry* voter_ahead(const peer_status::View& peers, const Head& replicated,
+                                          bool held_here) {
+    const bool published = held_here || std::ranges::any_of(peers.rows, [&](const peer_status::PeerEntry& row) {
+                               return has_block(row.status, replicated);
+                           });
+    const peer_status::PeerEntry* highest = nullptr;
+    std::optional<BlockNumber> height;
+    for (const auto& row : peers.rows) {
+        const auto& status = row.status;
+        if (!row.member.voter || !status.head) continue;
+        const auto number = status.head->number;
+        const bool ahead = status.forked == Tristate::yes
+                               ? status.unstored == Tristate::yes && !published && number >= replicated.number
+                               : number > replicated.number;
+        if (!ahead || (height && number <= *height)) continue;
+        highest = &row;
+        height = number;
+    }
+    return highest;
+}
+
+}  // namespace conductor::control
